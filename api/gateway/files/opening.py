@@ -325,7 +325,7 @@ class SealedDataOpener:
         if file.kind is not DOCUMENT or not may_open:
             return file
         try:
-            header = parse_document_header(store.get_part(file.sha256, 0, MAX_HEAD_BYTES) or b"")
+            header = parse_document_header(store.get_verified_head(file.sha256, MAX_HEAD_BYTES) or b"")
             return replace(file, description=describe_document(header, self._keys))
         except LedgerError as error:
             return file if _lacks_key(error) else replace(file, state="unreadable")

@@ -254,7 +254,14 @@ class AttachmentStore:
 
     def get_verified_part(self, sha256: bytes, offset: int, length: int) -> bytes | None:
         """Like `get_part`, but return only bytes of the file with this hash. The first part verifies the whole file."""
-        if offset > 0 and (digests := self._digests.find(sha256)) is not None:
+        return self._verified_part(sha256, offset, length, self._digests.find(sha256) if offset > 0 else None)
+
+    def get_verified_head(self, sha256: bytes, length: int) -> bytes | None:
+        """Return the verified start of a file. The rest is read only if the file has not been verified recently."""
+        return self._verified_part(sha256, 0, length, self._digests.find(sha256))
+
+    def _verified_part(self, sha256: bytes, offset: int, length: int, digests: list[bytes] | None) -> bytes | None:
+        if digests is not None:
             first, stop = offset // CHUNK_BYTES, -(-(offset + length) // CHUNK_BYTES)
             chunks = self.get_part(sha256, first * CHUNK_BYTES, (stop - first) * CHUNK_BYTES)
             if chunks is not None and chunk_digests(chunks) == digests[first:stop]:

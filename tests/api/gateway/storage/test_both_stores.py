@@ -172,6 +172,17 @@ def test_a_changed_part_is_never_served(site, monkeypatch, was_read):
     assert (store.get_verified_part(sha(data), len(data) - 20, 20), store.is_damaged(sha(data))) == (None, True)
 
 
+@pytest.mark.parametrize("was_verified", [False, True])
+def test_a_changed_head_is_never_served(site, was_verified):
+    store, data = site.open(), photo(1, 2 * CHUNK_BYTES)
+    put(store, data)
+    if was_verified:
+        assert store.get_verified_head(sha(data), 10) == data[:10]
+    raw = store._blobs.read(sha(data), 0, 3 * CHUNK_BYTES).data
+    store._blobs.write(sha(data), raw[: -len(data)] + data[:5] + bytes([data[5] ^ 1]) + data[6:])
+    assert (store.get_verified_head(sha(data), 10), store.is_damaged(sha(data))) == (None, True)
+
+
 def test_parts_are_cut_at_any_offset(site):
     store, data = site.open(), photo(1, 5000)
     put(store, data)
