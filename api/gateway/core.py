@@ -484,10 +484,12 @@ def _open_store(config: GatewayConfig) -> AttachmentStore | None:
         return None
     if limits.shared is None:
         return AttachmentStore(limits, time.time)
-    from comity.api.gateway.files._transfer.move_in import require_moved_in  # needs the extra `storage`
+    # These need the extra `storage`.
+    from comity.api.gateway.files._transfer.preconditions import check_preconditions
+    from comity.api.gateway.files._transfer.shared_state import SharedState
 
-    moved_in = partial(require_moved_in, limits.directory, limits.shared, config.authority)
-    return AttachmentStore(limits, time.time, moved_in)
+    check = partial(check_preconditions, SharedState(limits.shared), limits.directory, config.authority)
+    return AttachmentStore(limits, time.time, check)
 
 
 def _signers_of(checkpoint: bytes) -> frozenset[bytes]:

@@ -36,6 +36,8 @@ SELECT set_config('search_path', %s, true), set_config('statement_timeout', '50s
     set_config('idle_in_transaction_session_timeout', '120s', true),
     CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END
 """
+# In the same round trip, once the tables exist.
+_AND_IDENTITY = ", (SELECT value FROM {}.settings WHERE name = {})"
 
 
 class _PostgresTransaction:
@@ -60,7 +62,8 @@ def _storable(parameters: Sequence[Any]) -> list[Any]:
 class PostgresDatabase:
     """`owner` names the ledger and the authority. A schema that another owner has used is refused.
 
-    `precondition` runs before the first transaction. While it raises OSError, the database counts as unavailable.
+    `precondition` runs before the first transaction, and again if the database has been replaced. While it raises
+    OSError, the database counts as unavailable.
     """
 
     def __init__(self, address: str, schema: str, owner: str, precondition: Callable[[], None] | None = None) -> None:
@@ -72,7 +75,7 @@ class PostgresDatabase:
         # There are never more connections than there have been concurrent transactions.
         self._idle: list[psycopg.Connection[Any]] = []
         self._active: dict[int, psycopg.Connection[Any]] = {}  # by thread
-        self._is_prepared = False
+        self._identity: str | None = None  # of the database that has been prepared
 
     def close(self) -> None:
         while (connection := self._take_idle()) is not None:
@@ -116,7 +119,7 @@ class PostgresDatabase:
         if (connection := self._take_idle()) is not None:
             self._active[thread] = connection
             try:
-                connection.execute(_BEGIN, [self._schema])
+                is_prepared = self._start(connection)
             except psycopg.OperationalError:  # the server may have restarted since the last transaction
                 connection.close()
                 self.close()
@@ -124,11 +127,19 @@ class PostgresDatabase:
             connection = self._active[thread] = psycopg.connect(prepare_threshold=None, **self._options)
             # A statement after a lock must see what the lock's last holder wrote.
             connection.isolation_level = psycopg.IsolationLevel.READ_COMMITTED
-            connection.execute(_BEGIN, [self._schema])
-        if not self._is_prepared:
+            is_prepared = self._start(connection)
+        if not is_prepared:
             self._prepare(connection)
-            connection.execute(_BEGIN, [self._schema])
+            self._start(connection)
         return connection
+
+    def _start(self, connection: psycopg.Connection[Any]) -> bool:
+        """Start a transaction, and return whether its database is the one that has been prepared."""
+        if self._identity is None:
+            connection.execute(_BEGIN, [self._schema])
+            return False
+        sql = psycopg.sql.SQL(_BEGIN + _AND_IDENTITY).format(psycopg.sql.Identifier(self._schema), IDENTITY)
+        return bool(connection.execute(sql, [self._schema]).fetchall()[0][-1] == self._identity)
 
     def _release(self, thread: int) -> None:
         if (connection := self._active.pop(thread, None)) is None:
@@ -155,7 +166,7 @@ class PostgresDatabase:
             connection.execute(SCHEMA.encode())
             for name, value in (("layout", LAYOUT), ("owner", self._owner), (IDENTITY, secrets.token_hex(16))):
                 set_default(db, name, value)
-        owner, layout = get_setting(db, "owner"), get_setting(db, "layout")
+        owner, layout, identity = (get_setting(db, name) for name in ("owner", "layout", IDENTITY))
         if owner != self._owner:
             raise self._breaker.trip(f"schema {self._schema} belongs to {owner}, not to {self._owner}: name another")
         if layout != LAYOUT:
@@ -165,5 +176,5 @@ class PostgresDatabase:
             try:
                 self._precondition()
             except OSError as error:
-                raise self._breaker.trip(str(error)) from error
-        self._is_prepared = True
+                raise self._breaker.trip(str(error.strerror or error)) from error
+        self._identity = identity

@@ -14,13 +14,10 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
 from dataclasses import dataclass, field
 from itertools import chain
-from pathlib import Path
 
 from comity.api.attachments.erasure import parse_erasure
-from comity.api.gateway._shared_storage import SharedStorage
 from comity.api.gateway.files._backup import Progress
 from comity.api.gateway.files._storage.file_format import MAX_STORED_BYTES, AttachmentInfo, decode_stored
 from comity.api.gateway.files._storage.interfaces import BUCKET, StorageUnavailable, hash_in
@@ -224,15 +221,6 @@ def _incomplete_erasures(shared: SharedState) -> list[str]:
         ) LIMIT 1
     """
     return sorted({row.subject for row in done if shared.select("files", "1", older, (row.at_s, *[row.subject] * 2))})
-
-
-def require_moved_in(root: Path, storage: SharedStorage, authority: str) -> None:
-    """Raise OSError if a gateway's former folder has what `storage` lacks: the gateway would ignore its holds."""
-    if not root.is_dir() or not any(root.iterdir()):
-        return
-    with closing(SourceFolder(root, authority)) as folder, closing(SharedState(storage)) as shared:
-        if not is_moved_in(folder, shared):
-            raise OSError(f"it lacks files, holds or erasures of {root}: run comity gateway move-in")
 
 
 def is_moved_in(folder: SourceFolder, shared: SharedState) -> bool:

@@ -393,3 +393,30 @@ async def test_a_gateway_uses_the_shared_storage_only_once_its_folder_has_been_m
         holds = await eventually(lambda: one.get(KZ_OFFICER, "/v1/holds"))
         assert [each["subject"] for each in holds.json()["holds"]] == [GATE]
         assert (await delete(one, PICTURE)).status_code == 409
+
+
+async def test_no_hold_is_acknowledged_in_a_database_that_is_not_the_buckets_own(corridor, relayed):
+    shared, relays = relayed
+    other = replace(shared, schema=f"{shared.schema}_other")
+    async with sharing(corridor, shared, 1) as one:
+        await one.put(GATE, PHOTO, PICTURE)
+    async with sharing(corridor, other, 2) as on_a_new_database:
+        assert problem(await say(on_a_new_database, signed(one, sign_hold, GATE))) == UNAVAILABLE
+        relays["bucket"].cut()
+        assert problem(await say(on_a_new_database, signed(one, sign_hold, GATE))) == UNAVAILABLE
+    relays["bucket"].restore()
+    async with sharing(corridor, replace(other, bucket=replace(other.bucket, prefix=f"{other.schema}/")), 2) as two:
+        assert (await say(two, signed(two, sign_hold, GATE))).status_code < 300
+    async with sharing(corridor, other, 2) as on_another_database:
+        assert problem(await say(on_another_database, signed(one, sign_hold, GATE, "order 13"))) == UNAVAILABLE
+
+
+async def test_a_running_gateway_notices_that_its_database_was_started_anew(corridor, shared):
+    async with sharing(corridor, shared, 1) as one:
+        await one.put(GATE, PHOTO, PICTURE)
+        assert (await say(one, signed(one, sign_hold, GATE))).status_code < 300
+        with closing(SharedState(shared)) as lost, lost.database.transaction() as db:
+            db.execute(f"DROP SCHEMA {shared.schema} CASCADE")
+        async with sharing(corridor, shared, 2):  # it creates empty tables
+            assert problem(await one.get(KZ_OFFICER, "/v1/holds")) == UNAVAILABLE
+            assert problem(await delete(one, PICTURE)) == UNAVAILABLE

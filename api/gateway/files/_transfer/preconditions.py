@@ -1,0 +1,32 @@
+"""What a gateway checks before it uses a shared database, so that it neither ignores a hold nor records one in vain."""
+
+from __future__ import annotations
+
+from contextlib import closing
+from pathlib import Path
+
+from comity.api.gateway.files._storage.interfaces import StorageUnavailable
+from comity.api.gateway.files._storage.settings import BUCKET_PAIRED, IDENTITY
+from comity.api.gateway.files._transfer.move_in import is_moved_in
+from comity.api.gateway.files._transfer.shared_state import SharedState
+from comity.api.gateway.files._transfer.source_folder import SourceFolder
+
+
+def check_preconditions(shared: SharedState, former_folder: Path, authority: str) -> None:
+    """Raise OSError unless the database is the bucket's own, and has what the gateway's former folder has."""
+    with closing(shared), closing(SourceFolder(former_folder, authority)) as folder:
+        _check_pairing(shared)
+        if former_folder.is_dir() and not is_moved_in(folder, shared):
+            raise OSError(f"it lacks files, holds or erasures of {former_folder}: run comity gateway move-in")
+
+
+def _check_pairing(shared: SharedState) -> None:
+    if shared.setting(BUCKET_PAIRED) is None:
+        shared.blobs.check()
+        return
+    try:
+        in_bucket = shared.blobs.identity()
+    except StorageUnavailable:  # holds must work while the bucket is down
+        return
+    if in_bucket not in (None, shared.setting(IDENTITY)):
+        raise OSError("the bucket belongs to another database: name that one, or restore it")
