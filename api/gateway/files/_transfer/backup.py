@@ -5,8 +5,8 @@ directions can tell whether the database still has everything since the last run
 
 Guarantees: a file leaves the backup only if the database has recorded its deletion, and a database that was lost or
 rolled back changes nothing in the backup. A restore only adds to a database that has survived. Otherwise it needs the
-operator's consent, takes the files that a surviving bucket lacks as erased, and stops expiry until the operator
-confirms that the later holds have been placed again.
+operator's consent, takes the files that a surviving bucket lacks as erased unless a hold covers them, and stops expiry
+until the operator confirms that the later holds have been placed again.
 """
 
 from __future__ import annotations
@@ -212,7 +212,8 @@ def restore(
 
 def _describe_loss(manifest: _Manifest, *, has_bucket: bool) -> str:
     files = (
-        "Files that the bucket no longer has will be recorded as erased"
+        "Files that the bucket no longer has will be recorded as erased; if any hold stands, they come back until "
+        "you confirm the restore, and the held ones stay"
         if has_bucket
         else "The bucket is new or has lost files, so files that were erased since then will come back"
     )
@@ -224,12 +225,20 @@ def _describe_loss(manifest: _Manifest, *, has_bucket: bool) -> str:
 
 
 def _record_later_deletions(saved: SourceFolder, shared: SharedState) -> int:
-    """Record as deleted what has left the bucket since the backup, since only a deletion removes a file from it."""
-    count, now_s = 0, int(time.time())
+    """Record as deleted what has left the bucket since the backup, and return the number of such files.
+
+    A held file was lost rather than erased. Only a gateway can tell what a hold covers, so it decides.
+    """
+    count, now_s, may_be_held = 0, int(time.time()), shared.holds.open_requests() > 0
     for first_byte in FIRST_BYTES:
-        known = set(saved.hashes(first_byte)) | shared.indexed(first_byte)
+        in_backup = set(saved.hashes(first_byte))
+        known = in_backup | shared.indexed(first_byte)
         for sha256 in known - set(shared.hashes(first_byte)) - shared.deleted(first_byte).keys():
-            if not shared.blobs.is_quarantined(sha256):
+            if shared.blobs.is_quarantined(sha256):
+                continue
+            if may_be_held and sha256 in in_backup:
+                shared.index.defer_deletion(sha256, now_s)
+            else:
                 shared.index.delete(sha256, now_s)
                 count += 1
     return count

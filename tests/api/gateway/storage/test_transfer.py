@@ -352,14 +352,14 @@ def test_a_lost_bucket_is_refilled_without_what_was_erased_since(histories):
 
 @pytest.mark.parametrize("has_bucket", [True, False])
 def test_a_lost_database_is_restored_only_with_consent_and_nothing_expires_until_it_is_confirmed(histories, has_bucket):
-    at_backup, latest = histories
+    at_backup, _ = histories
     lose("schema")
     if not has_bucket:
         lose("prefix")
     assert "started anew" in comity("backup", "attachments", "saved", status=2)
     assert ("will come back" in comity("backup", "restore", "saved", status=2)) != has_bucket
     assert "comity backup confirm" in comity("backup", "restore", "saved", "--accept-loss")
-    assert state() == at_backup | ({"files": latest["files"], "deleted": latest["deleted"]} if has_bucket else {})
+    assert state() == at_backup | ({"files": {A, B, C}} if has_bucket else {})
     assert list(faults()) == ["restore"]
     assert "confirm" in comity("backup", "attachments", "saved", status=1)
     with gateway(now_s=10**10) as shared, closing(NoticeStore(Path("saved"), OWN)) as saved:
@@ -367,8 +367,29 @@ def test_a_lost_database_is_restored_only_with_consent_and_nothing_expires_until
         assert (shared.store.subjects(sha(A)), shared.notices.cursor_key) == ({"UCR1"}, saved.cursor_key)
         assert shared.store.sweep(10**10) == 0
         comity("backup", "confirm")
-        assert shared.store.sweep(10**10) == 2
+        assert shared.store.sweep(10**10) == (3 if has_bucket else 2)
     comity("backup", "attachments", "saved")
+
+
+@quick
+@pytest.mark.parametrize("is_held", [True, False])
+def test_what_left_the_bucket_before_the_database_was_lost_is_erased_unless_it_is_held(seaweed, shared, is_held):
+    with gateway() as one:
+        one.put(A, about="UCR1")
+        one.put(B, C, about="UCR2")
+        if is_held:
+            one.hold("UCR1")
+        comity("backup", "attachments", "saved")
+        one.erase(B)
+    seaweed.client.delete_object(Bucket=shared.bucket.name, Key=str(path_of(shared.bucket.prefix, A)))
+    lose("schema")
+    comity("backup", "restore", "saved", "--accept-loss")
+    comity("backup", "attachments", "saved", status=1)
+    assert (path_of("saved", A).exists(), state()["deleted"]) == (is_held, set() if is_held else {A, B})
+    comity("backup", "confirm")
+    with gateway() as one:
+        one.store.sweep(1000, lambda sha256: is_held and "UCR1" in one.store.subjects(sha256))
+    assert (state()["files"], state()["deleted"]) == (({A, C}, {B}) if is_held else ({C}, {A, B}))
 
 
 def test_what_a_refilled_bucket_lacks_of_a_newer_backup_is_not_taken_for_erased(histories):
