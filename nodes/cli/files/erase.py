@@ -131,9 +131,7 @@ def erase(
         if left and not only_list:
             if not yes and (as_json or not click.confirm("Delete them permanently?", default=False, err=True)):
                 stop("nothing was deleted; --yes deletes without asking", EXIT_FAILED)
-            for each in left:
-                client.delete_attachment(each["sha256"], absent=True)
-                each["state"] = "deleted"
+            _delete(client, left)
             left = []
         signed = [] if only_list else _record(client, signer, participant_id, subject, list(found))
     if not as_json and not only_list:
@@ -158,6 +156,20 @@ def erase(
         click.echo(f"\n{asked} was asked to do the same: `comity erase {subject} --requests --gateway {ask}` shows it.")
     if left:
         raise SystemExit(EXIT_FAILED)
+
+
+def _delete(client: Client, files: list[dict[str, Any]]) -> None:
+    """Delete the files. If a new hold or an outage interrupts that, say which are gone already."""
+    deleted: list[str] = []
+    try:
+        for each in files:
+            client.delete_attachment(each["sha256"], absent=True)
+            each["state"] = "deleted"
+            deleted.append(each["sha256"])
+    finally:
+        if 0 < len(deleted) < len(files):
+            summary = f"{len(deleted)} of {len(files)} files were deleted; a run that finishes signs the record"
+            click.echo("\n".join([*(f"deleted {each}" for each in deleted), summary]), err=True)
 
 
 def _related_files(client: Client, subjects: list[str]) -> list[dict[str, Any]]:

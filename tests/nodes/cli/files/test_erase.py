@@ -7,6 +7,7 @@ import json
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
+from unittest.mock import Mock
 
 import click
 import pytest
@@ -14,7 +15,7 @@ from click.testing import CliRunner, Result
 
 from comity.api.attachments.erasure import parse_erasure, sign_request
 from comity.api.attachments.holds import parse_hold
-from comity.api.client.errors import NotFound
+from comity.api.client.errors import NotFound, ProblemError
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli.files import erase
 from comity.nodes.cli.files import hold as holding
@@ -145,6 +146,16 @@ def test_all_versions_are_listed_and_deleted_and_what_remains_is_explained(clien
     assert numbers(client.deleted) == [1, 2, 3]
     assert "4 found, 3 to delete" in result.output
     assert "What remains, and why" in result.output
+
+
+def test_an_interrupted_erasure_names_what_it_deleted_and_signs_no_record(client, monkeypatch):
+    monkeypatch.setattr(client, "delete_attachment", Mock(side_effect=[None, ProblemError("held", {})]))
+    result = run(UCR, "--yes", "--json")
+    assert (result.exit_code, client.kept) == (1, [])
+    assert result.stderr.splitlines()[:2] == [
+        f"deleted {attachment(1)['sha256']}",
+        "1 of 3 files were deleted; a run that finishes signs the record",
+    ]
 
 
 def test_nothing_is_deleted_without_confirmation(client: FakeClient) -> None:
