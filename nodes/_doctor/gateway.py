@@ -102,6 +102,7 @@ def _check_storage(limits: AttachmentLimits, authority: str) -> Iterator[Finding
         yield from machine.check_disk(limits.directory)
         yield from (_check_backup(limits.directory, what) for what in BACKUPS)
         return
+    from comity.api.gateway.files._storage.retention import Retention
     from comity.api.gateway.files._transfer.shared_state import SharedState
     from comity.nodes._doctor import shared_storage
 
@@ -109,6 +110,7 @@ def _check_storage(limits: AttachmentLimits, authority: str) -> Iterator[Finding
         yield (database := shared_storage.check_database(shared))
         if database.verdict != "failed":
             yield from shared_storage.check_contents(shared, limits.directory, authority)
+            yield from shared_storage.check_retention(shared, Retention.of(limits))
             yield from (_check_backup(shared.database, what) for what in BACKUPS)
 
 

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 
+from comity.api.gateway.files._storage.retention import Retention, announced_retentions
 from comity.api.gateway.files._storage.settings import RESTORED_S
 from comity.api.gateway.files._transfer.move_in import is_moved_in
 from comity.api.gateway.files._transfer.shared_state import SharedState
@@ -56,6 +57,14 @@ def check_contents(shared: SharedState, folder: Path, authority: str) -> Iterato
     except OSError as error:
         advice = "Check [attachments.bucket]. Its key must be able to list and delete versions; turn object lock off."
         yield failed("bucket", "", _reason(error), advice)
+
+
+def check_retention(shared: SharedState, own: Retention) -> Iterator[Finding]:
+    for name, other in announced_retentions(shared.database, int(time.time())).items():
+        if other != own:
+            detail = f"{name} runs with telemetry_days {other.telemetry_days} and envelope_days {other.envelope_days}"
+            advice = "Give all gateways the same values, and restart them. Until then the longest apply."
+            yield warning("retention", "", detail, advice)
 
 
 def _reason(error: OSError) -> str:

@@ -32,6 +32,17 @@ async def load_cursor_key(gateway: Gateway, *, retry: bool = True) -> None:
     return None
 
 
+async def announce_retention(gateway: Gateway, interval_s: float) -> None:
+    """Keep this gateway's retention times current in the shared database, whichever gateway runs the expiry."""
+    while (store := gateway.attaching.kept) is not None and store.shared is not None:
+        try:
+            await in_storage_thread(store.announce_retention, gateway.config.name)
+        except StorageUnavailable:  # already logged
+            await asyncio.sleep(_RETRY_S)
+        else:
+            await asyncio.sleep(interval_s)
+
+
 async def maintain_attachments(gateway: Gateway, interval_s: float) -> None:
     """Delete expired attachments and repair the index, at one of the gateways that share them."""
     store = gateway.attaching.kept

@@ -24,7 +24,12 @@ from comity.api.gateway._server.connections import ConnectionTable
 from comity.api.gateway._server.fast_path import App
 from comity.api.gateway._server.grpc_service import MESSAGE_MAX_BYTES, DeviceService
 from comity.api.gateway._server.http import create_app, create_metrics_app
-from comity.api.gateway._server.maintenance import load_cursor_key, maintain_attachments, sweep_notices
+from comity.api.gateway._server.maintenance import (
+    announce_retention,
+    load_cursor_key,
+    maintain_attachments,
+    sweep_notices,
+)
 from comity.api.gateway._server.preflight import watch_file_descriptors
 from comity.api.gateway.config import (
     LOOPBACK,
@@ -129,6 +134,7 @@ async def serve_gateway(
             await _started(front.server, task)
         sweeping = [
             asyncio.create_task(keep_running(partial(maintain_attachments, gateway, SWEEP_INTERVAL_S), "attachments")),
+            asyncio.create_task(keep_running(partial(announce_retention, gateway, SWEEP_INTERVAL_S), "retention")),
             asyncio.create_task(keep_running(partial(sweep_notices, gateway, SWEEP_INTERVAL_S), "notices")),
             asyncio.create_task(keep_running(partial(load_cursor_key, gateway), "cursors")),
             asyncio.create_task(keep_running(watch_file_descriptors, "descriptors")),

@@ -30,6 +30,7 @@ from comity.api.gateway.files._storage.file_format import MAX_OVERHEAD_BYTES, MA
 from comity.api.gateway.files._storage.file_format import AttachmentInfo as AttachmentInfo
 from comity.api.gateway.files._storage.folder import DirectoryLocked as DirectoryLocked
 from comity.api.gateway.files._storage.interfaces import BlobStore, Database, hash_in
+from comity.api.gateway.files._storage.retention import Retention, announce_retention, announced_retentions
 from comity.api.gateway.files.attachment_index import AttachmentIndex, IndexedFile
 from comity.contracts.declaration.goods_list import parse_goods_list
 from comity.ledger.errors import LedgerError, Malformed, Untrue
@@ -315,11 +316,12 @@ class AttachmentStore:
         for sha256 in self._index.pending_deletions():
             # One that is not stored yet has no known sender, so a hold on that sender would be overlooked.
             deleted += self._index.find(sha256) is not None and not held(sha256) and self.delete(sha256, guard=guard)
+        retention_s = self._retention_s(now_s)
         for kind in KINDS.values():
-            for sha256 in self._index.stored_until(kind.name, now_s - self._retention_s(kind)):
+            for sha256 in self._index.stored_until(kind.name, now_s - retention_s[kind]):
                 deleted += not held(sha256) and self.delete(sha256, guard=guard)
         # The kind of a damaged file is unknown, so it gets the longest retention time.
-        longest_s = max(map(self._retention_s, KINDS.values()))
+        longest_s = max(retention_s.values())
         for name, written_s in self._blobs.quarantined().items():
             if now_s - written_s >= longest_s and not held(hash_in(name)):
                 with guard():
@@ -328,9 +330,19 @@ class AttachmentStore:
             log.info("attachments_over", deleted=deleted)
         return deleted
 
-    def _retention_s(self, kind: AttachmentKind) -> int:
-        days = self._limits.telemetry_days if kind is TELEMETRY else self._limits.envelope_days
-        return min(days * DAY_S, 1 << 62)  # the databases count in 64 bits
+    def announce_retention(self, gateway: str) -> None:
+        """Keep the gateways that share this store from deleting files earlier than this one would."""
+        if self.shared is not None:
+            announce_retention(self.shared, gateway, Retention.of(self._limits), int(self._clock()))
+
+    def _retention_s(self, now_s: int) -> dict[AttachmentKind, int]:
+        others = {} if self.shared is None else announced_retentions(self.shared, now_s)
+        retentions = [Retention.of(self._limits), *others.values()]
+        days = {
+            kind: max(each.telemetry_days if kind is TELEMETRY else each.envelope_days for each in retentions)
+            for kind in KINDS.values()
+        }
+        return {kind: min(each * DAY_S, 1 << 62) for kind, each in days.items()}  # the databases count in 64 bits
 
     # ---- repair
 

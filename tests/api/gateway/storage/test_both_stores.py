@@ -183,6 +183,23 @@ def test_a_changed_head_is_never_served(site, was_verified):
     assert (store.get_verified_head(sha(data), 10), store.is_damaged(sha(data))) == (None, True)
 
 
+@only_shared
+@pytest.mark.parametrize("ends_by", ["a new setting", "retirement"])
+def test_files_expire_by_the_longest_retention_of_the_gateways(site, ends_by):
+    short, long = site.open(), site.open(envelope_days=100)
+    put(short, photo(1))
+    site.now_s += 40 * DAY_S
+    long.announce_retention("long")
+    site.now_s += 29 * DAY_S
+    short.announce_retention("short")
+    assert short.sweep(site.now_s) == 0
+    if ends_by == "retirement":
+        site.now_s += DAY_S
+    else:
+        site.open().announce_retention("long")
+    assert short.sweep(site.now_s) == 1
+
+
 def test_parts_are_cut_at_any_offset(site):
     store, data = site.open(), photo(1, 5000)
     put(store, data)

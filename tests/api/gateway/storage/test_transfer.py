@@ -425,6 +425,19 @@ def test_a_backup_is_stamped_in_the_database_and_can_become_a_folder_again(histo
 
 
 @quick
+def test_doctor_warns_of_a_gateway_with_other_retention_times():
+    def warnings():
+        limits = load_gateway_config(CONFIG).attachments
+        return [each.detail for each in doctor._check_storage(limits, OWN) if each.check == "retention"]
+
+    with gateway(now_s=int(time.time())) as one:
+        one.store.announce_retention("gateway-2")
+    assert warnings() == []
+    CONFIG.write_text(CONFIG.read_text().replace("[attachments]\n", "[attachments]\nenvelope_days = 3650\n"))
+    assert warnings() == ["gateway-2 runs with telemetry_days 400 and envelope_days 1830"]
+
+
+@quick
 @pytest.mark.parametrize("latest", [0, 100])
 def test_doctor_fails_for_a_hidden_version_of_an_erased_file(seaweed, shared, monkeypatch, latest):
     monkeypatch.setattr(checks, "_LATEST_DELETIONS", latest)

@@ -6,6 +6,7 @@ import time
 from collections import Counter
 from contextlib import AsyncExitStack, closing
 from dataclasses import replace
+from functools import partial
 
 import pytest
 
@@ -17,6 +18,7 @@ from comity.api.gateway._server import maintenance, serve
 from comity.api.gateway.config import CopySettings, CopySource
 from comity.api.gateway.files import copying, erasures, legal_holds, service
 from comity.api.gateway.files._storage import leases, threads
+from comity.api.gateway.files._storage.retention import announced_retentions
 from comity.api.gateway.files._transfer.move_in import move_in
 from comity.api.gateway.files._transfer.shared_state import SharedState
 from comity.api.gateway.files._transfer.source_folder import locked_folder
@@ -220,6 +222,14 @@ async def test_expiry_runs_at_one_gateway_and_moves_to_the_other(corridor, share
             await first.aclose()
             await asyncio.to_thread(execute, two, "UPDATE leases SET expires_at = now() - interval '1 second'")
             await until(lambda: two.gateway.attaching in sweepers)
+
+
+async def test_every_gateway_announces_its_retention_times(corridor, shared):
+    limits = {"shared": shared, "envelope_days": 3650}
+    async with sharing(corridor, shared, 1) as one, corridor.gateway(KZ, name="second", limits=limits):
+        announced = partial(asyncio.to_thread, announced_retentions, one.gateway.attaching.store.shared, 0)
+        found = await eventually(announced, lambda each: len(each) == 2)
+    assert found == {f"{KZ}-gateway-1": (400, 1830), "second": (400, 3650)}
 
 
 def execute(side, sql):

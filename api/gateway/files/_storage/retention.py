@@ -1,0 +1,39 @@
+"""The retention times of the gateways that share a database.
+
+Whichever gateway runs the expiry deletes for all, so each announces its own times, and the longest apply.
+"""
+
+from __future__ import annotations
+
+import json
+from typing import NamedTuple
+
+from comity.api.gateway.config import AttachmentLimits
+from comity.api.gateway.files._storage.interfaces import Database
+from comity.api.gateway.files._storage.settings import set_setting
+
+_PREFIX = "retention "
+# A gateway that has been stopped for longer counts as retired.
+_VALID_S = 30 * 86_400
+
+
+class Retention(NamedTuple):
+    telemetry_days: int
+    envelope_days: int
+
+    @classmethod
+    def of(cls, limits: AttachmentLimits) -> Retention:
+        return cls(limits.telemetry_days, limits.envelope_days)
+
+
+def announce_retention(database: Database, gateway: str, retention: Retention, now_s: int) -> None:
+    with database.transaction() as db:
+        set_setting(db, _PREFIX + gateway, json.dumps([now_s, *retention]))
+
+
+def announced_retentions(database: Database, now_s: int) -> dict[str, Retention]:
+    """Return the times of each gateway that is not retired, by its name."""
+    with database.transaction() as db:
+        rows = db.execute("SELECT name, value FROM settings WHERE name LIKE ?", (f"{_PREFIX}%",)).fetchall()
+    found = {name.removeprefix(_PREFIX): json.loads(value) for name, value in sorted(rows)}
+    return {name: Retention(*days) for name, (at_s, *days) in found.items() if now_s - at_s < _VALID_S}
