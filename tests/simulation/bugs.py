@@ -32,6 +32,7 @@ from comity.nodes.execution.signature_checks import SignatureChecker
 from comity.nodes.finality.cosigning import Cosigner, FinalityTracker, SigningIntent
 from comity.nodes.finality.divergence import DivergenceMonitor
 from comity.nodes.intake.pending import StatementQueue
+from comity.nodes.membership._retired_signers import RetiredSigners
 from comity.nodes.membership.roster import Roster
 from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.ordering.raft_store import RaftStore
@@ -406,7 +407,7 @@ def reads_ignore_what_followers_executed() -> list[Patch]:
 def takes_a_change_that_one_has_signed() -> list[Patch]:
     """A change of the membership that one side signed is taken."""
 
-    return [(ChangeSignatures, "check", lambda self: None)]
+    return [(ChangeSignatures, "check", lambda self: None), (RetiredSigners, "verify", lambda *_: None)]
 
 
 @_bug(30, "commit rule", changing=True, shape=PAIR)
@@ -581,6 +582,7 @@ def acknowledges_what_is_only_proposed() -> list[Patch]:
     "nobody halts without cause",
     "persist, then sign",
     "progress after healing",
+    "what is accepted becomes final",
 )
 def half_a_batch_is_a_batch() -> list[Patch]:
     """Half a batch counts as a batch."""
