@@ -42,8 +42,9 @@ from comity.consensus.progress import Inflights, Progress, ProgressState
 from comity.consensus.quorum import Membership, VoteResult
 from comity.consensus.reads import READ_TIMEOUT_ROUNDS, ReadIndexQueue
 
-# A snapshot whose delivery was not reported is sent again after this many election time-outs.
-SNAPSHOT_RETRY_ROUNDS = 10
+# A snapshot whose delivery was not reported is sent again after this many election time-outs. The message is only an
+# offer, on which the follower fetches the data, so repeating it is cheap. If it was lost, the follower does nothing.
+SNAPSHOT_RETRY_ROUNDS = 2
 # Entries after a snapshot are retained for the follower that is fetching it, until that follower has been silent for
 # this many election time-outs. Fetching takes time; without the entries the follower would start over forever.
 SNAPSHOT_GRACE_ROUNDS = 60

@@ -411,6 +411,26 @@ def test_5_entries_after_a_snapshot_are_retained_for_its_receiver_for_a_limited_
     assert leader.compact(5) == 5
 
 
+def test_5_a_lost_snapshot_is_offered_again_within_three_election_timeouts() -> None:
+    group = Group(FOUR).elect("k1")
+    group.cut("c2")
+    group.propose("k1", b"missed")
+    leader = group.nodes["k1"]
+    leader.report_unreachable("c2")
+    group.storages["k1"].create_snapshot(2, b"state")
+    assert leader.compact(2) == 2
+    group.heal()
+    offers = 0
+    for _ in range(3 * Config("k1", 1).election_timeout_ticks):
+        leader.tick()
+        sent = group.work("k1")
+        offers += sum(message.type is MessageType.SNAPSHOT for message in sent)
+        group.deliver([message for message in sent if message.type is not MessageType.SNAPSHOT])
+        for follower in ("k2", "c1", "c2"):
+            group.deliver(group.work(follower))
+    assert offers == 2
+
+
 def test_5_a_follower_that_never_catches_up_does_not_make_the_log_grow_for_ever() -> None:
     """Ours, not the thesis's."""
     group = Group(FOUR, max_entries_kept_for_followers=5).elect("k1")
@@ -438,7 +458,7 @@ def test_5_a_follower_that_never_catches_up_does_not_make_the_log_grow_for_ever(
         busy()
         applied = leader.status().applied_index
         kept.append(applied - leader.compact(applied))
-    assert leader.status().followers["c2"].state is ProgressState.SNAPSHOT
+    assert leader.status().followers["c2"].match == 1
     assert kept[:6] == [1, 2, 3, 4, 5, 5]
     assert set(kept[5:]) == {5}
     # It comes to itself after all, and is brought up by a newer snapshot.
