@@ -220,6 +220,16 @@ async def test_the_record_leads_to_the_present_version_and_earlier_documents_sta
     assert (await home.get(DECLARANT, first.path())).content == INVOICE.data
 
 
+async def test_a_document_that_was_swapped_in_the_store_is_not_listed_under_the_other_name(corridor, home):
+    genuine = (await corridor.lodge(home)).documents[0]
+    forged = seal_document(UCR, replace(INVOICE, name=INVOICE.name.upper()), PUBLIC_KEYS)
+    assert len(forged.raw) == len(genuine.raw)
+    blobs = home.gateway.attaching.store._blobs
+    stored = blobs.read(genuine.sha256, 0, 2 * len(genuine.raw) + 4096).data
+    blobs.write(genuine.sha256, stored.replace(genuine.raw, forged.raw))
+    assert [(each.state, each.name) for each in await listed(home, DECLARANT)][1:] == [("unreadable", None)]
+
+
 async def test_naming_the_files_of_another_declaration_opens_nothing(corridor, home):
     """The statement is put straight on the ledger, as a dishonest gateway could."""
     victim = await corridor.lodge(home)
