@@ -63,11 +63,21 @@ class Border:
         truck = ("--participant", f"kz/truck/{self.count}", "--public-key", f"{key}.pub", "--role", "truck")
         return json.loads(await self.new("enrol", *self.signer(KZ), *truck, "--json"))["id"]
 
+    def history_file(self, name: str) -> Path:
+        return self.processes.validator(name).config.parent / "data" / "key-history"
+
+    async def all_have_the_history(self) -> bool:
+        files = [self.history_file(name) for name in self.processes.running]
+        line = f"\nmembership {self.operators.register.number} "
+        return all(file.exists() and line in file.read_text() for file in files)
+
     async def upgrade(self, *names: str) -> None:
         """Restart validators on this release. Their key history files are lost."""
+        # An end that 0.3.0 has dated by a clock cannot be derived again, and at first only one validator has it.
+        await until(self.all_have_the_history, what="every validator has the latest key history")
         for name in names:
             await asyncio.to_thread(self.processes.stop, name)
-            (self.processes.validator(name).config.parent / "data" / "key-history").unlink(missing_ok=True)
+            self.history_file(name).unlink()
             self.processes.start(name)
             await wait_ready(self.processes.network, self.processes.running)
 
