@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import random
 from typing import Any
 
@@ -11,11 +12,12 @@ from comity.contracts.escort.v1_2 import contract as e
 from comity.contracts.execute import BlockExecution, genesis_state, next_deadline_ms
 from comity.contracts.kernel.machine import ContractBug
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working_set import UnreadableRecord
+from comity.contracts.kernel.working_set import UnreadableRecord, WorkingSet
 from comity.ledger.algorithms import ES256, PrivateKey, PublicKey
 from comity.ledger.errors import Misuse
 from comity.ledger.statement import Statement, sign_statement, verify_statement
 from comity.ledger.tlog.entry import Genesis
+from tests.contracts import bench_workload
 from tests.contracts import corridor as c
 from tests.contracts import stages as s
 
@@ -359,3 +361,17 @@ def test_a_block_sees_what_it_wrote_itself() -> None:
     execution = BlockExecution(ledger.state, ledger.now_ms, ledger.height)
     outcomes = [execution.execute(each, c.CHECK) for each in (position, revoke, position)]
     assert outcomes == [Outcome.ACCEPTED, Outcome.ACCEPTED, Outcome.KEY_REVOKED]
+
+
+@pytest.mark.parametrize("versions", bench_workload.VERSIONS)
+def test_a_crossing_leaves_no_execution_to_the_garbage_collector(versions) -> None:
+    """One in a reference cycle keeps the whole state of its block, or of an export's batch."""
+    network = bench_workload.Network(bench_workload.VERSIONS[versions])
+    gc.collect()
+    gc.disable()
+    try:
+        before = sum(type(each) is WorkingSet for each in gc.get_objects())
+        bench_workload.run([network], passes=1)
+        assert sum(type(each) is WorkingSet for each in gc.get_objects()) == before
+    finally:
+        gc.enable()

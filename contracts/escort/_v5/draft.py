@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from comity.contracts.declaration.record import Declaration
@@ -33,7 +34,8 @@ class MovementDraft5(MovementDraft):
 
     def __init__(self, ctx: Context, record: Movement | None = None) -> None:
         super().__init__(ctx, record)
-        self._ctx = ctx
+        # A copy, because `ctx` caches this draft. A cycle would keep the block's state until a garbage collection.
+        self._ctx = replace(ctx)
         if is_late(ctx) and lapse_of(self.timeline) is not None:
             # A lapse is no event at the post, so a statement that was signed before it does not have to follow it.
             offers = (each.happened_ms for each in self.timeline.readings if each.event == "offer")
