@@ -1,6 +1,8 @@
 // The gateway makes spellings.js from the tables of the spreadsheet importer (api/formats/tabular).
 export const SPELLINGS: {
   countries: Record<string, string>;
+  country_codes: string[];
+  not_available: string;
   units: Record<string, string>;
   unit_numbers: Record<string, string>;
   masses: { pattern: string; grams: number }[];

@@ -14,6 +14,7 @@ from comity.api._messages import Message, message_json, message_of, plain
 from comity.api.formats import registry
 from comity.api.formats._combining import combine
 from comity.api.formats._control_totals import ControlTotal, control_totals, stated_totals
+from comity.api.formats._countries import unknown_countries
 from comity.api.formats._crossing.cited import cited_goods
 from comity.api.formats._crossing.differences import warn_of_differences, warn_of_other_home
 from comity.api.formats._overrides import apply_overrides
@@ -178,6 +179,8 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
     payload["content"] = content
     _lay_over(payload, options.fields, builder, report)
     builder.check(content)
+    for warning in unknown_countries(content, builder.model_name):
+        report.warn(warning)
     if kind == wco.LODGE:
         _check_sides(payload, report)
     _check_contract(kind, subject, payload, options.contract_version, report)
@@ -246,7 +249,7 @@ def _import_wco(file: InputFile, options: ImportOptions) -> ImportResult:
         subject=imported.subject,
         payload=imported.payload,
         sealed_by_default=imported.commercial,
-        warnings=imported.warnings,
+        warnings=(*imported.warnings, *unknown_countries(imported.payload.get("content"), "content.{}".format)),
         problems=imported.problems,
         notes=imported.notes,
         counts=imported.counts,

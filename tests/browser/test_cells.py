@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from comity.api.formats._countries import COUNTRY_CODES
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.tabular._mapping import ColumnMapping
 from comity.api.formats.tabular._units import Names
@@ -50,9 +51,9 @@ def spellings(table):
 
 
 def test_an_origin_is_read_as_the_importer_reads_it(run):
-    texts = [*spellings("sheet-countries"), "Made in China", "中国制造", "Китай / China", "ｄｅ", "NA", "EU"]
+    texts = [*spellings("sheet-countries"), *COUNTRY_CODES, "Made in China", "中国制造", "Китай / China", "ｄｅ"]
     expected = {text: IMPORTER.country(text) for text in texts} | {"UK": "GB", "РК": "KZ"}
-    unknown = ("КР", "SU", "XX", "China/Vietnam", "constructor")
+    unknown = ("КР", "SU", "XX", "IC", "N.A.", "n. a", "China/Vietnam", "constructor")
     assert_pasted(run, "origin", expected | dict.fromkeys(unknown, ASKS))
 
 

@@ -3,13 +3,10 @@
 import { COUNTRY_NAMES } from "../country-names.js";
 import { authorities } from "./gateway.js";
 import { hasWord, language, t } from "./i18n.js";
-import { countryCode, lookupKey } from "./lookup.js";
+import { COUNTRY_CODES, countryCode, lookupKey } from "./lookup.js";
 
-// Codes that browsers know, but that name no country or territory, or a former one.
-const UNLISTED = /^(AN|BU|CS|DD|DY|EU|EZ|FX|HV|NH|QO|RH|SU|TP|UK|UN|VD|X[AB]|YD|YU|ZR|ZZ)$/;
-// Customs accept the European Union as an origin.
+// Customs accept the European Union as an origin, but it is no country.
 const UNION = "EU";
-const LETTERS = [..."ABCDEFGHIJKLMNOPQRSTUVWXYZ"];
 
 /** @type {Map<string, Intl.DisplayNames>} */
 const browserNames = new Map();
@@ -19,7 +16,7 @@ const lists = new Map();
 /** @param {string} code */
 function browserName(code) {
   // A browser calls UK the United Kingdom and SU Russia, which would hide that the code is wrong.
-  if (UNLISTED.test(code) && code !== UNION) return undefined;
+  if (!COUNTRY_CODES.has(code)) return undefined;
   const names =
     browserNames.get(language.value) ??
     new Intl.DisplayNames([language.value, "en"], { type: "region", fallback: "none" });
@@ -42,10 +39,9 @@ export function countryOptions() {
   if (known) return known;
   /** @param {string} value */
   const option = (value) => ({ value, label: countryName(value) });
-  /** @param {string} code */
-  const isListed = (code) => COUNTRY_NAMES[language.value]?.[code] || (!UNLISTED.test(code) && browserName(code));
-  const others = LETTERS.flatMap((one) => LETTERS.map((other) => one + other))
-    .filter((code) => !near.includes(code) && isListed(code))
+  const countries = [...COUNTRY_CODES].filter((code) => code !== UNION);
+  const others = [...new Set([...countries, ...Object.keys(COUNTRY_NAMES[language.value] ?? {})])]
+    .filter((code) => !near.includes(code))
     .map(option)
     .sort((one, other) => one.label.localeCompare(other.label, language.value));
   const options = [...near.map(option), ...others];

@@ -8,10 +8,14 @@ const compiled = (pattern) => new RegExp(pattern.replaceAll("\\w", "[\\p{L}\\p{N
 
 const TRANSLATIONS = compiled(SPELLINGS.translations);
 const MADE_IN = compiled(SPELLINGS.made_in);
+const NOT_AVAILABLE = compiled(SPELLINGS.not_available);
 const COUNTRIES = new Map(Object.entries(SPELLINGS.countries));
 const UNITS = new Map(Object.entries(SPELLINGS.units));
 const UNIT_NUMBERS = new Map(Object.entries(SPELLINGS.unit_numbers));
 const MASSES = SPELLINGS.masses.map(({ pattern, grams }) => ({ spelling: compiled(`^(?:${pattern})$`), grams }));
+
+/** The codes that the importer accepts as an origin. */
+export const COUNTRY_CODES = new Set(SPELLINGS.country_codes);
 
 /** The codes of UN/ECE Recommendation 20 that have a spelling. */
 export const SPELLED_UNITS = [...new Set(UNITS.values())];
@@ -34,7 +38,13 @@ function agreed(text, find) {
  * Two Cyrillic letters are an abbreviation, never a code in look-alike letters: `КР` is not KP.
  * @param {string} text
  */
-export const countryCode = (text) => agreed(text, (part) => COUNTRIES.get(lookupKey(part.replace(MADE_IN, ""))));
+export const countryCode = (text) =>
+  agreed(text, (part) => {
+    const spelling = part.replace(MADE_IN, "").normalize("NFKC").replace(/\s/g, "");
+    const key = lookupKey(spelling);
+    const isCode = /^[a-z]{2}$/.test(key) && COUNTRY_CODES.has(key.toUpperCase()) && !spelling.match(NOT_AVAILABLE);
+    return COUNTRIES.get(key) ?? (isCode ? key.toUpperCase() : undefined);
+  });
 
 /** @param {string} text a name, a code, or a number of the EAEU's classifier */
 export const unitCode = (text) =>

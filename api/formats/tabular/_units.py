@@ -6,12 +6,15 @@ import re
 from collections.abc import Callable
 from typing import Any
 
+from comity.api.formats._countries import COUNTRY_CODES
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.tabular._mapping import ColumnMapping, lookup_key
 from comity.api.formats.tabular._vocabulary import KILOGRAMS, MASS_SPELLINGS
 
 _TRANSLATIONS = re.compile(r"[/()（）|]|(?<=[a-zа-я.]) ?(?=[\u3400-\u9fff])|(?<=[\u3400-\u9fff]) ?(?=[a-zа-я])", re.I)
 _MADE_IN = re.compile(r"^(made in|product of|сделано в|произведено в) |(制造|产)$", re.IGNORECASE)
+# Without its dots, this is the code of Namibia.
+_NOT_AVAILABLE = re.compile(r"^n\.a\.?$")
 
 
 class Names:
@@ -41,15 +44,20 @@ class Names:
 
     def _country(self, text: str) -> str:
         stated = self._mapping.countries.get(lookup_key(text))
-        key = lookup_key(stated or _MADE_IN.sub("", text)).replace(".", "")
-        country = self._tables.get("sheet-countries").to_standard(key)
-        return country or (key.upper() if stated and re.fullmatch("[a-z]{2}", key) else "")
+        spelling = lookup_key(stated or _MADE_IN.sub("", text))
+        key = spelling.replace(".", "")
+        if country := self._tables.get("sheet-countries").to_standard(key):
+            return country
+        is_code = stated or (key.upper() in COUNTRY_CODES and not _NOT_AVAILABLE.search(spelling))
+        return key.upper() if is_code and re.fullmatch("[a-z]{2}", key) else ""
 
 
 def spellings(tables: CodeTables) -> dict[str, Any]:
     """Return the tables and patterns as JSON values, so that the console reads a cell as the importer does."""
     return {
         "countries": tables.get("sheet-countries").readings(),
+        "country_codes": sorted(COUNTRY_CODES),
+        "not_available": _NOT_AVAILABLE.pattern,
         "units": tables.get("sheet-units").readings(),
         "unit_numbers": tables.get("eaeu-units").readings(),
         "masses": [{"pattern": each, "grams": float(KILOGRAMS[unit] * 1000)} for unit, each in MASS_SPELLINGS.items()],

@@ -273,3 +273,21 @@ def test_a_wrong_container_can_be_corrected_in_either_way():
     data, right = wheat(("CSQU3054383", "CSQU3054384")), {"containers": ["CSQU3054383"]}
     by_name = content_of(data, overrides={"items[0].containers": "csqu 305438 3"})
     assert by_name == content_of(data, fields={"content": right | {"goods": {"1": right}}}) == content_of(wheat())
+
+
+def test_a_code_that_names_no_country_is_kept_with_one_warning():
+    result = imported(wheat(('2021">CN</casdo', '2021">SU</casdo')))
+    assert (result.ready, result.payload["content"]["destination"]) == (True, "SU")
+    assert [str(each) for each in result.warnings] == [
+        "destination_country: SU is not a country code of ISO 3166-1, and is kept as written: check it "
+        "(fields with this code: 2)"
+    ]
+
+
+def test_supplied_fields_and_wco_messages_get_the_same_warning():
+    supplied = imported(wheat(), overrides={"items[0].origin": "UK"})
+    wco = imported(lodged((">CN<", ">UK<")), documents={"PH-77": bytes(32)})
+    assert [str(each).partition(" is not")[0] for each in (*supplied.warnings, *wco.warnings)] == [
+        "items[0].origin: UK",
+        "content.destination: UK",
+    ]

@@ -5,9 +5,12 @@ import re
 import pytest
 
 from comity.api.formats._enrolment_list import read_enrolment_list
+from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError
 from comity.api.formats.importing import ImportOptions, import_file
 from comity.api.formats.interface import InputFile
+from comity.api.formats.tabular._mapping import ColumnMapping
+from comity.api.formats.tabular._units import Names
 from tests.api.formats.support import wheat
 from tests.api.formats.tabular.sheets import as_csv, as_xlsx, imported, rows_of, totals_of
 
@@ -177,13 +180,22 @@ def test_cells_in_two_languages_are_read_if_both_agree():
     assert len(imported(text.replace("Китай", "Казахстан").replace("шт.", "кг").encode()).problems) == 2
 
 
-@pytest.mark.parametrize(("cell", "origin"), [("pe", "PE"), ("UK", "GB"), ("EU", "EU"), ("PC", None), ("SU", None)])
+@pytest.mark.parametrize(
+    ("cell", "origin"),
+    [("pe", "PE"), ("UK", "GB"), ("EU", "EU"), ("NA", "NA"), ("N. A.", None), ("PC", None), ("SU", None)],
+)
 def test_two_letters_are_an_origin_only_if_they_are_a_countrys_code(cell, origin):
     result = imported(f"Goods;Origin;G.W. (kg)\nKettle;{cell};610".encode())
     if origin is None:
         assert ["expected a country" in str(each) for each in result.problems] == [True]
     else:
         assert [item["origin"] for item in result.payload["content"]["goods"]] == [origin]
+
+
+def test_an_operators_own_spellings_need_not_list_the_codes(tmp_path):
+    (tmp_path / "sheet-countries.csv").write_text("code,standard\nperu,PE\n")
+    names = Names(ColumnMapping(), CodeTables(tmp_path))
+    assert [names.country(cell) for cell in ("Peru", "DE", "SU")] == ["PE", "DE", ""]
 
 
 def test_thirds_are_not_refused_for_their_rounding():
