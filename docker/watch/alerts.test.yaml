@@ -198,6 +198,8 @@ tests:
         values: 0+0x180
       - series: 'comity_gateway_attachments_damaged{job="comity-gateway", instance="g"}'
         values: 1+0x180
+      - series: 'comity_gateway_attachments_free_bytes{job="comity-gateway", instance="h", storage="folder"}'
+        values: 1000+0x180
       - series: 'comity_gateway_attachments_free_bytes{job="comity-gateway", instance="g", storage="shared"}'
         values: 0+0x180
       - series: 'comity_gateway_storage_up{job="comity-gateway", instance="g", part="bucket"}'
@@ -327,6 +329,8 @@ tests:
           - labels: '{alertname="ComityAttachmentsFillUp"}'
             value: 1
           - labels: '{alertname="ComityStorageDown"}'
+            value: 1
+          - labels: '{alertname="ComityStorageNotShared"}'
             value: 1
           - labels: '{alertname="ComityErasureAsked"}'
             value: 1
@@ -537,3 +541,19 @@ tests:
       - expr: count by (part) (ALERTS{alertstate="firing", alertname="ComityStorageDown"})
         eval_time: 25m
         exp_samples: [{labels: '{part="bucket"}', value: 1}]
+
+  - name: a gateway on its own folder pages only beside shared storage of the same corridor
+    interval: 1m
+    input_series:
+      - series: 'comity_gateway_storage_up{corridor="a", instance="shared", part="database"}'
+        values: 0x9
+      - series: 'comity_gateway_attachments_free_bytes{corridor="a", instance="shared", storage="shared"}'
+        values: 1000x9
+      - series: 'comity_gateway_attachments_free_bytes{corridor="a", instance="forgotten", storage="folder"}'
+        values: 1000x9
+      - series: 'comity_gateway_attachments_free_bytes{corridor="b", instance="alone", storage="folder"}'
+        values: 1000x9
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertstate="firing", alertname="ComityStorageNotShared"})
+        eval_time: 5m
+        exp_samples: [{labels: '{instance="forgotten"}', value: 1}]

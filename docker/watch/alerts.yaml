@@ -261,6 +261,19 @@ groups:
           description: >-
             Requests that need it get 503. The log event storage_unavailable has the reason; run comity doctor.
           runbook: docs/shared-storage.md#outages
+      - alert: ComityStorageNotShared
+        # Any other label, such as a corridor's, separates groups of gateways.
+        expr: |
+          comity_gateway_attachments_free_bytes{storage="folder"}
+          and ignoring (instance, storage, part) comity_gateway_storage_up
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} uses its own folder, while other gateways share their storage
+          description: >-
+            It ignores their holds and erasures. Stop it, move its folder in, and give it their storage settings.
+          runbook: docs/shared-storage.md#move-existing-gateways-in
       - alert: ComityErasureAsked
         expr: comity_gateway_erasures_asked > 0
         labels: {severity: ticket}
