@@ -73,11 +73,9 @@ class Border:
 
     async def upgrade(self, *names: str) -> None:
         """Restart validators on this release. Their key history files are lost."""
-        # An end that 0.3.0 has dated by a clock cannot be derived again, and at first only one validator has it.
-        await until(self.all_have_the_history, what="every validator has the latest key history")
         for name in names:
             await asyncio.to_thread(self.processes.stop, name)
-            self.history_file(name).unlink()
+            self.history_file(name).unlink(missing_ok=True)
             self.processes.start(name)
             await wait_ready(self.processes.network, self.processes.running)
 
@@ -88,6 +86,8 @@ class Border:
         ours = json.loads(await self.new("trust", "update", self.trust, *source, "--out", copy, "--max-age", 3600))
         theirs = json.loads(await self.released("trust", "update", self.trust, *source))
         assert (ours["membership"], ours["pins"]) == (self.operators.register.number, theirs["pins"])
+        # An end that 0.3.0 has dated by a clock cannot be derived again, and at first only one validator has it.
+        await until(self.all_have_the_history, what="every validator has the latest key history")
         return ours["pins"]
 
     async def signed(self, name: str, *steps: object) -> Path:
