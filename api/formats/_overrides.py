@@ -69,6 +69,8 @@ def _set(holder: Any, steps: list[str], text: str, path: str, *, only_if_empty: 
     is_code = isinstance(holder, Item) and name == "hs"
     if only_if_empty and (holder.hs6 if is_code else value not in ("", None, [])):
         return []
+    if name == "origin" or name.endswith("country"):
+        text = text.upper()
     setattr(holder, name, _PARSERS[kind](text) if text or isinstance(value, str | list) else None)
     if is_code:  # the user corrects the code, so the file's own must not contradict it
         holder.hs, holder.tariff_codes = re.sub(r"[ .]", "", text), {}

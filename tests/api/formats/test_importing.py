@@ -285,8 +285,9 @@ def test_a_code_that_names_no_country_is_kept_with_one_warning():
 
 
 def test_supplied_fields_and_wco_messages_get_the_same_warning():
-    supplied = imported(wheat(), overrides={"items[0].origin": "UK"})
+    supplied = imported(wheat(), overrides={"items[0].origin": "uk", "destination_country": "cn"})
     wco = imported(lodged((">CN<", ">UK<")), documents={"PH-77": bytes(32)})
+    assert supplied.ready
     assert [str(each).partition(" is not")[0] for each in (*supplied.warnings, *wco.warnings)] == [
         "items[0].origin: UK",
         "content.destination: UK",
