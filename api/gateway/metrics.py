@@ -11,6 +11,7 @@ from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, gene
 
 from comity.api.gateway.expiry import ExpiryGauges, ExpiryTime
 from comity.api.gateway.files._copy_metrics import CopyMetrics
+from comity.api.gateway.files._storage.database_id import database_id
 from comity.api.gateway.files._storage.interfaces import BUCKET, DATABASE
 from comity.api.gateway.files.store import AttachmentStore
 from comity.api.gateway.upstream.pool import ValidatorPool
@@ -124,6 +125,12 @@ class GatewayMetrics:
             ["part"],
             registry=self.registry,
         )
+        self._database_id = Gauge(
+            "comity_gateway_database_id",
+            "A number that is equal at the gateways that use the same shared database, and differs for a copy of it",
+            ["storage"],
+            registry=self.registry,
+        )
         self._erasures_asked = Gauge(
             "comity_gateway_erasures_asked",
             "Erasure requests that this authority has not answered yet",
@@ -196,6 +203,8 @@ class GatewayMetrics:
                 self._attachments.labels(kind).set(number)
                 self._attachment_bytes.labels(kind).set(size_bytes)
             self._free_bytes.labels("shared" if self._is_shared else "folder").set(self._store.free_bytes)
+            if self._store.shared is not None:
+                self._database_id.labels("shared").set(database_id(self._store.shared))
 
     def _read_files(self) -> None:
         if self._store is not None:

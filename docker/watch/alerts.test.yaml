@@ -204,6 +204,14 @@ tests:
         values: 0+0x180
       - series: 'comity_gateway_storage_up{job="comity-gateway", instance="g", part="bucket"}'
         values: 0+0x180
+      - series: 'comity_gateway_storage_up{job="comity-gateway", instance="g", part="database"}'
+        values: 1+0x180
+      - series: 'comity_gateway_database_id{job="comity-gateway", instance="g", storage="shared"}'
+        values: 1+0x180
+      - series: 'comity_gateway_storage_up{job="comity-gateway", instance="i", part="database"}'
+        values: 1+0x180
+      - series: 'comity_gateway_database_id{job="comity-gateway", instance="i", storage="shared"}'
+        values: 2+0x180
       - series: 'comity_gateway_erasures_asked{job="comity-gateway", instance="g"}'
         values: 1+0x180
       - series: 'comity_ends_timestamp_seconds{job="comity-validator", instance="v", what="certificate of kz-kgd-1"}'
@@ -331,6 +339,8 @@ tests:
           - labels: '{alertname="ComityStorageDown"}'
             value: 1
           - labels: '{alertname="ComityStorageNotShared"}'
+            value: 1
+          - labels: '{alertname="ComityDatabasesDiffer"}'
             value: 1
           - labels: '{alertname="ComityErasureAsked"}'
             value: 1
@@ -557,3 +567,31 @@ tests:
       - expr: count by (instance) (ALERTS{alertstate="firing", alertname="ComityStorageNotShared"})
         eval_time: 5m
         exp_samples: [{labels: '{instance="forgotten"}', value: 1}]
+
+  - name: only gateways of one corridor that reach their databases are compared
+    interval: 1m
+    input_series:
+      - series: 'comity_gateway_database_id{corridor="copied", instance="a", storage="shared"}'
+        values: 1x9
+      - series: 'comity_gateway_storage_up{corridor="copied", instance="a", part="database"}'
+        values: 1x9
+      - series: 'comity_gateway_database_id{corridor="copied", instance="b", storage="shared"}'
+        values: 2x9
+      - series: 'comity_gateway_storage_up{corridor="copied", instance="b", part="database"}'
+        values: 1x9
+      - series: 'comity_gateway_database_id{corridor="same", instance="a", storage="shared"}'
+        values: 3x9
+      - series: 'comity_gateway_storage_up{corridor="same", instance="a", part="database"}'
+        values: 1x9
+      - series: 'comity_gateway_database_id{corridor="same", instance="b", storage="shared"}'
+        values: 3x9
+      - series: 'comity_gateway_storage_up{corridor="same", instance="b", part="database"}'
+        values: 1x9
+      - series: 'comity_gateway_database_id{corridor="same", instance="cut-off", storage="shared"}'
+        values: 4x9
+      - series: 'comity_gateway_storage_up{corridor="same", instance="cut-off", part="database"}'
+        values: 0x9
+    promql_expr_test:
+      - expr: count by (corridor) (ALERTS{alertstate="firing", alertname="ComityDatabasesDiffer"})
+        eval_time: 5m
+        exp_samples: [{labels: '{corridor="copied"}', value: 1}]

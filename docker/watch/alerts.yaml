@@ -274,6 +274,21 @@ groups:
           description: >-
             It ignores their holds and erasures. Stop it, move its folder in, and give it their storage settings.
           runbook: docs/shared-storage.md#move-existing-gateways-in
+      - alert: ComityDatabasesDiffer
+        # The number changes when PostgreSQL restarts, and a gateway that cannot read it reports its last one.
+        expr: |
+          max without (instance, storage) (comity_gateway_database_id
+            and ignoring (storage, part) comity_gateway_storage_up{part="database"} == 1)
+          != min without (instance, storage) (comity_gateway_database_id
+            and ignoring (storage, part) comity_gateway_storage_up{part="database"} == 1)
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: The gateways use different databases, or copies of one
+          description: >-
+            Each ignores the holds and erasures of the others. Compare comity_gateway_database_id, stop the gateways on
+            the wrong database, correct their address, and repeat what was done through them.
+          runbook: docs/shared-storage.md#outages
       - alert: ComityErasureAsked
         expr: comity_gateway_erasures_asked > 0
         labels: {severity: ticket}

@@ -8,6 +8,7 @@ from contextlib import AsyncExitStack, closing
 from dataclasses import replace
 from functools import partial
 
+import psycopg
 import pytest
 
 from comity.api.attachments.erasure import sign_request
@@ -230,6 +231,27 @@ async def test_every_gateway_announces_its_retention_times(corridor, shared):
         announced = partial(asyncio.to_thread, announced_retentions, one.gateway.attaching.store.shared, 0)
         found = await eventually(announced, lambda each: len(each) == 2)
     assert found == {f"{KZ}-gateway-1": (400, 1830), "second": (400, 3650)}
+
+
+async def test_the_metrics_tell_a_copy_of_the_database_from_the_original(corridor, shared, postgres):
+    async def reported(side):
+        await asyncio.to_thread(side.gateway.metrics.exposition)
+        return side.metric("database_id", storage="shared")
+
+    async def run_on_server(sql):
+        async with await psycopg.AsyncConnection.connect(postgres.address, autocommit=True) as connection:
+            await connection.execute(sql)
+
+    original, copy = (
+        replace(shared, database=f"{postgres.address}_{shared.schema}{suffix}") for suffix in ("", "_copy")
+    )
+    await run_on_server(f"CREATE DATABASE postgres_{shared.schema}")
+    async with sharing(corridor, original, 1) as one, sharing(corridor, original, 2) as two:
+        number = await reported(one)
+        assert await reported(two) == number > 0
+    await run_on_server(f"CREATE DATABASE postgres_{shared.schema}_copy TEMPLATE postgres_{shared.schema}")
+    async with sharing(corridor, copy, 2) as two:
+        assert await reported(two) not in (number, 0)
 
 
 def execute(side, sql):
