@@ -30,6 +30,7 @@ from comity.api.gateway.files._storage.file_format import MAX_OVERHEAD_BYTES, MA
 from comity.api.gateway.files._storage.file_format import AttachmentInfo as AttachmentInfo
 from comity.api.gateway.files._storage.folder import DirectoryLocked as DirectoryLocked
 from comity.api.gateway.files._storage.interfaces import BlobStore, Database, hash_in
+from comity.api.gateway.files._storage.missing_files import keep_missing, missing_files
 from comity.api.gateway.files._storage.retention import Retention, announce_retention, announced_retentions
 from comity.api.gateway.files.attachment_index import AttachmentIndex, IndexedFile
 from comity.contracts.declaration.goods_list import parse_goods_list
@@ -316,6 +317,12 @@ class AttachmentStore:
         for sha256 in self._index.pending_deletions():
             # One that is not stored yet has no known sender, so a hold on that sender would be overlooked.
             deleted += self._index.find(sha256) is not None and not held(sha256) and self.delete(sha256, guard=guard)
+        if self.shared is not None:
+            for sha256 in filter(self._index.find, missing_files(self.shared)):
+                if held(sha256):  # so it was lost, not erased
+                    keep_missing(self.shared, [sha256])
+                else:
+                    deleted += self.delete(sha256, guard=guard)
         retention_s = self._retention_s(now_s)
         for kind in KINDS.values():
             for sha256 in self._index.stored_until(kind.name, now_s - retention_s[kind]):

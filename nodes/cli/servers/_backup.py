@@ -184,22 +184,31 @@ def backup_restore(directory: Path, config_path: Path, as_json: bool, accept_los
         with progress_bar("folders") as progress:
             moved = shared_backup.restore(directory, place, config.authority, progress, accept_loss=accept_loss)
         if (advice := _unconfirmed_restore(place)) is not None:
-            click.echo(f"warning: {advice}", err=True)
+            for warning in filter(None, (advice, shared_backup.describe_missing(place))):
+                click.echo(f"warning: {warning}", err=True)
         print_move_report(moved, as_json)
 
 
 @backup.command("confirm")
 @_config_option
-def backup_confirm(config_path: Path) -> None:
+@click.option("--keep-missing", is_flag=True, help="Keep the files that the restore found missing from the bucket.")
+@click.option("--erase-missing", is_flag=True, help="Delete those files for ever, except the ones under a legal hold.")
+def backup_confirm(config_path: Path, keep_missing: bool, erase_missing: bool) -> None:
     """Let files expire again after `restore --accept-loss`, once the lost holds and erasures have been repeated."""
-    from comity.api.gateway.files._storage.settings import RESTORED_S
-
     with exit_on_error(), _opened(config_path) as (_, place):
+        if keep_missing and erase_missing:
+            raise Misuse("expected at most one of --keep-missing and --erase-missing")
         if isinstance(place, Path) or _unconfirmed_restore(place) is None:
             click.echo("no restore awaits confirmation")
             return
-        place.set_setting(RESTORED_S, None)
+        from comity.api.gateway.files._transfer.backup import confirm_restore
+
+        count = confirm_restore(place, erase_missing=erase_missing if keep_missing or erase_missing else None)
     click.echo("confirmed: files expire again")
+    if count and erase_missing:
+        click.echo(f"{count} files are still served: the gateways delete the unheld ones at a start or within the hour")
+    elif count:
+        click.echo(f"{count} files that had left the bucket are kept")
 
 
 def _print(report: CopyReport, as_json: bool) -> None:

@@ -6,11 +6,12 @@ Whichever gateway runs the expiry deletes for all, so each announces its own tim
 from __future__ import annotations
 
 import json
+from collections.abc import Mapping
 from typing import NamedTuple
 
 from comity.api.gateway.config import AttachmentLimits
 from comity.api.gateway.files._storage.interfaces import Database
-from comity.api.gateway.files._storage.settings import set_setting
+from comity.api.gateway.files._storage.settings import set_default, set_setting
 
 _PREFIX = "retention "
 # A gateway that has been stopped for longer counts as retired.
@@ -31,9 +32,21 @@ def announce_retention(database: Database, gateway: str, retention: Retention, n
         set_setting(db, _PREFIX + gateway, json.dumps([now_s, *retention]))
 
 
-def announced_retentions(database: Database, now_s: int) -> dict[str, Retention]:
-    """Return the times of each gateway that is not retired, by its name."""
+def read_announcements(database: Database) -> dict[str, list[int]]:
+    """Return each gateway's last announcement: its time, and then the retention times."""
     with database.transaction() as db:
         rows = db.execute("SELECT name, value FROM settings WHERE name LIKE ?", (f"{_PREFIX}%",)).fetchall()
-    found = {name.removeprefix(_PREFIX): json.loads(value) for name, value in sorted(rows)}
+    return {name.removeprefix(_PREFIX): json.loads(value) for name, value in sorted(rows)}
+
+
+def restore_announcements(database: Database, announcements: Mapping[str, list[int]]) -> None:
+    """Add the announcements of the gateways that have made none in this database."""
+    with database.transaction() as db:
+        for gateway, announcement in announcements.items():
+            set_default(db, _PREFIX + gateway, json.dumps(announcement))
+
+
+def announced_retentions(database: Database, now_s: int) -> dict[str, Retention]:
+    """Return the times of each gateway that is not retired, by its name."""
+    found = read_announcements(database)
     return {name: Retention(*days) for name, (at_s, *days) in found.items() if now_s - at_s < _VALID_S}

@@ -5,8 +5,8 @@ directions can tell whether the database still has everything since the last run
 
 Guarantees: a file leaves the backup only if the database has recorded its deletion, and a database that was lost or
 rolled back changes nothing in the backup. A restore only adds to a database that has survived. Otherwise it needs the
-operator's consent, takes the files that a surviving bucket lacks as erased unless a hold covers them, and stops expiry
-until the operator confirms that the later holds have been placed again.
+operator's consent, and stops expiry until the operator confirms that the later holds have been placed again. It never
+takes a file for erased because the bucket lacks it: the operator decides.
 """
 
 from __future__ import annotations
@@ -23,6 +23,13 @@ from comity.api.gateway.files import _backup
 from comity.api.gateway.files._backup import CopyReport, Progress
 from comity.api.gateway.files._opening_log import OpeningLog
 from comity.api.gateway.files._storage.file_format import MAX_STORED_BYTES
+from comity.api.gateway.files._storage.missing_files import (
+    keep_missing,
+    missing_files,
+    record_missing,
+    subjects_of_missing,
+)
+from comity.api.gateway.files._storage.retention import read_announcements, restore_announcements
 from comity.api.gateway.files._storage.settings import BUCKET_PAIRED, IDENTITY, RESTORED_S
 from comity.api.gateway.files._storage.sqlite import SqliteDatabase
 from comity.api.gateway.files._transfer import records
@@ -39,8 +46,9 @@ from comity.ledger.errors import Misuse
 from comity.ledger.time_format import time_text
 
 _MANIFEST = "backup-of-shared-storage.json"
-# Set while a restore fills an empty bucket.
-_REFILLING = "refilling_bucket"
+# Set while a restore fills an empty bucket, or a database that is behind the backup.
+_RESTORING = "restoring"
+_NAMED_SUBJECTS = 20
 
 
 class _Manifest(NamedTuple):
@@ -53,6 +61,7 @@ class _Manifest(NamedTuple):
     began_s: int
     # Whether that bucket had every file of the backup.
     was_bucket_complete: bool = True
+    retentions: dict[str, list[int]] | None = None
 
     @property
     def setting(self) -> str:
@@ -85,7 +94,7 @@ def back_up(shared: SharedState, backup: Path, authority: str, progress: Progres
         closing(SourceFolder(backup, authority)) as saved,
     ):
         manifest = _read_manifest(backup) or _start(shared, backup)
-        if shared.setting(_REFILLING):
+        if shared.setting(_RESTORING):
             raise Misuse("a restore has not finished: run comity backup restore again")
         if not manifest.is_continued_by(shared):
             raise Misuse(
@@ -101,8 +110,13 @@ def back_up(shared: SharedState, backup: Path, authority: str, progress: Progres
                 _save_files(shared, saved, index, first_byte, report)
                 progress(first_byte + 1, len(FIRST_BYTES))
         report.databases = 1  # the shared one
-        identity = str(shared.setting(IDENTITY))
-        manifest = _Manifest(manifest.name, manifest.owner, identity, manifest.runs + 1, began_s, not report.lost)
+        manifest = manifest._replace(
+            identity=str(shared.setting(IDENTITY)),
+            runs=manifest.runs + 1,
+            began_s=began_s,
+            was_bucket_complete=not report.lost,
+            retentions=read_announcements(shared.database),
+        )
         shared.set_setting(manifest.setting, str(manifest.runs))
         _write_manifest(backup, manifest)
         replace_file(backup / _backup.COMPLETE, b"", PRIVATE_FILE_MODE)
@@ -193,18 +207,19 @@ def restore(
         with shared.database.transaction():
             if is_behind:
                 shared.set_setting(RESTORED_S, str(manifest.began_s))
-            if in_bucket is None:
-                shared.set_setting(_REFILLING, "yes")
+            if is_behind or in_bucket is None:
+                shared.set_setting(_RESTORING, "yes")
+            restore_announcements(shared.database, manifest.retentions or {})
             shared.set_setting(IDENTITY, identity)
             shared.set_setting(BUCKET_PAIRED, "yes")
         report = merge_records([saved], shared)
         shared.blobs.set_identity(identity)
         if is_behind and has_survived:
-            report.deletions += _record_later_deletions(saved, shared)
+            _record_missing_files(saved, shared)
         merge_files([saved], shared, report, progress)
         report.missing = _reconcile(shared)
         with shared.database.transaction():
-            shared.set_setting(_REFILLING, None)
+            shared.set_setting(_RESTORING, None)
             if is_behind:
                 shared.set_setting(manifest.setting, str(manifest.runs))
     return report
@@ -212,8 +227,7 @@ def restore(
 
 def _describe_loss(manifest: _Manifest, *, has_bucket: bool) -> str:
     files = (
-        "Files that the bucket no longer has will be recorded as erased; if any hold stands, they come back until "
-        "you confirm the restore, and the held ones stay"
+        "Files that the bucket no longer has will come back, and you decide whether to keep them"
         if has_bucket
         else "The bucket is new or has lost files, so files that were erased since then will come back"
     )
@@ -224,24 +238,42 @@ def _describe_loss(manifest: _Manifest, *, has_bucket: bool) -> str:
     )
 
 
-def _record_later_deletions(saved: SourceFolder, shared: SharedState) -> int:
-    """Record as deleted what has left the bucket since the backup, and return the number of such files.
-
-    A held file was lost rather than erased. Only a gateway can tell what a hold covers, so it decides.
-    """
-    count, now_s, may_be_held = 0, int(time.time()), shared.holds.open_requests() > 0
+def _record_missing_files(saved: SourceFolder, shared: SharedState) -> None:
     for first_byte in FIRST_BYTES:
-        in_backup = set(saved.hashes(first_byte))
-        known = in_backup | shared.indexed(first_byte)
-        for sha256 in known - set(shared.hashes(first_byte)) - shared.deleted(first_byte).keys():
-            if shared.blobs.is_quarantined(sha256):
-                continue
-            if may_be_held and sha256 in in_backup:
-                shared.index.defer_deletion(sha256, now_s)
-            else:
-                shared.index.delete(sha256, now_s)
-                count += 1
-    return count
+        known = set(saved.hashes(first_byte)) | shared.indexed(first_byte)
+        absent = known - set(shared.hashes(first_byte)) - shared.deleted(first_byte).keys()
+        record_missing(shared.database, (each for each in absent if not shared.blobs.is_quarantined(each)))
+
+
+def confirm_restore(shared: SharedState, *, erase_missing: bool | None) -> int:
+    """End the pause of expiry, and return how many files the restore found missing and nobody has erased since.
+
+    Raises Misuse if there are such files and `erase_missing` is None.
+    """
+    with shared.database.transaction():
+        if shared.setting(_RESTORING):
+            raise Misuse("a restore has not finished: run comity backup restore again")
+        missing = missing_files(shared.database)
+        if missing and erase_missing is None:
+            raise Misuse(describe_missing(shared))
+        if not erase_missing:
+            keep_missing(shared.database, missing)
+        shared.set_setting(RESTORED_S, None)
+    return len(missing)
+
+
+def describe_missing(shared: SharedState) -> str:
+    """Return the question about the files that a restore found missing, or an empty text if there are none."""
+    if not (count := len(missing_files(shared.database))):
+        return ""
+    subjects = subjects_of_missing(shared.database)
+    named = ", ".join(subjects[:_NAMED_SUBJECTS]) or "no known subject"
+    more = f" and {len(subjects) - _NAMED_SUBJECTS} more" if len(subjects) > _NAMED_SUBJECTS else ""
+    return (
+        f"{count} files had left the bucket since the backup (about {named}{more}). They were erased, expired or lost, "
+        "and are served again. Repeat the erasures and confirm with --keep-missing, or confirm with --erase-missing to "
+        "delete all that no hold covers"
+    )
 
 
 def _reconcile(shared: SharedState) -> list[str]:

@@ -357,7 +357,7 @@ def test_a_lost_database_is_restored_only_with_consent_and_nothing_expires_until
     if not has_bucket:
         lose("prefix")
     assert "started anew" in comity("backup", "attachments", "saved", status=2)
-    assert ("will come back" in comity("backup", "restore", "saved", status=2)) != has_bucket
+    assert ("you decide" in comity("backup", "restore", "saved", status=2)) == has_bucket
     assert "comity backup confirm" in comity("backup", "restore", "saved", "--accept-loss")
     assert state() == at_backup | ({"files": {A, B, C}} if has_bucket else {})
     assert list(faults()) == ["restore"]
@@ -366,30 +366,78 @@ def test_a_lost_database_is_restored_only_with_consent_and_nothing_expires_until
         shared.notices.load_cursor_key()
         assert (shared.store.subjects(sha(A)), shared.notices.cursor_key) == ({"UCR1"}, saved.cursor_key)
         assert shared.store.sweep(10**10) == 0
-        comity("backup", "confirm")
+        comity("backup", "confirm", "--keep-missing")
         assert shared.store.sweep(10**10) == (3 if has_bucket else 2)
     comity("backup", "attachments", "saved")
 
 
 @quick
-@pytest.mark.parametrize("is_held", [True, False])
-def test_what_left_the_bucket_before_the_database_was_lost_is_erased_unless_it_is_held(seaweed, shared, is_held):
+@pytest.mark.parametrize(
+    ("is_held", "choice", "kept"),
+    [(True, "--erase-missing", {A, C}), (False, "--erase-missing", {C}), (False, "--keep-missing", {A, B, C})],
+)
+def test_the_operator_decides_on_what_left_the_bucket_and_a_held_file_stays(seaweed, shared, is_held, choice, kept):
     with gateway() as one:
         one.put(A, about="UCR1")
         one.put(B, C, about="UCR2")
+        one.put(D, about="UCR3")
         if is_held:
             one.hold("UCR1")
         comity("backup", "attachments", "saved")
         one.erase(B)
+        one.erase(D)
     seaweed.client.delete_object(Bucket=shared.bucket.name, Key=str(path_of(shared.bucket.prefix, A)))
     lose("schema")
-    comity("backup", "restore", "saved", "--accept-loss")
+    assert "3 files had left the bucket" in comity("backup", "restore", "saved", "--accept-loss")
     comity("backup", "attachments", "saved", status=1)
-    assert (path_of("saved", A).exists(), state()["deleted"]) == (is_held, set() if is_held else {A, B})
+    with gateway() as one:
+        one.erase(D)
+        assert "2 files had left the bucket since the backup (about UCR1, UCR2)" in comity(
+            "backup", "confirm", status=2
+        )
+        comity("backup", "confirm", "--keep-missing", "--erase-missing", status=2)
+        assert one.store.sweep(1000) == 0
+        comity("backup", "confirm", choice)
+        one.store.sweep(1000, lambda sha256: is_held and "UCR1" in one.store.subjects(sha256))
+        assert one.store.sweep(1000) == 0  # after the lift
+    assert (state()["files"], state()["deleted"]) == (kept, {A, B, C, D} - kept)
+    comity("backup", "attachments", "saved")
+    lose("schema")
+    comity("backup", "restore", "saved", "--accept-loss")
     comity("backup", "confirm")
     with gateway() as one:
-        one.store.sweep(1000, lambda sha256: is_held and "UCR1" in one.store.subjects(sha256))
-    assert (state()["files"], state()["deleted"]) == (({A, C}, {B}) if is_held else ({C}, {A, B}))
+        assert (one.store.sweep(1000), one.state()["files"]) == (0, kept)
+
+
+def test_an_interrupted_restore_cannot_be_confirmed(histories, monkeypatch):
+    def fail(*_):
+        raise OSError("the disk has failed")
+
+    lose("schema")
+    with monkeypatch.context() as patched:
+        patched.setattr(backup, "merge_records", fail)
+        comity("backup", "restore", "saved", "--accept-loss", status=3)
+    assert "has not finished" in comity("backup", "confirm", status=2)
+    comity("backup", "restore", "saved", "--accept-loss")
+    comity("backup", "confirm", "--keep-missing")
+
+
+@quick
+def test_the_longest_retention_time_survives_a_restore():
+    short = CONFIG.read_text()
+    CONFIG.write_text(short.replace("[attachments]\n", "[attachments]\nenvelope_days = 3650\n"))
+    with gateway() as one:
+        one.put(A)
+    later_s = 2000 * 86_400
+    with gateway(now_s=later_s) as one:
+        one.store.announce_retention("gateway-2")
+    CONFIG.write_text(short)
+    comity("backup", "attachments", "saved")
+    lose("schema")
+    comity("backup", "restore", "saved", "--accept-loss")
+    comity("backup", "confirm")
+    with gateway(now_s=later_s) as two:
+        assert two.store.sweep(later_s) == 0
 
 
 def test_what_a_refilled_bucket_lacks_of_a_newer_backup_is_not_taken_for_erased(histories):

@@ -1,0 +1,34 @@
+"""The files that a restore found missing from the bucket. Nothing shows whether they were erased or lost.
+
+They are stored again, and listed until the operator decides. What is listed after the confirmation is to be erased.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from comity.api.gateway.files._storage.interfaces import Database
+
+_UNDECIDED = "missing_files WHERE NOT EXISTS (SELECT 1 FROM deleted WHERE deleted.sha256 = missing_files.sha256)"
+
+
+def record_missing(database: Database, hashes: Iterable[bytes]) -> None:
+    with database.transaction() as db:
+        db.executemany("INSERT INTO missing_files VALUES (?) ON CONFLICT DO NOTHING", [(each,) for each in hashes])
+
+
+def missing_files(database: Database) -> list[bytes]:
+    """Return the listed files that have not been erased since."""
+    with database.transaction() as db:
+        return [row[0] for row in db.execute(f"SELECT sha256 FROM {_UNDECIDED} ORDER BY sha256").fetchall()]
+
+
+def subjects_of_missing(database: Database) -> list[str]:
+    sql = f"SELECT DISTINCT subject FROM about WHERE sha256 IN (SELECT sha256 FROM {_UNDECIDED}) ORDER BY subject"
+    with database.transaction() as db:
+        return [row[0] for row in db.execute(sql).fetchall()]
+
+
+def keep_missing(database: Database, hashes: Iterable[bytes]) -> None:
+    with database.transaction() as db:
+        db.executemany("DELETE FROM missing_files WHERE sha256 = ?", [(each,) for each in hashes])
