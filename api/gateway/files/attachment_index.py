@@ -39,6 +39,8 @@ CREATE TABLE IF NOT EXISTS files (
 ) WITHOUT ROWID;
 CREATE INDEX IF NOT EXISTS files_age ON files (kind, stored_s);
 CREATE INDEX IF NOT EXISTS files_sender ON files (sender);
+CREATE TABLE IF NOT EXISTS lost_files (sha256 BLOB PRIMARY KEY, sender TEXT NOT NULL) WITHOUT ROWID;
+CREATE INDEX IF NOT EXISTS lost_files_sender ON lost_files (sender);
 CREATE TABLE IF NOT EXISTS unsettled (
     token BLOB PRIMARY KEY, sha256 BLOB NOT NULL, since_s INTEGER NOT NULL, sender TEXT NOT NULL,
     reserved_bytes INTEGER NOT NULL
@@ -52,6 +54,15 @@ CREATE TRIGGER IF NOT EXISTS count_removed AFTER DELETE ON files BEGIN {usage_ch
 {settings.TABLE}
 COMMIT;
 """
+_RECORD_LOSS = """
+INSERT INTO lost_files SELECT sha256, sender FROM files WHERE sha256 = ?
+ON CONFLICT (sha256) DO UPDATE SET sender = excluded.sender
+"""
+# A file that has been stored again has the sender of its new copy.
+_SENDERS = """(
+    SELECT sha256, sender FROM files UNION ALL
+    SELECT sha256, sender FROM lost_files l WHERE NOT EXISTS (SELECT 1 FROM files WHERE sha256 = l.sha256)
+) AS senders"""
 
 
 class IndexedFile(NamedTuple):
@@ -97,9 +108,8 @@ class AttachmentIndex:
         """Record that a file was deleted."""
         with self._database.transaction("deletions") as db:
             db.execute("INSERT INTO deleted VALUES (?, ?) ON CONFLICT DO NOTHING", (sha256, at_s))
-            db.execute("DELETE FROM about WHERE sha256 = ?", (sha256,))
-            db.execute("DELETE FROM files WHERE sha256 = ?", (sha256,))
-            db.execute("DELETE FROM pending_deletions WHERE sha256 = ?", (sha256,))
+            for table in ("about", "files", "lost_files", "pending_deletions"):
+                db.execute(f"DELETE FROM {table} WHERE sha256 = ?", (sha256,))
 
     def defer_deletion(self, sha256: bytes, at_s: int) -> None:
         """Record that a file is to be deleted as soon as no hold covers it."""
@@ -153,9 +163,11 @@ class AttachmentIndex:
             after = page[-1]
 
     def forget(self, hashes: Iterable[bytes]) -> None:
-        """Remove files that no longer exist from the index. Their subjects are retained."""
+        """Remove lost or damaged files from the index. Their subjects and senders stay, for holds and erasures."""
+        rows = [(sha256,) for sha256 in hashes]
         with self._database.transaction() as db:
-            db.executemany("DELETE FROM files WHERE sha256 = ?", ((sha256,) for sha256 in hashes))
+            db.executemany(_RECORD_LOSS, rows)
+            db.executemany("DELETE FROM files WHERE sha256 = ?", rows)
 
     def subjects(self, sha256: bytes) -> frozenset[str]:
         """Return the known subjects of a file."""
@@ -166,7 +178,11 @@ class AttachmentIndex:
         return [row[0] for row in self._rows("SELECT sha256 FROM about WHERE subject = ? ORDER BY sha256", subject)]
 
     def sent_by(self, sender: str) -> list[bytes]:
-        return [row[0] for row in self._rows("SELECT sha256 FROM files WHERE sender = ? ORDER BY sha256", sender)]
+        """Return the hashes of a sender's files, including lost and damaged ones."""
+        return [row[0] for row in self._rows(f"SELECT sha256 FROM {_SENDERS} WHERE sender = ? ORDER BY sha256", sender)]
+
+    def sender_of(self, sha256: bytes) -> str | None:
+        return next((row[0] for row in self._rows(f"SELECT sender FROM {_SENDERS} WHERE sha256 = ?", sha256)), None)
 
     def usage(self, sender: str = ALL_SENDERS) -> dict[str, _Usage]:
         """Return the totals of each kind that a sender has stored."""
@@ -224,9 +240,14 @@ class AttachmentIndex:
             found = settings.get_setting(db, settings.RECONCILED_S)
         return None if found is None else int(found)
 
-    def mark_reconciled(self, at_s: int) -> None:
+    def reconciled_database(self) -> str:
+        with self._database.transaction() as db:
+            return settings.get_setting(db, settings.RECONCILED_DATABASE) or ""
+
+    def mark_reconciled(self, at_s: int, database: str = "") -> None:
         with self._database.transaction() as db:
             settings.set_setting(db, settings.RECONCILED_S, str(at_s))
+            settings.set_setting(db, settings.RECONCILED_DATABASE, database)
 
 
 def _bounds(first_byte: int) -> tuple[bytes, bytes]:

@@ -309,8 +309,8 @@ class AttachmentService:
         """Return whether `subject` only uploaded the file, as a gate or an officer does, and it is about somebody
         else.
         """
-        entry = await self._find(sha256)
-        if entry is None or entry.by != subject or await self._access.roles_of(subject) & _FILE_SUBJECT_ROLES:
+        sender = await in_storage_thread(self.store.sender, sha256)
+        if sender != subject or await self._access.roles_of(subject) & _FILE_SUBJECT_ROLES:
             return False
         return await self._references.first_subject(sha256) is not None
 

@@ -25,6 +25,7 @@ from comity.api.attachments.envelope import parse_envelope
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, KINDS, TELEMETRY, AttachmentKind
 from comity.api.gateway.config import AttachmentLimits
 from comity.api.gateway.files._storage import file_format, folder
+from comity.api.gateway.files._storage.database_id import database_id
 from comity.api.gateway.files._storage.digest_cache import CHUNK_BYTES, DigestCache, chunk_digests
 from comity.api.gateway.files._storage.file_format import MAX_OVERHEAD_BYTES, MAX_STORED_BYTES
 from comity.api.gateway.files._storage.file_format import AttachmentInfo as AttachmentInfo
@@ -161,8 +162,12 @@ class AttachmentStore:
 
     def whose(self, sha256: bytes) -> frozenset[str]:
         """Return the known subjects of a file, together with its sender."""
-        row = self._index.find(sha256)
-        return self.subjects(sha256) | ({row.sender} if row is not None else frozenset())
+        sender = self.sender(sha256)
+        return self.subjects(sha256) | ({sender} if sender is not None else frozenset())
+
+    def sender(self, sha256: bytes) -> str | None:
+        """Return who uploaded a file, even if it has been lost or damaged since."""
+        return self._index.sender_of(sha256)
 
     # ---- content
 
@@ -362,15 +367,20 @@ class AttachmentStore:
 
     def is_reconciliation_due(self) -> bool:
         last_s = self._index.reconciled_s()
-        return last_s is None or abs(self._clock() - last_s) >= DAY_S
+        is_same_database = self._index.reconciled_database() == self._database_id()
+        return last_s is None or abs(self._clock() - last_s) >= DAY_S or not is_same_database
+
+    def _database_id(self) -> str:
+        return "" if self.shared is None else str(database_id(self.shared))
 
     def reconcile(self) -> Iterator[int]:
         """Compare the index with all stored files, which others may have added or removed. Yields after each 256th."""
+        database = self._database_id()
         for first_byte in range(256):
             for sha256 in self._index.hashes(first_byte).symmetric_difference(self._blobs.hashes(first_byte)):
                 self._settle(sha256)
             yield first_byte
-        self._index.mark_reconciled(int(self._clock()))
+        self._index.mark_reconciled(int(self._clock()), database)
 
     def _settle(self, sha256: bytes, token: bytes | None = None) -> bytes | None:
         """Make the index and the stored file agree, and return its content if it is intact."""

@@ -206,7 +206,7 @@ def backup_confirm(config_path: Path, keep_missing: bool, erase_missing: bool) -
         count = confirm_restore(place, erase_missing=erase_missing if keep_missing or erase_missing else None)
     click.echo("confirmed: files expire again")
     if count and erase_missing:
-        click.echo(f"{count} files are still served: the gateways delete the unheld ones at a start or within the hour")
+        click.echo(f"{count} files are still served: the gateways delete the unheld ones within the hour")
     elif count:
         click.echo(f"{count} files that had left the bucket are kept")
 

@@ -6,9 +6,9 @@ import hashlib
 
 from comity.api.gateway.files._storage.interfaces import Database
 
-# A physical copy has the same object ids, but runs on a server that started at another time.
+# A physical copy runs on a server that started at another time. A loaded dump has other object ids.
 _SELECT = """
-SELECT extract(epoch FROM pg_postmaster_start_time())::text, current_database()::text, current_schema()::text
+SELECT extract(epoch FROM pg_postmaster_start_time())::text, current_database()::text, 'files'::regclass::oid::text
 """
 _BYTES = 6  # a metric's float holds them exactly
 

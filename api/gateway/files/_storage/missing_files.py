@@ -24,7 +24,11 @@ def missing_files(database: Database) -> list[bytes]:
 
 
 def subjects_of_missing(database: Database) -> list[str]:
-    sql = f"SELECT DISTINCT subject FROM about WHERE sha256 IN (SELECT sha256 FROM {_UNDECIDED}) ORDER BY subject"
+    """Return the subjects of the listed files, and the senders of those that have none."""
+    sql = f"""
+        SELECT DISTINCT coalesce(subject, sender) FROM files LEFT JOIN about USING (sha256)
+        WHERE sha256 IN (SELECT sha256 FROM {_UNDECIDED}) ORDER BY 1
+    """
     with database.transaction() as db:
         return [row[0] for row in db.execute(sql).fetchall()]
 

@@ -31,6 +31,8 @@ CREATE TABLE files (
 );
 CREATE INDEX ON files (kind, stored_s, sha256);
 CREATE INDEX ON files (sender);
+CREATE TABLE lost_files (sha256 BYTEA PRIMARY KEY, sender TEXT NOT NULL);
+CREATE INDEX ON lost_files (sender);
 CREATE TABLE about (subject TEXT, sha256 BYTEA, PRIMARY KEY (subject, sha256));
 CREATE INDEX ON about (sha256);
 CREATE TABLE unsettled (

@@ -9,6 +9,8 @@ TABLE = "CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value TEXT 
 IDENTITY, BUCKET_PAIRED = "identity", "bucket_paired"
 # When the index was last compared with all stored files. Without it, the index may lack files.
 RECONCILED_S = "reconciled_s"
+# The `database_id` at that time. If it has changed, the database may have been rolled back.
+RECONCILED_DATABASE = "reconciled_database"
 # The time of the backup from which the database was restored, until the operator confirms that later holds are back.
 RESTORED_S = "restored_s"
 

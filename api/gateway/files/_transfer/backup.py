@@ -52,7 +52,7 @@ _NAMED_SUBJECTS = 20
 
 
 class _Manifest(NamedTuple):
-    """`runs` have finished. The last began at `began_s`, and read the bucket with this `identity`."""
+    """`runs` have finished. The last has everything before `began_s`, and read the bucket with this `identity`."""
 
     name: str
     owner: str
@@ -113,7 +113,8 @@ def back_up(shared: SharedState, backup: Path, authority: str, progress: Progres
         manifest = manifest._replace(
             identity=str(shared.setting(IDENTITY)),
             runs=manifest.runs + 1,
-            began_s=began_s,
+            # Until a restore is confirmed, the holds and erasures since its backup are still missing.
+            began_s=int(shared.setting(RESTORED_S) or began_s),
             was_bucket_complete=not report.lost,
             retentions=read_announcements(shared.database),
         )
@@ -267,10 +268,10 @@ def describe_missing(shared: SharedState) -> str:
     if not (count := len(missing_files(shared.database))):
         return ""
     subjects = subjects_of_missing(shared.database)
-    named = ", ".join(subjects[:_NAMED_SUBJECTS]) or "no known subject"
+    named = ", ".join(subjects[:_NAMED_SUBJECTS]) or "unknown subjects"
     more = f" and {len(subjects) - _NAMED_SUBJECTS} more" if len(subjects) > _NAMED_SUBJECTS else ""
     return (
-        f"{count} files had left the bucket since the backup (about {named}{more}). They were erased, expired or lost, "
+        f"{count} files had left the bucket since the backup (of {named}{more}). They were erased, expired or lost, "
         "and are served again. Repeat the erasures and confirm with --keep-missing, or confirm with --erase-missing to "
         "delete all that no hold covers"
     )

@@ -219,6 +219,31 @@ def test_changed_bytes_are_never_served_and_are_erased_with_the_file(site, damag
     assert (store.damaged, store._blobs.read(sha(data), 0, 1)) == (0, None)
 
 
+@pytest.mark.parametrize("is_damaged", [True, False])
+def test_a_lost_or_damaged_file_keeps_its_sender_for_holds_and_erasures(site, is_damaged):
+    store, data = site.open(), photo(1)
+    put(store, data)
+    if is_damaged:
+        store._blobs.write(sha(data), b"damaged")
+    else:
+        store._blobs.purge(sha(data))
+    assert (store.get(sha(data)), store.about(GATE), store.whose(sha(data))) == (None, [sha(data)], {GATE})
+    put(store, data, by=OTHER)
+    assert (store.about(GATE), store.whose(sha(data))) == ([], {OTHER})
+    store.delete(sha(data))
+    assert (store.about(GATE), store.whose(sha(data))) == ([], set())
+
+
+@only_shared
+def test_the_index_is_compared_with_the_bucket_after_the_database_has_restarted(site, postgres):
+    store = site.open()
+    store._index.mark_reconciled(site.now_s, store._database_id())
+    assert not store.is_reconciliation_due()
+    postgres.stop()
+    postgres.start()
+    assert store.is_reconciliation_due()
+
+
 @only_shared
 def test_an_erasure_leaves_no_version_in_the_bucket(site, seaweed):
     store, data, prefix = site.open(), photo(1), site.limits.shared.bucket.prefix
@@ -267,7 +292,7 @@ def test_reconciliation_finds_what_others_added_removed_or_brought_back(site):
     store._index.forget([sha(unknown)])
     site.now_s += DAY_S
     assert (store.is_reconciliation_due(), len(list(store.reconcile())), store.is_reconciliation_due()) == (1, 256, 0)
-    assert (store.about(GATE), store._blobs.read(sha(erased), 0, 1)) == ([sha(unknown)], None)
+    assert (store.about(GATE), store._blobs.read(sha(erased), 0, 1)) == (sorted(map(sha, (gone, unknown))), None)
 
 
 def test_a_deletion_that_was_checked_before_a_hold_is_not_recorded(site):

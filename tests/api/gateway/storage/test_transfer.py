@@ -379,7 +379,7 @@ def test_a_lost_database_is_restored_only_with_consent_and_nothing_expires_until
 def test_the_operator_decides_on_what_left_the_bucket_and_a_held_file_stays(seaweed, shared, is_held, choice, kept):
     with gateway() as one:
         one.put(A, about="UCR1")
-        one.put(B, C, about="UCR2")
+        one.put(B, C)
         one.put(D, about="UCR3")
         if is_held:
             one.hold("UCR1")
@@ -392,7 +392,7 @@ def test_the_operator_decides_on_what_left_the_bucket_and_a_held_file_stays(seaw
     comity("backup", "attachments", "saved", status=1)
     with gateway() as one:
         one.erase(D)
-        assert "2 files had left the bucket since the backup (about UCR1, UCR2)" in comity(
+        assert f"2 files had left the bucket since the backup (of UCR1, {GATE})" in comity(
             "backup", "confirm", status=2
         )
         comity("backup", "confirm", "--keep-missing", "--erase-missing", status=2)
@@ -407,6 +407,16 @@ def test_the_operator_decides_on_what_left_the_bucket_and_a_held_file_stays(seaw
     comity("backup", "confirm")
     with gateway() as one:
         assert (one.store.sweep(1000), one.state()["files"]) == (0, kept)
+
+
+def test_a_backup_before_the_confirmation_still_dates_the_loss_from_the_restored_one(histories):
+    manifest = Path("saved/backup-of-shared-storage.json")
+    manifest.write_text(json.dumps(json.loads(manifest.read_text()) | {"began_s": 86_400}))
+    lose("schema")
+    comity("backup", "restore", "saved", "--accept-loss")
+    comity("backup", "attachments", "saved", status=1)
+    lose("schema")
+    assert "since the backup of 1970-01-02" in comity("backup", "restore", "saved", status=2)
 
 
 def test_an_interrupted_restore_cannot_be_confirmed(histories, monkeypatch):
