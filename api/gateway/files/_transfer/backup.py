@@ -197,14 +197,16 @@ def restore(
     with locked_folder(backup, authority) as saved:
         records.check_signed(saved, authority)
         in_bucket = shared.blobs.identity()
-        if in_bucket not in (None, manifest.identity, shared.setting(IDENTITY)):
+        is_behind = not manifest.is_continued_by(shared)
+        # A database that has survived takes only its own bucket, and never that of a restore drill.
+        is_refilled = is_behind and _lineage(in_bucket or "") == _lineage(manifest.identity)
+        if in_bucket not in (None, manifest.identity, shared.setting(IDENTITY)) and not is_refilled:
             raise Misuse("the bucket belongs neither to this backup nor to this database: name that one, or a new one")
         has_survived = in_bucket == manifest.identity and manifest.was_bucket_complete
-        is_behind = not manifest.is_continued_by(shared)
         if is_behind and not accept_loss:
             raise Misuse(_describe_loss(manifest, has_bucket=has_survived))
         # A refilled bucket gets a new identity: the files that it lacks, and another backup has, were not erased.
-        identity = in_bucket or secrets.token_hex(16)
+        identity = in_bucket or f"{_lineage(manifest.identity)}.{secrets.token_hex(12)}"
         with shared.database.transaction():
             if is_behind:
                 shared.set_setting(RESTORED_S, str(manifest.began_s))
@@ -224,6 +226,11 @@ def restore(
             if is_behind:
                 shared.set_setting(manifest.setting, str(manifest.runs))
     return report
+
+
+def _lineage(identity: str) -> str:
+    """Return the part of an identity that a bucket shares with those that were refilled from its backups."""
+    return identity.partition(".")[0]
 
 
 def _describe_loss(manifest: _Manifest, *, has_bucket: bool) -> str:

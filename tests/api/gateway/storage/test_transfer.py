@@ -463,6 +463,37 @@ def test_what_a_refilled_bucket_lacks_of_a_newer_backup_is_not_taken_for_erased(
     assert state() == histories[1]
 
 
+def test_the_same_backup_restores_the_database_after_it_has_refilled_the_bucket(histories):
+    lose("prefix")
+    comity("backup", "restore", "saved", status=1)
+    lose("schema")
+    assert "will come back" in comity("backup", "restore", "saved", status=2)
+    comity("backup", "restore", "saved", "--accept-loss")
+    comity("backup", "confirm")
+    assert (state(), faults()) == (histories[0], {})
+
+
+def test_a_surviving_database_is_not_paired_with_the_bucket_of_a_restore_drill(histories):
+    live = CONFIG.read_text()
+    lose("schema")
+    lose("prefix")
+    comity("backup", "restore", "saved", "--accept-loss")
+    CONFIG.write_text(live)
+    lose("prefix")
+    assert "belongs neither" in comity("backup", "restore", "saved", "--accept-loss", status=2)
+    CONFIG.write_text(live)
+    assert (state(), faults()) == (histories[1], {})
+
+
+def test_the_bucket_of_unrelated_storage_is_refused(histories):
+    lose("schema")
+    lose("prefix")
+    with gateway() as other:
+        other.put(C)
+    lose("schema")
+    assert "belongs neither" in comity("backup", "restore", "saved", "--accept-loss", status=2)
+
+
 def test_a_file_that_the_bucket_has_lost_fails_the_backup_and_is_restored(histories, seaweed, shared):
     seaweed.client.delete_object(Bucket=shared.bucket.name, Key=str(path_of(shared.bucket.prefix, A)))
     assert comity("backup", "attachments", "saved", "--json", status=1)["lost"] == [sha(A).hex()]
