@@ -130,6 +130,7 @@ _LABELS = {
     "OPEN_MAX": "open erasure requests",
     "REQUESTS_MAX": "open requests",
     "HEAD_MAX_BYTES": "request head",
+    "_PIPELINED_MAX": "pipelined requests on a connection",
     "UPLOADS_PER_PARTICIPANT_MAX": "uploads of one participant",
     "_DOWNLOADS_PER_PARTICIPANT_MAX": "downloads of one participant",
     "MAX_UNDER_WAY": "under way at once",

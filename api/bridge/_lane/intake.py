@@ -145,9 +145,11 @@ class ReadingServer(uvicorn.Server):
 
     def __init__(self, app: Starlette, host: str, port: int) -> None:
         """Bind the listening socket. Raises OSError if the address is unavailable."""
-        super().__init__(
-            uvicorn.Config(app, log_config=None, access_log=False, lifespan="off", timeout_graceful_shutdown=2)
+        # With httptools, which uvicorn prefers if it is installed, request heads and pipelines have no limit.
+        config = uvicorn.Config(
+            app, http="h11", log_config=None, access_log=False, lifespan="off", timeout_graceful_shutdown=2
         )
+        super().__init__(config)
         self._socket = socket.create_server((host, port), family=socket.AF_INET6 if ":" in host else socket.AF_INET)
         self.port = int(self._socket.getsockname()[1])
 

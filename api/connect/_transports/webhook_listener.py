@@ -40,6 +40,7 @@ class WebhookListener:
         config = uvicorn.Config(
             Starlette(routes=[Route("/{path:path}", self._receive, methods=["POST"])]),
             loop="asyncio",
+            http="h11",  # with httptools, request heads and pipelines have no limit
             lifespan="off",
             log_config=None,
             access_log=False,

@@ -2,7 +2,8 @@
 
 uvicorn only closes connections that are idle between requests. This module also closes a connection if its request head
 takes longer than `HEAD_TIMEOUT_S` or exceeds `HEAD_MAX_BYTES`, or if the client reads nothing for `STALLED_TIMEOUT_S`.
-Such a connection would otherwise hold a request or stream slot indefinitely.
+Such a connection would otherwise hold a request or stream slot indefinitely. It also closes one with too many pipelined
+requests, which uvicorn would queue without limit.
 
 Guarantees: a slow client that keeps reading or sending a body is not disconnected here; bodies have their own limits
 (`api.gateway.routes.common`). At the connection limit, the address with the most connections loses one that has no
@@ -12,8 +13,9 @@ admitted request, so a flood displaces only itself.
 from __future__ import annotations
 
 import asyncio
+from collections import deque
 
-from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
+from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol, RequestResponseCycle
 
 from comity.api.gateway._access.capacity import address_group
 from comity.api.gateway._server.admission import ADMITTED
@@ -21,6 +23,7 @@ from comity.api.gateway._server.admission import ADMITTED
 HEAD_MAX_BYTES = 64 * 1024
 HEAD_TIMEOUT_S = 30.0
 STALLED_TIMEOUT_S = 60.0
+_PIPELINED_MAX = 128
 
 
 class ConnectionTable:
@@ -44,7 +47,7 @@ class ConnectionTable:
             largest_first = sorted(self._by_address.values(), key=len, reverse=True)
             victim = next((each for held in largest_first for each in held if not each.is_admitted), connection)
             self.remove(victim)
-            victim.transport.abort()
+            victim._abort()
 
     def remove(self, connection: BoundedConnection) -> None:
         held = self._by_address.get(connection.address, {})
@@ -56,7 +59,7 @@ class ConnectionTable:
 
 
 class BoundedConnection(HttpToolsProtocol):
-    """An HTTP connection with limits on its head, its idle time and its unread output."""
+    """An HTTP connection with limits on its head, its idle time, its unanswered requests and its unread output."""
 
     _table: ConnectionTable | None = None
     address = ""
@@ -67,6 +70,8 @@ class BoundedConnection(HttpToolsProtocol):
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
         super().connection_made(transport)
+        # The first is running. uvicorn's `cycle` is the last, so it overlooks the running one of a pipeline.
+        self._unanswered: deque[RequestResponseCycle] = deque()
         self._head_timer = self.loop.call_later(HEAD_TIMEOUT_S, transport.close)
         self.address = address_group(self.client[0]) if self.client else ""
         if self._table is not None:
@@ -75,14 +80,25 @@ class BoundedConnection(HttpToolsProtocol):
     @property
     def is_admitted(self) -> bool:
         """Whether a request that holds one of the gateway's slots is running."""
-        return self._is_responding() and ADMITTED in self.cycle.scope.get("state", ())
+        return self._is_responding() and ADMITTED in self._unanswered[0].scope.get("state", ())
 
     def connection_lost(self, exc: Exception | None) -> None:
         if self._table is not None:
             self._table.remove(self)
         self._stop_head_timer()
+        self._notify_disconnected()
         self.resume_writing()
         super().connection_lost(exc)
+
+    def _abort(self) -> None:
+        # At once, because the request may write before `connection_lost` is called.
+        self._notify_disconnected()
+        self.transport.abort()
+
+    def _notify_disconnected(self) -> None:
+        if self._unanswered:
+            self._unanswered[0].disconnected = True
+            self._unanswered[0].message_event.set()
 
     # ---- input
 
@@ -101,12 +117,18 @@ class BoundedConnection(HttpToolsProtocol):
             self._head_timer = self.loop.call_later(HEAD_TIMEOUT_S, self.transport.close)
 
     def _is_responding(self) -> bool:
-        return self.cycle is not None and not self.cycle.response_complete
+        return bool(self._unanswered)
 
     def on_headers_complete(self) -> None:
         self._in_head = False
         self._stop_head_timer()
+        if len(self._unanswered) >= _PIPELINED_MAX:
+            self._abort()
+            return
+        previous = self.cycle
         super().on_headers_complete()
+        if self.cycle is not previous:  # a WebSocket handshake has none
+            self._unanswered.append(self.cycle)
         if self._table is not None and not self.transport.is_closing():
             self._table.touch(self)
 
@@ -120,6 +142,10 @@ class BoundedConnection(HttpToolsProtocol):
             self._head_timer = None
 
     # ---- output
+
+    def on_response_complete(self) -> None:
+        self._unanswered.popleft()
+        super().on_response_complete()
 
     def pause_writing(self) -> None:
         super().pause_writing()
@@ -138,6 +164,6 @@ class BoundedConnection(HttpToolsProtocol):
     def _check_stalled(self, before_bytes: int) -> None:
         """Abort the connection if its write buffer has not shrunk, because the client has stopped reading."""
         if self.transport.get_write_buffer_size() >= before_bytes:
-            self.transport.abort()
+            self._abort()
         else:
             self._schedule_stall_check()

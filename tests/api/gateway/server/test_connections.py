@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import socket
 from collections.abc import Awaitable, Callable
+from contextlib import closing, suppress
 
 import pytest
 import uvloop
@@ -16,6 +17,7 @@ from tests.api.fakes import ORIGIN, FakeLedger, FakeValidator
 
 ALIVE = b"GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n"
 LONG = b"GET /openapi.json HTTP/1.1\r\nhost: a\r\n\r\n"
+STATUS = b"GET /v1/status HTTP/1.1\r\nhost: a\r\n\r\n"
 PATIENCE_S = 60
 
 
@@ -105,32 +107,81 @@ def test_a_client_that_never_completes_a_request_is_disconnected(
     run(test)
 
 
+async def _poll_until(port: int, status: bytes) -> None:
+    reader, writer = await asyncio.open_connection("127.0.0.1", port)
+    with closing(writer):
+        writer.write(STATUS)
+        while await _status(reader) != status:
+            await asyncio.sleep(0.02)
+            writer.write(STATUS)
+
+
+async def _send_without_reading(port: int, requests: bytes) -> socket.socket:
+    loop, sock = asyncio.get_running_loop(), socket.socket()
+    sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+    sock.setblocking(False)
+    await loop.sock_connect(sock, ("127.0.0.1", port))
+    await loop.sock_sendall(sock, requests)
+    return sock
+
+
 def test_a_client_that_never_reads_does_not_block_others(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(connections, "STALLED_TIMEOUT_S", 0.5)
-    monkeypatch.setattr(http, "REQUESTS_MAX", 2)
+    monkeypatch.setattr(connections, "STALLED_TIMEOUT_S", 0.2)
+    monkeypatch.setattr(http, "REQUESTS_MAX", 1)
+    check_stalled = connections.BoundedConnection._check_stalled
 
     async def test(port: int) -> None:
-        loop = asyncio.get_running_loop()
-        silent = []
+        stalled = asyncio.Event()
+
+        def postpone(connection, before_bytes):
+            if connection.transport.get_write_buffer_size() >= before_bytes:
+                stalled.set()
+            connection._schedule_stall_check()
+
+        # The client stays connected until its slot has been seen taken, however slow the machine is.
+        monkeypatch.setattr(connections.BoundedConnection, "_check_stalled", postpone)
+        with await _send_without_reading(port, LONG * 100):
+            await stalled.wait()
+            await _poll_until(port, b"429")
+            monkeypatch.setattr(connections.BoundedConnection, "_check_stalled", check_stalled)
+            await _poll_until(port, b"200")
+
+    run(test)
+
+
+def test_a_running_request_keeps_its_connection_and_learns_of_its_loss_with_another_pipelined(
+    run: Run, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def test(port: int) -> None:
+        started, ended, opened = asyncio.Event(), asyncio.Event(), []
+
+        async def stream(self, scope, receive, send):
+            started.set()
+            while (await receive())["type"] != "http.disconnect":
+                pass
+            ended.set()
+
+        monkeypatch.setattr(http.FastPathMiddleware, "__call__", stream)
+        monkeypatch.setattr(connections.ConnectionTable, "touch", lambda _, connection: opened.append(connection))
+        with await _send_without_reading(port, STATUS + ALIVE):
+            await started.wait()
+            assert opened[0].is_admitted
+        await ended.wait()
+
+    run(test)
+
+
+@pytest.mark.parametrize(("extra", "is_served"), [(0, True), (1, False)])
+def test_pipelined_requests_are_limited(run: Run, extra: int, is_served: bool) -> None:
+    async def test(port: int) -> None:
         reader, writer = await asyncio.open_connection("127.0.0.1", port)
-        status = b""
-        turned_away = False
-        while not turned_away or status != b"200":
-            # Retry, in case a busy machine disconnected those clients before the next request.
-            for _ in range(0 if turned_away or status == b"429" else 2):
-                sock = socket.socket()
-                sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-                sock.setblocking(False)
-                await loop.sock_connect(sock, ("127.0.0.1", port))
-                await loop.sock_sendall(sock, LONG * 100)
-                silent.append(sock)
-            writer.write(b"GET /v1/status HTTP/1.1\r\nhost: a\r\n\r\n")
-            status = await _status(reader)
-            turned_away = turned_away or status == b"429"
-            await asyncio.sleep(0.02)
-        writer.close()
-        for sock in silent:
-            sock.close()
+        count, answered = connections._PIPELINED_MAX + extra, 0
+        with closing(writer), suppress(ConnectionError, asyncio.IncompleteReadError):
+            for _ in range(2):  # answered requests do not count
+                writer.write(ALIVE * count)
+                for _ in range(count):
+                    answered += await _status(reader) == b"200"
+        assert answered == (2 * count if is_served else 0)
 
     run(test)
 
@@ -140,11 +191,7 @@ def test_a_slow_reader_gets_the_complete_response(run: Run, monkeypatch: pytest.
 
     async def test(port: int) -> None:
         loop = asyncio.get_running_loop()
-        with socket.socket() as sock:
-            sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-            sock.setblocking(False)
-            await loop.sock_connect(sock, ("127.0.0.1", port))
-            await loop.sock_sendall(sock, LONG * 20 + ALIVE)
+        with await _send_without_reading(port, LONG * 20 + ALIVE) as sock:
             tail = b""
             while b'"alive"' not in tail:
                 piece = await loop.sock_recv(sock, 65536)
