@@ -218,15 +218,15 @@ class Connector:
             self._start(_DECISIONS, _WhenCaughtUp(decider, following))
 
     def _is_settled(self) -> bool:
-        """Return whether all workers are idle."""
+        """Return whether every worker has found nothing to do since the last work of any."""
         working = [each for each in self._workers.values() if each.failures < _ONCE_FAILURES]
-        if any(isinstance(each.part, FolderReader) and each.part.is_settling for each in working):
-            return False
+        # Read first, so that work which ends meanwhile is not overlooked.
+        idle_since_s = min((each.idle_since_s for each in working), default=math.inf)
         since_s = max(each.worked_s for each in self._workers.values())
         for each in working:
             if isinstance(each.part, LedgerWorker):
                 since_s = max(since_s, each.part.caught_up_s or math.inf)
-        return all(each.idle_since_s > since_s for each in working)
+        return idle_since_s > since_s
 
     def _stop_workers(self) -> None:
         self._stopping.set()

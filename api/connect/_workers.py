@@ -17,6 +17,7 @@ from comity.api.connect._review import Progress, replay
 from comity.api.connect._session import Session
 from comity.api.connect._status import record_trouble
 from comity.api.connect._store import Store
+from comity.api.connect._transports.folder_reader import FolderReader
 from comity.api.formats.errors import MissingExtraError
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.token import KeyUnavailable
@@ -37,7 +38,10 @@ class Part(Protocol):
 
 
 class Worker(threading.Thread):
-    """`on_work` is called after each step that did something. `idle_since_s` is when the last empty step began."""
+    """Repeats the step of one part. `on_work` is called after each step that did something.
+
+    `idle_since_s` is when the last empty step began, or 0 if that step left a file to be taken soon.
+    """
 
     def __init__(
         self, name: str, part: Part, store: Store, stopping: threading.Event, poll_s: float, on_work: Callable[[], None]
@@ -79,7 +83,8 @@ class Worker(threading.Thread):
             self.worked_s = time.monotonic()
             self._on_work()
         else:
-            self.idle_since_s = began_s
+            is_waiting = isinstance(self.part, FolderReader) and self.part.is_settling
+            self.idle_since_s = 0.0 if is_waiting else began_s
             self._wake.wait(self._poll_s)
 
     def _fail(self, error: Exception) -> None:

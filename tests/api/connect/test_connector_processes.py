@@ -25,6 +25,7 @@ from cloudevents.core.v1.event import CloudEvent
 from prometheus_client.parser import text_string_to_metric_families
 
 from comity.api.client.http import Client
+from comity.api.connect._transports.folder_reader import FolderReader
 from comity.contracts.proofs.certificate_check import check_certificate
 from comity.nodes.cli import comity
 from comity.nodes.demo._national_systems import ChineseSystem, KazakhSystem
@@ -379,6 +380,21 @@ def names_and_rights_are_checked(world, broker, tmp_path):
         assert world.connector(tmp_path / "typo", KZ_SYSTEM, typo).once(status=3)["typo"]["done"] == 0
         done = world.connector(tmp_path / "typo", KZ_SYSTEM, f"{typo}create_queue = true").once()["typo"]["done"]
         assert channel.queue_declare("ledgr", passive=True).method.message_count == done > 0
+
+
+def test_a_single_run_decides_a_file_that_is_taken_while_all_else_is_idle(world, tmp_path, monkeypatch):
+    home = world.connector(tmp_path, KZ_SYSTEM, '[in.system]\nfolder = "in"\nsettle_s = 2\n')
+    ucr = world.lodged()[0]
+    home.once()
+    store = FolderReader._store
+
+    def store_on_a_slow_disk(reader, taken):
+        time.sleep(1)
+        store(reader, taken)
+
+    monkeypatch.setattr(FolderReader, "_store", store_on_a_slow_disk)
+    home.drop("register.json", decision("register", ucr))
+    assert home.once()["system"]["done"] == 1
 
 
 def test_a_lost_or_restored_data_folder_is_noticed_and_now_does_not_move(world, tmp_path):
