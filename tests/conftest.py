@@ -6,6 +6,7 @@ import gc
 import os
 
 import pytest
+import structlog
 from hypothesis import HealthCheck, settings
 
 from comity.nodes.provisioning import rehearsal_network
@@ -40,3 +41,11 @@ def pytest_collection():
         gc.freeze()
         gc.set_threshold(10_000)
         gc.enable()
+
+
+@pytest.fixture(autouse=True)
+def restore_log_settings():
+    """Keep the log level that one test sets from hiding the lines that the next one expects."""
+    before = structlog.get_config()
+    yield
+    structlog.configure(**before)

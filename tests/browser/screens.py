@@ -218,6 +218,7 @@ def dialogs_and_files(computers: Computers, corridor: Corridor) -> Iterator[tupl
     expect(page.locator(".goods-row.faulty")).to_be_visible()
     yield "lodge-faulty", page
     upload(page, "#import", "wheat.xml", (EXAMPLES / "wheat-r055.xml").read_bytes())
+    expect(page.locator(".goods-row.faulty")).to_have_count(0)
     page.click("[data-details]")
     page.fill("[name$='quantities.0.amount']", "33")
     page.select_option("[name$='quantities.0.unit']", "TNE")

@@ -191,6 +191,7 @@ def test_a_warning_and_a_refusal_of_the_importer_are_shown_in_the_readers_langua
 def test_the_quantities_and_gross_mass_of_a_national_file_are_corrected_in_the_goods_table(corridor, computers):
     page = computers.enter(corridor, "declarant", CN, link={"to": "lodge"}, language="ru")
     upload(page, "#import", "export.xml", (EXAMPLES / "cn-export.xml").read_bytes())
+    expect(page.locator("main")).to_contain_text("export.xml")  # the blank form has the same cells
     amount, gross = (f"[name='content.goods.0.{path}']" for path in ("quantities.0.amount", "gross_mass_g"))
     page.fill(amount, "1.234")
     ucr = f"CN26-MEASURES-{corridor.serial()}"
