@@ -188,6 +188,9 @@ class MqttListener:
         return len(self._losses_s) == _TAKEOVER_LOSSES and time.monotonic() - self._losses_s[0] < _TAKEOVER_WINDOW_S
 
     def _report_loss(self, connection: BrokerConnection) -> None:
+        if connection.refusal and not connection.taken_over:
+            self._report_fault(connection.refusal)
+            return
         self._losses_s.append(time.monotonic())
         if connection.taken_over or self._is_flapping():
             client_id = self._broker.client_id if self._keep_session else self._broker.clean_client_id

@@ -102,8 +102,11 @@ class BrokerConnection:
         self.version = broker.version
         self.session_present = False
         self.taken_over = False
+        # Why the broker refused the latest command, if it did. Some brokers then close the connection.
+        self.refusal = ""
         self.ended = threading.Event()
         self._broker = broker
+        self._command_topic = ""
         self._connack: queue.Queue[ReasonCode | None] = queue.Queue()
         self._pubacks: queue.Queue[tuple[int, ReasonCode]] = queue.Queue()
         self._client = Client(
@@ -116,7 +119,7 @@ class BrokerConnection:
         )
         self._client.on_connect = self._on_connect
         self._client.on_disconnect = self._on_disconnect
-        self._client.on_publish = lambda _, __, packet_id, reason, ___: self._pubacks.put((packet_id, reason))
+        self._client.on_publish = self._on_publish
         self._client.on_message = on_message
         try:
             self._open(keep_session, timeout_s)
@@ -168,6 +171,11 @@ class BrokerConnection:
         self.session_present = flags.session_present
         self._connack.put(reason)
 
+    def _on_publish(self, _: Client, __: Any, packet_id: int, reason: ReasonCode, ___: Any) -> None:
+        # Set in the network thread, so that it is known before `ended` is set.
+        self.refusal = f"refused the message to {self._command_topic}: {reason}" if reason.is_failure else ""
+        self._pubacks.put((packet_id, reason))
+
     def _on_disconnect(self, _: Client, __: Any, ___: Any, reason: ReasonCode, ____: Any) -> None:
         self.taken_over |= reason.value == _TAKEN_OVER
         self._connack.put(None)
@@ -192,6 +200,7 @@ class BrokerConnection:
             # A command that waits for an offline subscriber must not take effect later.
             properties = Properties(PacketTypes.PUBLISH)  # type: ignore[no-untyped-call]
             properties.MessageExpiryInterval = math.ceil(timeout_s)
+        self._command_topic = topic
         sent = self._client.publish(topic, payload, qos=1, properties=properties)
         try:
             while (answer := self._pubacks.get(timeout=timeout_s))[0] != sent.mid:
@@ -201,7 +210,7 @@ class BrokerConnection:
         if answer[1].value == _NO_SUBSCRIBERS:
             raise BrokerRefused(f"has no subscriber to {topic}")
         if answer[1].is_failure:
-            raise BrokerRefused(f"refused the message to {topic}: {answer[1]}")
+            raise BrokerRefused(self.refusal)
 
     def close(self) -> None:
         self._client.disconnect()

@@ -71,6 +71,29 @@ def test_a_command_counts_only_if_the_broker_passes_it_on(tmp_path: Path) -> Non
             assert lane.heard.get(timeout=PATIENCE_S)[0].payload == b"open"
 
 
+def test_a_broker_that_hangs_up_after_a_refusal_is_not_blamed_on_the_client_id() -> None:
+    """Mosquitto 2.0.11 does this when its access list denies a message."""
+
+    def refuse(server: socket.socket) -> None:
+        for _ in range(rounds):
+            with server.accept()[0] as client:
+                client.recv(200)
+                client.sendall(bytes([0x20, 3, 0, 0, 0]))  # MQTT 5.0, 3.2: CONNACK
+                client.sendall(bytes([0x90, 4, *client.recv(200)[2:4], 0, 1]))  # 3.9: SUBACK
+                packet_id = client.recv(200).partition(b"barrier/2")[2][:2]
+                client.sendall(bytes([0x40, 3, *packet_id, 0x87]))  # 3.4: PUBACK, not authorized
+
+    rounds, refusal = 4, "refused the message to barrier/2: Not authorized"
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        threading.Thread(target=refuse, args=(server,), daemon=True).start()
+        with listening(Broker("127.0.0.1", server.getsockname()[1], "x"), keep_session=False) as lane:
+            for _ in range(rounds):
+                while not (text := lane.said.get(timeout=PATIENCE_S)).endswith(": connected"):
+                    assert refusal in text
+                with pytest.raises(BrokerRefused, match=refusal):
+                    lane.listener.publish("barrier/2", b"open", timeout_s=PATIENCE_S)
+
+
 def test_a_session_of_version_3_resumes_with_5_and_a_lost_one_is_reported(tmp_path: Path) -> None:
     with mosquitto(tmp_path) as server:
         with listening(replace(server.broker, version="3.1.1")) as before:

@@ -1,0 +1,20 @@
+"""When a lane sends the alert about its vehicle again."""
+
+from __future__ import annotations
+
+from comity.api.bridge._lane.alerter import LaneAlerter
+from comity.api.bridge._lane.passage import LaneReadings
+from comity.api.bridge._lane.presence import Passage
+from comity.api.bridge.alerts import Halt
+
+
+async def test_a_changed_cause_is_sent_within_seconds_and_an_unchanged_one_every_half_minute():
+    sent = []
+
+    async def publish(lane, alert):
+        sent.append((second, alert.detail))
+
+    alerter, passage = LaneAlerter("2", 0, lambda text: None, publish), Passage(0, LaneReadings("fleet/1"))
+    for second in range(1, 40):
+        await alerter.halted(passage, Halt("barrier", "not connected" if second == 1 else "refused"), second * 1000)
+    assert sent == [(1, "not connected"), (6, "refused"), (36, "refused")]
