@@ -16,7 +16,7 @@ from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS
 from comity.api.attachments.sealing import seal_content
 from comity.api.gateway._server import serve
-from comity.api.gateway.config import AttachmentLimits, GatewayConfig, ValidatorEndpoint
+from comity.api.gateway.config import AttachmentLimits, GatewayConfig, RequestLimits, ValidatorEndpoint
 from comity.api.gateway.core import Gateway
 from comity.api.problems import code_of
 from comity.contracts.declaration.private_fields import every_private_field
@@ -162,6 +162,7 @@ class Corridor:
             authority,
             ORIGIN,
             tuple(ValidatorEndpoint(each.name, "127.0.0.1", each.port) for each in self._validators),
+            limits=RequestLimits(request_timeout_ms=30_000),  # a stalled test loop also stalls the fake validators
             attachments=AttachmentLimits(self.directory / name, **(limits or {})),
             **{"envelope_keys": (PRIVATE_KEYS[authority],), **settings},
         )

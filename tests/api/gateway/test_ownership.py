@@ -84,4 +84,5 @@ async def test_nothing_is_listed_for_erasure_while_the_validators_cannot_say_who
     await evidence(corridor, home)
     corridor.record(*BORROWERS[PHOTO](hashlib.sha256(PICTURE).digest()))
     validators[0].indexed = 1
+    home.gateway.pool._request_timeout_s = 2
     assert problem(await home.get(KZ_OFFICER, f"/v1/attachments?about={MRNS[1]}")) == (503, "index_incomplete")
