@@ -10,6 +10,7 @@ import structlog
 from hypothesis import HealthCheck, settings
 
 from comity.nodes.provisioning import rehearsal_network
+from tests.waiting import scaled
 
 pytest_plugins = ["tests.policy"]
 LOWEST_PORT = 10_000
@@ -21,6 +22,11 @@ settings.register_profile(
 )
 settings.register_profile("soak", parent=settings.get_profile("default"), max_examples=2000, derandomize=False)
 settings.load_profile(os.environ.get("COMITY_HYPOTHESIS_PROFILE", "default"))
+
+
+def pytest_addoption(parser):
+    """Give pytest's limit for one test a default that scales, which pyproject.toml cannot express."""
+    parser.addini("faulthandler_timeout", "seconds after which a test counts as hanging", default=scaled(480))
 
 
 def pytest_configure():

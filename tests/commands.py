@@ -1,0 +1,22 @@
+"""Runs the command line in this process."""
+
+from __future__ import annotations
+
+from click.testing import CliRunner, Result
+
+from comity.nodes.cli import comity
+
+__all__ = ["Result", "run_command"]
+
+
+def run_command(*arguments, command=comity, input=None, status=None) -> Result:
+    """Run `comity`, or another click `command`, with `input` as its standard input. Check its exit `status` if given.
+
+    An unhandled exception is raised, so that a bug does not look like a refusal with status 1.
+    """
+    words = [str(argument) for argument in arguments]
+    result = CliRunner(catch_exceptions=False).invoke(command, words, input=input)
+    assert status in (None, result.exit_code), (
+        f"{words}: expected status {status}, got {result.exit_code}\n{result.output}"
+    )
+    return result
