@@ -8,6 +8,8 @@ counts itself only afterwards).
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from comity.consensus._host import LeaderHost
 from comity.consensus.configuration import (
     LEAVE_JOINT,
@@ -69,7 +71,8 @@ class Leadership:
         "transferee",
     )
 
-    def __init__(self, raft: LeaderHost) -> None:
+    def __init__(self, raft: LeaderHost, voted: Iterable[str] = ()) -> None:
+        """`voted` names the members whose votes elected us."""
         config = raft.config
         self._raft = raft
         self._tick = 0
@@ -88,6 +91,11 @@ class Leadership:
         # The `match` indexes in the form that the commit rule takes, including our own persisted index.
         self._match: dict[str, int] = {raft.id: raft.log.stable_index}
         self._update_followers(heard_tick=-1)
+        # Votes count as responses in the first CheckQuorum round. No other response can arrive within a round trip,
+        # and a candidate waits up to two time-outs for its votes. A leader that waited only one could win every
+        # election over a slow link, and step down each time before it had replicated anything.
+        for member in self.progress.keys() & voted:
+            self.progress[member].heard_tick = self._tick
 
     def _update_followers(self, heard_tick: int) -> None:
         """Update the set of followers to the current membership. New ones count as last seen at `heard_tick`."""

@@ -171,10 +171,11 @@ class Raft:
             self._candidate_behind = False
 
     def _become_leader(self) -> None:
+        voted = [voter for voter, granted in self._votes.items() if granted]
         self._enter_term(self.term)
         self.role = Role.LEADER
         self.leader_id = self.id
-        self.leadership = Leadership(self)
+        self.leadership = Leadership(self, voted)
         self._candidate_behind = False
         pending = self._pending_recovery
         if pending is not None:

@@ -1,7 +1,9 @@
-"""What the core does for a long, slow link: commits that followers find, probes without blocks, and windows."""
+"""What the core does for a long, slow link: elections, commits that followers find, probes, and windows."""
 
 from __future__ import annotations
 
+import random
+from collections import deque
 from dataclasses import replace
 
 import pytest
@@ -15,11 +17,13 @@ from comity.consensus import (
     Message,
     MessageType,
     NotReadable,
+    Role,
 )
 from comity.consensus.log import Log
 from tests.consensus.group import Group
 
 VOTERS = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))
+TIMEOUT_TICKS = 5
 
 
 @pytest.fixture
@@ -122,3 +126,37 @@ def test_a_follower_that_cannot_read_a_reported_entry_waits_for_the_leader(
 
     monkeypatch.setattr(Log, "term", unreadable)
     assert reports.committed_index("k1") == 0
+
+
+def campaign_over_link(group: Group, name: str, round_trip_ticks: int, ticks: int) -> list[Role]:
+    """Return the role of `name` after each tick. Only its clock runs, and responses reach it a round trip late."""
+    node, roles = group.nodes[name], []
+    under_way: deque[list[Message]] = deque([[]] * (round_trip_ticks - 1))
+    node.campaign()
+    for _ in range(ticks):
+        group.deliver(group.work(name))
+        under_way.append([message for other in group.nodes if other != name for message in group.work(other)])
+        node.tick()
+        group.deliver(under_way.popleft())
+        roles.append(node.status().role)
+    return roles
+
+
+@pytest.mark.parametrize("round_trip_ticks", range(1, 2 * TIMEOUT_TICKS - 1))
+def test_a_round_trip_that_is_short_enough_to_win_an_election_is_short_enough_to_lead(
+    round_trip_ticks: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # The candidate draws its longest time-out, so it wins over every one of these links.
+    monkeypatch.setattr(random.Random, "randrange", lambda _self, _start, stop: stop - 1)
+    group = Group(VOTERS, election_timeout_ticks=TIMEOUT_TICKS)
+    roles = campaign_over_link(group, "k1", round_trip_ticks, 10 * TIMEOUT_TICKS)
+    assert set(roles[roles.index(Role.LEADER) :]) == {Role.LEADER}
+    assert committed(group) == dict.fromkeys(group.nodes, 1)
+
+
+def test_a_leader_that_hears_nothing_after_its_votes_steps_down_within_two_time_outs() -> None:
+    group = Group(VOTERS, election_timeout_ticks=TIMEOUT_TICKS)
+    assert campaign_over_link(group, "k1", 1, 2)[-1] is Role.LEADER
+    group.cut("k1")
+    group.tick("k1", 2 * TIMEOUT_TICKS)
+    assert group.nodes["k1"].status().role is Role.FOLLOWER

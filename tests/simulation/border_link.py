@@ -30,8 +30,9 @@ class LinkSpeed:
     jitter_us: int = 0
 
     @classmethod
-    def draw(cls, rng: random.Random) -> LinkSpeed:
-        round_trip_us = rng.choice((20, 60, 200, 200, 400, 1000)) * MS
+    def draw(cls, rng: random.Random, round_trip_us: int | None = None) -> LinkSpeed:
+        drawn_us = rng.choice((20, 60, 200, 200, 400, 1000)) * MS
+        round_trip_us = round_trip_us or drawn_us
         return cls(round_trip_us, rng.choice((1, 2, 2, 10)) * 1_000_000, jitter_us=rng.choice((0, round_trip_us // 15)))
 
 

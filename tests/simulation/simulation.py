@@ -108,9 +108,12 @@ class Simulation:
         at_work: bool = False,
         slow_links: bool = False,
         border_link: LinkSpeed | None = None,
+        round_trip_us: int | None = None,
     ) -> None:
-        """`border_link` joins the parties by that link; with `slow_links`, the seed decides whether there is one."""
-        border_link, season = _draw_link(seed, border_link, season, slow_links=slow_links)
+        """`border_link` joins the parties by that link, and `round_trip_us` by one whose rate and jitter the seed
+        draws. With `slow_links`, the seed decides whether there is a link.
+        """
+        border_link, season = _draw_link(seed, border_link, season, round_trip_us, slow_links=slow_links)
         self.world = World(seed)
         rng = self.world.rng
         self.corridor: Corridor = corridor(shape or rng.choice(SHAPES))
@@ -342,14 +345,14 @@ class Simulation:
 
 
 def _draw_link(
-    seed: int, border_link: LinkSpeed | None, season: str | None, *, slow_links: bool
+    seed: int, border_link: LinkSpeed | None, season: str | None, round_trip_us: int | None, *, slow_links: bool
 ) -> tuple[LinkSpeed | None, str | None]:
     """Return the link and the season. These draws are apart from the others, so runs without a link stay the same."""
     rng = random.Random(f"line {seed}")
     if border_link is None and (
-        (season is not None and SEASONS[season].on_link) or (slow_links and rng.random() < SLOW_LINKS)
+        (season is not None and SEASONS[season].on_link) or (slow_links and rng.random() < SLOW_LINKS) or round_trip_us
     ):
-        border_link = LinkSpeed.draw(rng)
+        border_link = LinkSpeed.draw(rng, round_trip_us)
         if season is None and rng.random() < LINK_SEASONS:
             season = rng.choice(sorted(name for name, each in SEASONS.items() if each.on_link))
     return border_link, season

@@ -26,7 +26,7 @@ from typing import Any
 import click
 
 from tests.simulation.simulation import Result, simulate
-from tests.simulation.world import S, Violation
+from tests.simulation.world import MS, S, Violation
 
 TRACE_LINES_SHOWN = 60
 IN_FLIGHT = 4
@@ -59,6 +59,7 @@ class Choice:
 
     short: bool = False
     season: str | None = None
+    round_trip_ms: int | None = None
 
     def options(self) -> dict[str, Any]:
         return {
@@ -66,10 +67,12 @@ class Choice:
             "season": self.season,
             "at_work": True,
             "slow_links": True,
+            "round_trip_us": self.round_trip_ms * MS if self.round_trip_ms else None,
         }
 
     def __str__(self) -> str:
-        return f"{' SHORT=1' if self.short else ''}{f' SEASON={self.season}' if self.season else ''}"
+        variables = {"SHORT": int(self.short), "SEASON": self.season, "ROUND_TRIP_MS": self.round_trip_ms}
+        return "".join(f" {name}={value}" for name, value in variables.items() if value)
 
 
 def show(result: Result, choice: Choice) -> None:
@@ -139,7 +142,7 @@ class Tally:
         """
         found = json.loads(path.read_text())
         if found.get("choice", "") != str(choice):
-            raise ValueError("its seeds ran with another season or length")
+            raise ValueError("its seeds ran with another season, link or length")
         if validators_have_changed(found["commit"]):
             raise ValueError(f"validators have changed since {found['commit']}: its seeds say nothing of these")
         counters = {name: collections.Counter(found.pop(name)) for name in ("shapes", "seasons", "faults", "accepted")}
@@ -313,6 +316,7 @@ def fails_at(base: str, failure: Failure, choice: Choice) -> bool | None:
         command = [sys.executable, "-m", "tests.simulation", "--seed", str(failure.seed)]
         command += ["--short"] if choice.short else []
         command += ["--season", choice.season] if choice.season else []
+        command += ["--round-trip-ms", str(choice.round_trip_ms)] if choice.round_trip_ms else []
         environment = os.environ | {"PYTHONPATH": folder}
         try:
             done = subprocess.run(

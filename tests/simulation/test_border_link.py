@@ -1,6 +1,6 @@
 """Two countries on a slow link, in virtual time: the figures do not depend on the machine.
 
-In every test the oracle also checks all invariants, and fails if there is an election.
+In every test the oracle also checks all invariants. Where nothing fails, an election fails the test too.
 """
 
 from __future__ import annotations
@@ -11,7 +11,8 @@ import pytest
 
 from tests.simulation.border_link import LinkSpeed
 from tests.simulation.border_link_support import CN, KZ, USUAL, two_sites
-from tests.simulation.simulation import simulate
+from tests.simulation.simulation import Simulation, simulate
+from tests.simulation.soak import Choice
 from tests.simulation.world import MS, S
 
 
@@ -137,3 +138,18 @@ def test_faults_on_a_slow_link_break_no_invariant_and_reach_the_new_paths() -> N
     assert [result.violation for result in results] == [None] * 3
     for path in ("commit found by a follower", "entries passed on at home"):
         assert sum(result.faults.get(path, 0) for result in results) > 0
+
+
+def test_a_validator_that_wins_every_election_over_a_long_link_keeps_the_leadership() -> None:
+    """It campaigns early, so its time-out is about one round trip, and the first acknowledgements come after it."""
+    result = simulate(1798449449, **Choice().options())
+    assert result.violation is None, "\n".join(result.trace[-40:])
+    assert result.faults["liar: altered snapshot"] == result.faults["slow link"] == 1
+
+
+def test_a_chosen_round_trip_applies_to_every_seed_and_is_part_of_the_command_that_repeats_it() -> None:
+    choice = Choice(round_trip_ms=700)
+    speeds = {Simulation(seed, **choice.options()).links.border_link.speed for seed in range(8)}
+    assert {speed.round_trip_us for speed in speeds} == {700 * MS}
+    assert len(speeds) > 1
+    assert str(choice) == " ROUND_TRIP_MS=700"

@@ -106,7 +106,7 @@ def test_tallies_accumulate_while_the_validator_code_is_unchanged(
     assert tally["shapes"] == {"": 1, "kz-kgd:1 cn-gacc:1": 7}
     assert [each["seed"] for each in tally["failures"]] == [11, 13]
     assert CliRunner().invoke(main, ["--more", "--first", "3", *nights]).exit_code == 2
-    assert "another season or length" in CliRunner().invoke(main, ["--more", "--short", *nights]).output
+    assert "another season, link or length" in CliRunner().invoke(main, ["--more", "--short", *nights]).output
     pretend(monkeypatch)
     mended = CliRunner().invoke(main, ["--more", *nights])
     assert "seed 11 holds now: commit rule was the judge's mistake" in mended.output
