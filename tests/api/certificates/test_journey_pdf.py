@@ -12,7 +12,7 @@ from comity.contracts._corridors.in_force import pilot_corridor
 from comity.contracts.proofs._journey.file import encode_journey
 from comity.ledger.errors import Untrue
 from tests.contracts.corridors_support import AMUR_FILE
-from tests.contracts.proofs.journey_support import Border, citation, content
+from tests.contracts.proofs.journey_support import CorridorLedger, citation, content
 
 
 def pages(pdf):
@@ -22,7 +22,7 @@ def pages(pdf):
 @pytest.fixture(scope="module")
 def legs():
     """The trust files, the first leg, and a second leg for 19 t and for 12 t."""
-    east, west = Border("CN", "KZ"), Border("KZ", "AZ", 3)
+    east, west = CorridorLedger("CN", "KZ"), CorridorLedger("KZ", "AZ", 3)
     first, earlier = east.cross(content())
     onward = content(cites=[citation(first, earlier)])
     whole, short = (west.certificate(west.carry([west.declare(onward)], tonnes)) for tonnes in (19, 12))
@@ -63,7 +63,7 @@ def test_a_missing_leg_never_reads_as_an_agreement(legs):
 
 def test_nothing_is_printed_unless_every_leg_holds(legs):
     policies, first, whole, _ = legs
-    impostor = Border("CN", "KZ", founder="impostor").policy
+    impostor = CorridorLedger("CN", "KZ", founder="impostor").policy
     for trusted, why in (([policies[1]], "leg 1: needs the trust file"), ([impostor, policies[1]], "leg 1: log")):
         with pytest.raises(Untrue, match=why):
             journey_pdf(trusted, encode_journey([first, whole]))

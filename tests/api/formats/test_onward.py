@@ -18,7 +18,7 @@ from comity.contracts.declaration.commitments import encode_openings
 from comity.contracts.declaration.private_fields import default_sealed_fields
 from comity.contracts.proofs._journey.check import check_journey
 from tests.api.formats.support import TRANSIT_SAMPLE
-from tests.contracts.proofs.journey_support import APPLES, BOX, CIRCUITS, Border, T, citation, content
+from tests.contracts.proofs.journey_support import APPLES, BOX, CIRCUITS, CorridorLedger, T, citation, content
 from tests.nodes.cli_support import run
 
 KEYS = {name: EnvelopePrivateKey.generate().public for name in ("kz-customs", "az-customs")}
@@ -27,13 +27,13 @@ PRICE = {"amount": 1_650_000, "currency": "USD"}
 
 @cache
 def trust_file():
-    return Border("CN", "KZ").policy
+    return CorridorLedger("CN", "KZ").policy
 
 
 def sealed_leg(declared, tonnes=19):
     """Return the certificate of a declaration with sealed fields, its openings and its goods list."""
     sealed = seal_content("CN26-1", declared, default_sealed_fields(declared), KEYS)
-    certificate, _ = Border("CN", "KZ").cross(sealed.content, tonnes)
+    certificate, _ = CorridorLedger("CN", "KZ").cross(sealed.content, tonnes)
     return certificate, encode_openings(sealed.openings), sealed.goods and sealed.goods.encode()
 
 
@@ -46,7 +46,7 @@ def onward(file, *files, trusted=True, ucr="", cites=(), home="kz-customs"):
 def journey_after(certificate, result):
     """Seal and lodge an import as the command does, take its truck across, and return the journey's result."""
     lodged = seal(result, KEYS, original=Document("a.crossing", "application/octet-stream", certificate))
-    border = Border("KZ", "AZ", 3)
+    border = CorridorLedger("KZ", "AZ", 3)
     second = border.certificate(border.carry([border.declare(lodged.payload["content"], result.subject)]))
     return check_journey([certificate, second], [trust_file(), border.policy]).result
 
@@ -64,7 +64,7 @@ def test_nothing_is_retyped_and_the_citation_survives_sealing():
 
 
 def test_a_transit_declaration_can_cite_the_certificate():
-    certificate, _ = Border("CN", "KZ").cross(content())
+    certificate, _ = CorridorLedger("CN", "KZ").cross(content())
     assert journey_after(certificate, onward(TRANSIT_SAMPLE.read_bytes(), cites=[certificate])) == "holds"
 
 
@@ -90,21 +90,21 @@ def test_sealed_fields_are_named_and_only_their_own_files_open_them():
 
 
 def test_a_part_of_a_declaration_has_the_mass_that_crossed_and_no_guessed_figures():
-    result = onward(Border("CN", "KZ").cross(content(60, value=PRICE), 19)[0])
+    result = onward(CorridorLedger("CN", "KZ").cross(content(60, value=PRICE), 19)[0])
     declared = result.payload["content"]
     assert (declared["gross_mass_g"], "value" in declared, "mass_g" in declared["goods"][0]) == (19 * T, False, False)
     assert [each.code for each in result.warnings] == ["import.part_crossed", "import.previous_leg"]
 
 
 def test_only_goods_that_provably_crossed_go_on():
-    false, _ = Border("CN", "KZ", founder="impostor").cross(content())
+    false, _ = CorridorLedger("CN", "KZ", founder="impostor").cross(content())
     assert [each.code for each in onward(false, trusted=False).warnings] == ["import.certificate_not_checked"]
-    china = Border("CN", "KZ")
+    china = CorridorLedger("CN", "KZ")
     mrn = china.carry([china.declare(content(10)), china.declare(content(9))])
     assert onward(china.certificate(mrn), ucr="CN26-2").payload["content"]["gross_mass_g"] == 9 * T
     refusals = {
         "does not hold": false,
-        "have crossed yet": Border("CN", "KZ").cross(content(), until="start")[0],
+        "have crossed yet": CorridorLedger("CN", "KZ").cross(content(), until="start")[0],
         "to continue: CN26-1, CN26-2": china.certificate(mrn),
         "shows no declaration": china.certificate(mrn, declarations=False),
     }
@@ -116,7 +116,7 @@ def test_only_goods_that_provably_crossed_go_on():
 
 
 def test_a_shortage_that_nobody_has_answered_is_not_hidden():
-    china = Border("CN", "KZ")
+    china = CorridorLedger("CN", "KZ")
     mrn = china.carry([china.declare(content())], until="accept")
     china.must("escort.read", "kz/terminal", mrn, {"mass_g": 27 * T})
     certificate = china.certificate(mrn)
@@ -128,7 +128,7 @@ def test_a_shortage_that_nobody_has_answered_is_not_hidden():
 
 
 def test_a_declaration_is_compared_with_what_it_cites():
-    certificate, _ = Border("CN", "KZ").cross(content(12, goods={CIRCUITS: 11}, destination="KZ"), 12)
+    certificate, _ = CorridorLedger("CN", "KZ").cross(content(12, goods={CIRCUITS: 11}, destination="KZ"), 12)
     result = onward(TRANSIT_SAMPLE.read_bytes(), cites=[certificate])
     assert result.warnings == (
         "the goods of CN26-1 have already reached their country of destination, KZ",
@@ -140,8 +140,8 @@ def test_a_declaration_is_compared_with_what_it_cites():
 
 
 def test_a_check_that_was_asked_for_is_never_skipped(tmp_path):
-    (tmp_path / "a.crossing").write_bytes(Border("CN", "KZ").cross(content())[0])
-    (tmp_path / "other.trust").write_bytes(Border("KZ", "AZ").policy)
+    (tmp_path / "a.crossing").write_bytes(CorridorLedger("CN", "KZ").cross(content())[0])
+    (tmp_path / "other.trust").write_bytes(CorridorLedger("KZ", "AZ").policy)
     options = ("--home", "kz-kgd", "--partner", "az-dgk", "--other-ledger", tmp_path / "other.trust")
     wrong = run("import", tmp_path / "a.crossing", *options, "--out", tmp_path / "a")
     assert wrong.exit_code != 0
@@ -152,7 +152,7 @@ def test_a_check_that_was_asked_for_is_never_skipped(tmp_path):
 
 def test_a_declaration_without_net_masses_is_told_that_they_were_not_compared():
     raw = re.sub(rb"<csdo:UnifiedNetMass.*", b"", TRANSIT_SAMPLE.read_bytes())
-    [warning] = onward(raw, cites=[Border("CN", "KZ").cross(content())[0]]).warnings
+    [warning] = onward(raw, cites=[CorridorLedger("CN", "KZ").cross(content())[0]]).warnings
     assert warning.startswith("previous leg: net mass of 080810, 200290: not compared")
 
 
@@ -162,17 +162,17 @@ def test_the_declared_vehicle_containers_and_seals_are_compared_with_those_that_
             TRANSIT_SAMPLE.read_text(encoding="utf-8").replace(old, new).encode(), cites=[certificate]
         ).warnings
 
-    truck = Border("CN", "KZ").cross(content())[0]
+    truck = CorridorLedger("CN", "KZ").cross(content())[0]
     assert warnings("777ABC18", "777 abc-18", truck) == ()
     assert warnings("777ABC18", "999ZZZ01", truck) == (
         "previous leg: vehicle: KZ/777ABC18 arrived, and KZ/999ZZZ01 goes on",
     )
     assert warnings("CN0000001", "KZ999", truck) == ("previous leg: seals: CN0000001 arrived, and KZ999 go on",)
-    boxed = Border("CN", "KZ").cross(content(containers=[BOX]), containers=[BOX])[0]
+    boxed = CorridorLedger("CN", "KZ").cross(content(containers=[BOX]), containers=[BOX])[0]
     assert onward(boxed).warnings == ()
     assert warnings("", "", boxed) == (f"previous leg: containers: {BOX} arrived, and none go on",)
 
 
 def test_an_authority_that_did_not_receive_the_goods_is_not_assumed_to_be_in_their_country():
-    result = onward(Border("CN", "KZ").cross(content())[0], home="ge-customs")
+    result = onward(CorridorLedger("CN", "KZ").cross(content())[0], home="ge-customs")
     assert [each.code for each in result.warnings] == ["import.other_home"]

@@ -10,21 +10,21 @@ from comity.api.attachments.documents import Document, seal_document
 from comity.api.attachments.kinds import DOCUMENT
 from comity.api.gateway.routes._records import citations
 from tests.api.gateway.document_support import DECLARANT, KZ, KZ_OFFICER, PUBLIC_KEYS, corridor, problem
-from tests.contracts.proofs.journey_support import APPLES, PASTE, Border, T, citation, content
+from tests.contracts.proofs.journey_support import APPLES, PASTE, CorridorLedger, T, citation, content
 
 __all__ = ["corridor"]  # a fixture
 
 
 @cache
 def first_leg(founder=""):
-    return Border("CN", "KZ", founder=founder).cross(content())
+    return CorridorLedger("CN", "KZ", founder=founder).cross(content())
 
 
 class Exit:
     """Kazakhstan's gateway on the ledger with Azerbaijan, whose records real contracts write."""
 
     def __init__(self, side, trust_file):
-        self.side, self.trust_file, self.border = side, trust_file, Border("KZ", "AZ", 3)
+        self.side, self.trust_file, self.border = side, trust_file, CorridorLedger("KZ", "AZ", 3)
 
     async def lodge(self, ucr, cited=None, attached=True, **changes):
         certificate, earlier = cited or first_leg()
@@ -58,10 +58,10 @@ class Exit:
 @pytest.fixture
 async def post(corridor, tmp_path, monkeypatch):
     monkeypatch.setattr(citations, "_QUEUE_TTL_S", 0)
-    monkeypatch.setattr(Border, "authority", lambda _, side: KZ if side == "KZ" else f"{side.lower()}-customs")
+    monkeypatch.setattr(CorridorLedger, "authority", lambda _, side: KZ if side == "KZ" else f"{side.lower()}-customs")
     first_leg.cache_clear()
     trust_file = tmp_path / "cn-kz.trust"
-    trust_file.write_bytes(Border("CN", "KZ").policy)
+    trust_file.write_bytes(CorridorLedger("CN", "KZ").policy)
     async with corridor.gateway(KZ, other_ledgers=(trust_file,)) as side:
         yield Exit(side, trust_file)
 
@@ -89,7 +89,7 @@ async def test_a_loss_is_queued_as_soon_as_the_truck_is_weighed_until_an_officer
 
 
 async def test_goods_cannot_be_cited_twice_even_with_another_certificate_of_them(post):
-    china = Border("CN", "KZ")
+    china = CorridorLedger("CN", "KZ")
     mrn = china.carry([earlier := china.declare(content())])
     certificates = [china.certificate(mrn)]
     china.declare(content())
@@ -108,7 +108,7 @@ async def test_goods_cannot_be_cited_twice_even_with_another_certificate_of_them
 
 
 async def test_no_citation_that_was_not_verified_reads_as_an_agreement(post):
-    uzbek = Border("UZ", "KZ").cross(content())
+    uzbek = CorridorLedger("UZ", "KZ").cross(content())
     cases = {
         await post.lodge("KZ-1", first_leg("impostor")): ("invalid", "does_not_hold"),
         await post.lodge("KZ-2", number="26CN000000000009J0 CN26-1"): ("invalid", "other_movement"),
@@ -119,14 +119,14 @@ async def test_no_citation_that_was_not_verified_reads_as_an_agreement(post):
     assert {ucr: await post.result(ucr) for ucr in cases} == cases
     assert await post.queue() == list(cases)
     assert (await post.shown("KZ-5")).cited[0].ledger == "comity.example/uz-kz"
-    post.trust_file.write_bytes(Border("UZ", "KZ").policy)
+    post.trust_file.write_bytes(CorridorLedger("UZ", "KZ").policy)
     assert (await post.shown("KZ-5")).cited[0].border == "UZ-KZ"
     post.trust_file.unlink()
     assert await post.result("KZ-5") == ("not_checked", "no_trust_file")
 
 
 async def test_net_masses_that_cannot_be_compared_are_no_agreement(post):
-    ucr = await post.lodge("KZ-1", Border("CN", "KZ").cross(content(goods={APPLES: 0, PASTE: 0})))
+    ucr = await post.lodge("KZ-1", CorridorLedger("CN", "KZ").cross(content(goods={APPLES: 0, PASTE: 0})))
     post.carry(ucr)
     assert (await post.result(ucr), await post.queue()) == (("not_checked", "not_compared"), [ucr])
     post.border.must(

@@ -35,7 +35,7 @@ WHY = {"reason": "because"}
 SCAN = {"method": "scan", "result": "conforms"}
 
 
-class Border(governing.Governed):
+class DocumentLedger(governing.Governed):
     def send(self, kind, iss, sub, payload, *, age_s=0, key=None):
         return super().send(
             kind, iss, sub, payload, age_s=age_s, key=key or (c.key_of(iss) if iss in AGENCIES else None)
@@ -172,7 +172,7 @@ def new_kind(name="halal", **fields):
 def _prepared():
     begun = today.ledger()
     begun.state.records["governed"] = genesis_state(governing.genesis())["governed"]
-    ledger = Border(begun.state, begun.now_ms)
+    ledger = DocumentLedger(begun.state, begun.now_ms)
     for name, kinds in AGENCIES.items():
         registrar = governing.KZ if name.startswith("kz") else governing.CN
         enrolment = {"key": c.key_of(name).cose_key, "roles": ["agency"], "document_kinds": kinds}
@@ -180,9 +180,9 @@ def _prepared():
     return ledger
 
 
-def border(escort: int | None = None) -> Border:
+def border(escort: int | None = None) -> DocumentLedger:
     prepared = _prepared()
-    ledger = Border(c.DictState(prepared.state.records), prepared.now_ms, prepared.height)
+    ledger = DocumentLedger(c.DictState(prepared.state.records), prepared.now_ms, prepared.height)
     for name, version in today.versions_with(escort or ESCORT).items():
         ledger.under(name, version)
     return ledger

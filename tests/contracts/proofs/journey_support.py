@@ -57,7 +57,7 @@ def content(tonnes=19, cites=(), goods=None, origin="CN", destination="AZ", **mo
     }
 
 
-class Border(RealLedger):
+class CorridorLedger(RealLedger):
     """The ledger on which goods go from `home` to `partner`. Another `founder` has other keys under the same name."""
 
     def __init__(self, home, partner, day=0, founder=""):
@@ -184,7 +184,7 @@ def chain_of(countries):
     """Return the certificates and trust files of one load that crosses these countries."""
     certificates, policies, cites = [], [], []
     for day, (home, partner) in enumerate(itertools.pairwise(countries)):
-        border = Border(home, partner, day)
+        border = CorridorLedger(home, partner, day)
         certificate, ucr = border.cross(content(cites=cites, origin=countries[0], destination=countries[-1]))
         cites = [citation(certificate, ucr)]
         certificates.append(certificate)
@@ -196,8 +196,8 @@ class Journeys:
     """Honest, careless and dishonest journeys from China to Azerbaijan. Each is a file, and the trust files."""
 
     def __init__(self):
-        self.policies = [Border("CN", "KZ").policy, Border("KZ", "AZ").policy]
-        self.first, self.ucr = Border("CN", "KZ").cross(content())
+        self.policies = [CorridorLedger("CN", "KZ").policy, CorridorLedger("KZ", "AZ").policy]
+        self.first, self.ucr = CorridorLedger("CN", "KZ").cross(content())
         self.cited = citation(self.first, self.ucr)
         self.second = self.onward()
         self.cases = {}
@@ -209,7 +209,7 @@ class Journeys:
 
     def onward(self, declared=None, tonnes=19, border=None, **carried):
         declared = declared or content(cites=[self.cited])
-        return (border or Border("KZ", "AZ", 3)).cross(declared, tonnes, until="unload", **carried)[0]
+        return (border or CorridorLedger("KZ", "AZ", 3)).cross(declared, tonnes, until="unload", **carried)[0]
 
     def _files(self):
         first, second = self.first, self.second
@@ -219,12 +219,12 @@ class Journeys:
         self.add("reordered", second, first)
         self.add("repeated", first, first, second)
         self.add("last leg repeated", first, second, second)
-        self.add("swapped", Border("CN", "KZ", 1).cross(content())[0], second)
+        self.add("swapped", CorridorLedger("CN", "KZ", 1).cross(content())[0], second)
         self.add("forged", first.replace(b"KZ/777ABC18", b"KZ/999ABC18"), second)
         self.add("no certificate", b"\x80", second)
         self.add("no trust file", first, second, policies=self.policies[1:])
         self.add("no trust file for the last leg", first, second, policies=self.policies[:1])
-        impostor = Border("CN", "KZ", founder="impostor")
+        impostor = CorridorLedger("CN", "KZ", founder="impostor")
         false, ucr = impostor.cross(content())
         citing = self.onward(content(cites=[citation(false, ucr)]))
         self.add("same name", false, citing)
@@ -233,7 +233,7 @@ class Journeys:
         self.add("uncited", first, uncited)
         self.add("uncited alone", uncited)
         self.add("another movement cited", first, self.onward(content(cites=[self.cited | {"number": "X Y"}])))
-        border = Border("KZ", "AZ", 3)
+        border = CorridorLedger("KZ", "AZ", 3)
         mrn = border.carry([border.declare(content(cites=[self.cited]))], until="start")
         self.add("under way", first, border.certificate(mrn))
         self.add("hidden", first, border.certificate(mrn, declarations=False))
@@ -253,25 +253,25 @@ class Journeys:
         self.add("reloaded", first, self.onward(vehicle="KZ/111AAA02", trailer="KZ/22BBB02"))
         self.add("unweighed", first, self.onward(weighed=False))
         self.add("origin changed", first, self.onward(content(19, cites, origin="KZ")))
-        self.add("too early", first, self.onward(border=Border("KZ", "AZ", -2)))
+        self.add("too early", first, self.onward(border=CorridorLedger("KZ", "AZ", -2)))
         self.add("other goods cited", first, self.onward(content(cites=[citation(first, "CN26-9")])))
-        border = Border("UZ", "AZ", 3)
+        border = CorridorLedger("UZ", "AZ", 3)
         self.add("country skipped", first, self.onward(border=border), policies=[*self.policies, border.policy])
 
     def _consolidations(self):
-        border, half = Border("KZ", "AZ", 3), content(9.5, [self.cited])
+        border, half = CorridorLedger("KZ", "AZ", 3), content(9.5, [self.cited])
         self.add("cited twice", self.first, self.onward(border=border), self.onward(border=border))
         self.add("split", self.first, *(self.onward(half, 9.5, border) for _ in range(2)))
         ucrs = [border.declare(content(cites=[self.cited])), border.declare(content(5, origin="KZ"))]
         self.add("goods added", self.first, border.certificate(border.carry(ucrs, 24)))
-        china = Border("CN", "KZ")
+        china = CorridorLedger("CN", "KZ")
         two = [china.cross(content()) for _ in range(2)]
         merged = self.onward(content(38, [citation(*each) for each in two]), 38)
         self.add("merged", two[0][0], two[1][0], merged)
         for name, destination in (("groupage", "AZ"), ("goods exchanged", "KZ")):
             ucrs = [china.declare(content(10)), china.declare(content(9, destination=destination))]
             first = china.certificate(china.carry(ucrs))
-            border = Border("KZ", "AZ", 3)
+            border = CorridorLedger("KZ", "AZ", 3)
             second = content(9, [citation(first, ucrs[1])]) if name == "groupage" else content(9, origin="KZ")
             onward = [border.declare(content(10, [citation(first, ucrs[0])])), border.declare(second)]
             self.add(name, first, border.certificate(border.carry(onward)))
@@ -281,21 +281,24 @@ class Journeys:
             declared = content(cites=[citation(first, ucr)], containers=list(carried.get("containers", ())))
             self.add(name, first, self.onward(declared, **carried))
 
-        add("unloaded", *Border("CN", "KZ").cross(content(), until="unload"))
-        add("not crossed", *Border("CN", "KZ").cross(content(), until="start"))
+        add("unloaded", *CorridorLedger("CN", "KZ").cross(content(), until="unload"))
+        add("not crossed", *CorridorLedger("CN", "KZ").cross(content(), until="start"))
         add(
-            "without net masses", *Border("CN", "KZ").cross(content() | {"goods": [{"hs": APPLES, "description": "x"}]})
+            "without net masses",
+            *CorridorLedger("CN", "KZ").cross(content() | {"goods": [{"hs": APPLES, "description": "x"}]}),
         )
-        add("arrived without net masses", *Border("CN", "KZ").cross(content(goods={APPLES: 0, PASTE: 0})))
-        add("part of a declaration", *Border("CN", "KZ").cross(content(60)))
+        add("arrived without net masses", *CorridorLedger("CN", "KZ").cross(content(goods={APPLES: 0, PASTE: 0})))
+        add("part of a declaration", *CorridorLedger("CN", "KZ").cross(content(60)))
         many = content(goods={f"{hs}{n:04}": 0.1 for hs in (APPLES, PASTE) for n in range(60)})
-        add("goods list", *Border("CN", "KZ").cross(fold_if_large("CN26-1", many, bytes)[0]))
+        add("goods list", *CorridorLedger("CN", "KZ").cross(fold_if_large("CN26-1", many, bytes)[0]))
         many["goods"][1]["tariff_codes"] = [{"country": "CN", "code": many["goods"][1]["hs"]}]
-        add("goods list with national codes", *Border("CN", "KZ").cross(fold_if_large("CN26-1", many, bytes)[0]))
-        boxed = Border("CN", "KZ").cross(content(containers=[BOX]), containers=[BOX])
+        add(
+            "goods list with national codes", *CorridorLedger("CN", "KZ").cross(fold_if_large("CN26-1", many, bytes)[0])
+        )
+        boxed = CorridorLedger("CN", "KZ").cross(content(containers=[BOX]), containers=[BOX])
         add("another tractor", *boxed, containers=[BOX], vehicle="AZ/10AA100")
         add("another container", *boxed, containers=[c.make_container(2)])
-        china = Border("CN", "KZ")
+        china = CorridorLedger("CN", "KZ")
         mrn = china.carry([ucr := china.declare(content())], until="accept")
         china.must("escort.read", "kz/terminal", mrn, {"mass_g": 27 * T})
         add("open finding", china.certificate(mrn), ucr)

@@ -6,7 +6,7 @@ from comity.contracts.proofs._journey.comparison import DIFFERENCES
 from comity.contracts.proofs._journey.file import MAX_JOURNEY_BYTES, MAX_LEGS, TAG, encode_journey
 from comity.contracts.proofs.file_verifier import Context, kind_of, verify_file
 from comity.ledger.cbor import encode
-from tests.contracts.proofs.journey_support import Border, T, chain_of, content, journeys
+from tests.contracts.proofs.journey_support import CorridorLedger, T, chain_of, content, journeys
 
 # The result, the gaps and the differences.
 EXPECTED = {
@@ -96,7 +96,7 @@ def test_one_certificate_says_that_what_it_cites_is_not_checked():
     (_, second), (_, policy) = chain_of(["CN", "KZ", "AZ"])
     [cited] = verified(second, [policy]).facts["cites"]
     assert (cited["ledger"], cited["ucr"], cited["checked"]) == ("comity.example/cn-kz", "CN26-1", False)
-    border = Border("KZ", "AZ")
+    border = CorridorLedger("KZ", "AZ")
     mrn = border.carry([ucr := border.declare(content())])
     note = {"kind": "certificate", "ledger": "no.example/such", "record": "escort/X", "sha256": bytes(32)}
     border.must("declaration.note", "kz-customs/officer", ucr, note)

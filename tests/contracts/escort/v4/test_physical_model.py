@@ -41,7 +41,7 @@ class Truck:
     honest_readings_g: list[int] = field(default_factory=list)  # those that reached the ledger in time to count
 
 
-class Border(RuleBasedStateMachine):
+class CrossingMachine(RuleBasedStateMachine):
     version = 4
     checks = ("custody", "exclusive", "conserved", "true exports", "losses", "recognised", "truthful end")
 
@@ -267,15 +267,15 @@ def play(machine, days, steps=30):
 
 
 def test_the_record_stays_true_on_random_days(escort):
-    play(type("Border", (Border,), {"version": escort}), days=25)
+    play(type("CrossingMachine", (CrossingMachine,), {"version": escort}), days=25)
 
 
 @pytest.mark.soak
 def test_the_record_stays_true_on_many_long_days():
-    play(Border, days=600, steps=60)
+    play(CrossingMachine, days=600, steps=60)
 
 
 @pytest.mark.parametrize("check", ["exclusive", "true exports", "losses"])
 def test_version_3_fails_the_same_checks(check):
     with pytest.raises(AssertionError, match=f"broken: {check}"):
-        play(type("BorderUnder3", (Border,), {"version": 3, "checks": (check,)}), days=300)
+        play(type("BorderUnder3", (CrossingMachine,), {"version": 3, "checks": (check,)}), days=300)
