@@ -4,7 +4,7 @@
 - `_imported_names` lists what released modules imported and import no longer. It is generated.
 - `_layout_0_1` maps the top-level packages of release 0.1.0 (`api`, `ledger`, ...) to the modules of 0.2.0.
 - `_calls_0_1` translates calls whose arguments have changed, and `_removed` keeps what Comity itself does not use.
-- `_calls_0_2_*` translate calls of release 0.2.0 in the same way. They are always registered.
+- `_calls_0_2_*` and `_calls_0_3` translate calls of those releases in the same way. They are always registered.
 - `_finder` is the import hook that applies them, so that no other module has to mention an old name.
 
 An old name gives the same object as the new one: `isinstance` and `except` work across both.

@@ -158,3 +158,4 @@ def install() -> None:
         _aliases.extend(sys.modules[__name__])
         _aliases.enable_calls("comity.compat._calls_0_2_nodes")
         _aliases.enable_calls("comity.compat._calls_0_2_gateway")
+        _aliases.enable_calls("comity.compat._calls_0_3")

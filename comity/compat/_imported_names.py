@@ -128,6 +128,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "ledger.archive.trust": {
         "verify_checkpoint": "ledger.tlog.policy:verify_checkpoint",
     },
+    "nodes.cli.archives.audit_html": {
+        "ReportWords": "compat._removed:ReportWords",
+    },
     "nodes.cli.archives.dwell": {
         "EXIT_USAGE": "nodes.exit_status:EXIT_USAGE",
         "stop": "nodes.cli.offline:stop",

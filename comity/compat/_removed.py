@@ -1,4 +1,4 @@
-"""Released constants and functions that Comity itself does not use."""
+"""Released constants, functions and classes that Comity itself does not use."""
 
 from __future__ import annotations
 
@@ -28,3 +28,22 @@ def mass_in(line: bytes, value: str = "Gross") -> int | None:
 
     found = read_line(line)
     return found.mass_g if found is not None and found.which in ("", {"Gross": "GS", "Net": "NT"}[value]) else None
+
+
+class ReportWords:
+    """The texts of the audit's report in one language, by their English wording."""
+
+    def __init__(self, language: str) -> None:
+        from comity.api._messages import LANGUAGES, catalogue
+        from comity.nodes.cli.archives.audit_html import _Texts
+
+        column = LANGUAGES.index(language)
+        self._translations = {texts[0]: texts[column] for texts in catalogue("audit").values()} if column else None
+        self._texts = _Texts(language)
+
+    def __call__(self, english: str, **values: object) -> str:
+        return (english if self._translations is None else self._translations[english]).format(**values)
+
+    def check(self, check: Any) -> str:
+        """Return what a check verifies, as a sentence."""
+        return self._texts.check(check)

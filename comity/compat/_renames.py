@@ -2087,6 +2087,13 @@ MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
             "more": "extension",
         },
     },
+    "contracts.escort.v4._draft": {
+        "MovementDraft": {
+            "course": "timeline",
+            "more": "extension",
+            "set_more": "amend_extension",
+        },
+    },
     "ledger.audit.replay": {
         "ReplayCheck": {
             "state": "_state",
@@ -2142,8 +2149,20 @@ MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
 
 # Current module -> function or method -> released name of an argument -> current name.
 KEYWORDS: Final[dict[str, dict[str, dict[str, str]]]] = {
+    "api.gateway._backup_times": {
+        "export_backup_times": {"folder": "place"},
+    },
+    "api.gateway.files._copy_queue": {
+        "CopyQueue.__init__": {"path": "place"},
+    },
+    "api.gateway.files._opening_log": {
+        "OpeningLog.__init__": {"path": "place"},
+    },
     "api.history": {
         "ruling_statements": {"course": "timeline"},
+    },
+    "contracts.escort._timeline_views": {
+        "timeline_view": {"course": "timeline"},
     },
     "contracts.escort.v3.effects": {
         "new_record": {"course": "timeline"},

@@ -10,14 +10,14 @@ import importlib
 from pathlib import Path
 
 RELEASED = Path(__file__).parent / "released"
-# Names from private modules, which have no aliases of their own: where each is now, or None if it is deleted.
+# Names from private modules, which have no aliases of their own: where each is now.
 SUCCESSORS = {
     "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",
     "Draft": "contracts.escort.v4._draft:MovementDraft",
     "LineAdapter": "nodes.ordering._link_adapter:LinkAdapter",
     "LineAdmission": "nodes.intake._backlog:LinkAdmission",
     "LodgedDeclaration": "api.formats._already_lodged:Candidate",
-    "ReportWords": None,
+    "ReportWords": "compat._removed:ReportWords",
     "course_sections": "api.certificates._timeline_sections:timeline_sections",
     "course_view": "contracts.escort._timeline_views:timeline_view",
     "introduces_courses": "contracts.queries._timelines:introduces_timelines",
@@ -61,7 +61,7 @@ def lost_names():
             current = module.__name__.removeprefix("comity.")
             for home, _, names in (source.partition(":") for source in sources):
                 for name in names.split(","):
-                    if name not in vars(module) and name not in NAMES.get(current, ()) and SUCCESSORS.get(name, home):
+                    if name not in vars(module) and name not in NAMES.get(current, ()):
                         yield current, name, home
 
 

@@ -1,6 +1,6 @@
 """Lists what programs can depend on: names, calls, commands, HTTP operations and gRPC messages.
 
-At a release, record them with `python -m tests.compat.surface tests/compat/released/VERSION`.
+`make release` runs this file with the release's code, to record them.
 """
 
 from __future__ import annotations
@@ -71,6 +71,15 @@ def calls(module, tree):
             yield f"{name}.{member}" + (arguments(getattr(target, member)) if is_method else "")
 
 
+def imported_calls(module, tree):
+    """Yield the calls of what a public module imports from a private one, which programs can reach only through it."""
+    for home, _, names in (source.partition(":") for source in imported(tree)):
+        if not all(map(public, home.split("."))) and "_pb2" not in home:
+            source = ast.parse(inspect.getsource(importlib.import_module(f"comity.{home}")))
+            source.body = [node for node in source.body if getattr(node, "name", None) in names.split(",")]
+            yield from calls(module, source)
+
+
 def commands(command, path="comity"):
     words = []
     for each in command.params:
@@ -133,6 +142,11 @@ def record(root, folder):
     files = {
         "names": ([name, *sorted(dict(defined(tree.body)))] for name, tree in trees.items()),
         "calls": ([name, *calls(importlib.import_module(name), tree)] for name, tree in trees.items()),
+        "imported_calls": (
+            [name, *found]
+            for name, tree in trees.items()
+            if (found := list(imported_calls(importlib.import_module(name), tree)))
+        ),
         "imports": ([name, *imported(tree)] for name, tree in trees.items()),
         "commands": commands(comity),
         "operations": operations(description),

@@ -1,20 +1,25 @@
-"""Calls in the form of release 0.1.0 give the result that they gave then, and current calls are unaffected."""
+"""Calls in the form of an earlier release give the result that they gave then, and current calls are unaffected."""
 
 from __future__ import annotations
 
 import asyncio
 import dataclasses
 import importlib
+from contextlib import closing, nullcontext
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 import yaml
+from prometheus_client import CollectorRegistry
 
+from comity.api.client.http import NotFound
 from comity.api.formats.importing import ImportOptions, import_file
 from comity.api.formats.interface import InputFile
 from comity.ledger.algorithms import EDDSA, PrivateKey
+from comity.ledger.audit.report import AuditCheck
 from comity.ledger.chain.chain import Chain
+from comity.ledger.statement import sign_statement
 from comity.ledger.store.interface import MemoryStore
 from tests.api import people
 
@@ -151,3 +156,46 @@ def test_an_import_report_has_only_plain_values(name):
     assert result.problems
     assert yaml.safe_load(yaml.safe_dump(result.as_dict())) == result.as_dict()
     assert yaml.unsafe_load(yaml.dump(result.problems[0].message)) == result.problems[0].message
+
+
+def test_the_words_of_the_audit_report_are_found_by_their_english_text():
+    words = released("comity.nodes.cli.archives.audit_html:ReportWords")
+    assert words("ru")("Audit of {origin}", origin="a/b") == "Аудит: a/b"
+    assert words("en")("Any {text}", text="words") == "Any words"
+    assert words("zh").check(AuditCheck.NOTHING_ELSE) == "目录中没有其他文件。"
+
+
+def test_the_backup_times_and_the_copier_take_the_arguments_of_0_3(tmp_path):
+    registry = CollectorRegistry()
+    released("comity.api.gateway.core:export_backup_times")(folder=tmp_path, registry=registry)
+    assert {sample.value for metric in registry.collect() for sample in metric.samples} == {0}
+    with closing(released("comity.api.gateway.files.copying:CopyQueue")(path=tmp_path / "queue.sqlite")) as queue:
+        assert queue.position() == 0
+    parts = released("comity.api.gateway.files.copying:PartialFiles")(tmp_path / "parts")
+    for part in (b"first ", b"second"):
+        parts.append(bytes(32), "cn-gacc", part)
+    assert parts.read(bytes(32), "cn-gacc") == b"first second"
+
+
+@pytest.mark.parametrize("form", ["positional", "keyword"])
+def test_a_lodged_declaration_is_found_by_a_list_of_subjects(form, monkeypatch):
+    gateway = released("comity.nodes.cli.declarations.imports:Gateway")
+    content = {"gross_mass_g": 1_000, "goods": [{"hs": "100199"}]}
+    header = {"kind": "declaration.lodge", "iss": "kz/agro", "sub": people.UCR, "iat_s": 1, "cti": bytes(16)}
+    lodged = sign_statement(PrivateKey.generate(EDDSA), payload={"content": content}, **header)
+
+    class Client:
+        def declaration(self, ucr):
+            if ucr != people.UCR:
+                raise NotFound("not_found", {})
+            return {"record": {"version": 1, "lodged_statement": lodged.id_hex}}
+
+        def statement(self, statement_id):
+            return {lodged.id_hex: lodged}[statement_id]
+
+    monkeypatch.setattr(gateway, "_client", lambda _: nullcontext(Client()))
+    find = gateway("http://127.0.0.1", None, None).find_lodged
+    subjects = ["unknown", people.UCR]
+    found = find(subjects, b"") if form == "positional" else find(subjects=subjects)
+    assert (found.ucr, found.content) == (people.UCR, content)
+    assert find(["unknown"]) is None

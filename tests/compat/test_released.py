@@ -20,10 +20,11 @@ from comity.nodes.cli import comity, main
 from comity.nodes.config import load_gateway_config, load_validator_config
 from tests.compat import surface
 from tests.compat.imported_names import lost_names
+from tests.releases import RELEASES
 
 RELEASED = Path(__file__).parent / "released"
 MISSING = object()
-every_release = pytest.mark.parametrize("release", sorted(path.name for path in RELEASED.iterdir()))
+every_release = pytest.mark.parametrize("release", RELEASES)
 
 
 def lines(release, name):
@@ -86,7 +87,7 @@ def test_every_released_module_has_all_its_names(release):
 @every_release
 def test_every_released_call_is_accepted(release):
     wrong = {}
-    for module, *calls in lines(release, "calls.txt"):
+    for module, *calls in (line for path in (RELEASED / release).glob("*calls.txt") for line in lines(release, path)):
         for call in calls:
             path, is_called, arguments = call.rstrip(")").partition("(")
             target = resolve(importlib.import_module(module), path)
@@ -110,10 +111,11 @@ def test_a_star_import_has_the_released_names():
     assert names["LineSettings"] is names["LinkSettings"]
 
 
-def test_no_field_of_a_dataclass_is_renamed():
+@pytest.mark.parametrize("release", [each for each in RELEASES if each >= "0.3.0"])
+def test_no_field_of_a_dataclass_is_renamed(release):
     """An alias would not do: `asdict`, `fields` and the constructors of subclasses use the field's own name."""
     renamed = []
-    for module, *calls in lines("0.3.0", "calls.txt"):
+    for module, *calls in lines(release, "calls.txt"):
         for path, _, arguments in (call.rstrip(")").partition("(") for call in calls):
             target = resolve(importlib.import_module(module), path)
             if dataclasses.is_dataclass(target):

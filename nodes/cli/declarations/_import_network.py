@@ -59,10 +59,8 @@ class Gateway:
 
         Its sealed fields are opened with `openings` if those are its own, or else by the gateway if it will.
         """
-        from comity.api.attachments._opening import open_sealed
         from comity.api.client._fingerprints import find_by_fingerprint
         from comity.api.client.http import NotFound
-        from comity.nodes.cli.declarations._declaration_content import content_statement, gateway_fetch
 
         with self._client() as client:
             for ucr in candidate_subjects(result, partial(find_by_fingerprint, client)):
@@ -72,9 +70,7 @@ class Gateway:
                     continue
                 if record["declarant"] != self.participant == record["carrier"] and ucr != result.subject:
                     continue  # somebody else's, whose files a carrier cannot fetch
-                statement = content_statement(client, ucr, record)
-                signed: Any = statement.payload["content"]
-                content = _opened(client, ucr, open_sealed(ucr, signed, gateway_fetch(client, statement)), openings)
+                content = lodged_content(client, ucr, record, openings)
                 numbers = [each for each in record["numbers"].values() if each]
                 number = result.number if result.number in numbers else next(iter(numbers), "")
                 candidate = Candidate(ucr, content, number, is_amended=record["version"] > 1)
@@ -109,6 +105,16 @@ class Gateway:
                 yield client
             except LedgerError as error:
                 stop(f"{self.url}: {error}", EXIT_FAILED)
+
+
+def lodged_content(client: Client, ucr: str, record: Mapping[str, Any], openings: bytes) -> Mapping[str, Any]:
+    """Return a declaration's present content, with its listed goods and the sealed fields that can be opened."""
+    from comity.api.attachments._opening import open_sealed
+    from comity.nodes.cli.declarations._declaration_content import content_statement, gateway_fetch
+
+    statement = content_statement(client, ucr, record)
+    signed: Any = statement.payload["content"]
+    return _opened(client, ucr, open_sealed(ucr, signed, gateway_fetch(client, statement)), openings)
 
 
 def _lacking_documents(client: Client, ucr: str) -> list[str]:
