@@ -8,7 +8,7 @@ SOURCES := comity docker/bundle
 # benchmark compiles everything again, and takes twice as long to start.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup web-tools web-check web-format vendor auditor demo up picture test test-all check docs bench soak chaos model fuzz bundle image generate lock clean
+.PHONY: setup web-tools web-check web-format vendor auditor demo up picture test test-all check docs bench soak chaos model fuzz bundle image generate lock release clean
 
 setup: $(STAMP)
 
@@ -132,6 +132,10 @@ model: setup
 fuzz: setup
 	@$(BIN)/python -c 'import atheris' 2>/dev/null || $(BIN)/pip install --quiet --disable-pip-version-check --require-hashes -r requirements/fuzz.txt
 	$(BIN)/python -m tests.fuzz --minutes $(MINUTES) $(if $(ONLY),--only $(ONLY))
+
+# Record the names, contract definitions and replay corpus of a release. make release COMMIT=d7419673; by default HEAD.
+release: setup
+	$(BIN)/python -m tests.record_release $(COMMIT)
 
 clean:
 	rm -rf $(VENV) build out

@@ -1,12 +1,11 @@
 """Records the definition of each released contract version as comparable lines of text.
 
-At a release, run `python -m tests.contracts.frozen VERSION`, which writes a record for every version without one.
-Existing records are never rewritten, because old statements must always execute under the same rules.
+`make release` runs this file with the release's code, which writes a record for every version without one. Existing
+records are never rewritten, because old statements must always execute under the same rules.
 """
 
 from __future__ import annotations
 
-import argparse
 import json
 import re
 import sys
@@ -190,9 +189,9 @@ def table_lines() -> list[str]:
     return [f"{name} {json.dumps(table, ensure_ascii=False)}" for name, table in tables.items()]
 
 
-def recorded(what: str) -> list[str]:
+def recorded(what: str, folder: Path = RELEASED) -> list[str]:
     """The lines that the releases have recorded of `parameters` or `tables`."""
-    paths = sorted(RELEASED.glob(f"{what}.*txt"))
+    paths = sorted(folder.glob(f"{what}.*txt"))
     return [line for path in paths for line in path.read_text(encoding="utf-8").splitlines()]
 
 
@@ -202,16 +201,13 @@ def _write(path: Path, lines: list[str]) -> None:
         sys.stdout.write(f"recorded {path.name}\n")
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("release", help="such as 0.3.0")
-    release = parser.parse_args().release
-    for (name, version), contract in CONTRACTS.items():
-        _write(path_of(name, version), lines_of(contract))
+def main(release: str, folder: Path) -> None:
+    for key, contract in CONTRACTS.items():
+        _write(folder / path_of(*key).name, lines_of(contract))
     for what, lines in (("parameters", parameter_lines()), ("tables", table_lines())):
-        names = {line.split()[0] for line in recorded(what)}
-        _write(RELEASED / f"{what}.{release}.txt", [line for line in lines if line.split()[0] not in names])
+        names = {line.split()[0] for line in recorded(what, folder)}
+        _write(folder / f"{what}.{release}.txt", [line for line in lines if line.split()[0] not in names])
 
 
 if __name__ == "__main__":
-    main()
+    main(sys.argv[1], Path(sys.argv[2]))

@@ -12,8 +12,10 @@ A root is the beginning of the state root after a step, or empty if the step cha
 
 from __future__ import annotations
 
+import functools
 import lzma
-from collections.abc import Iterator
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 import cbor2
@@ -29,23 +31,53 @@ from tests.contracts.replay.in_release.block_runner import (
 )
 
 FOLDER = Path(__file__).parents[1] / "released"
-# Release -> commit.
-RELEASES = {"0.1.0": "52e1408", "0.2.0": "3ab2e4ef", "0.3.0": "215a4bf7", "0.3.0-extra": "215a4bf7"}
+RELEASES = sorted(
+    path.name.removeprefix("replay-").removesuffix(".cbor.xz") for path in FOLDER.glob("replay-*.cbor.xz")
+)
+# About a second of work. Smaller parts would spend more of their time on the beginnings that days share.
+PART_STEPS = 2_000
 
 
 def path_of(release: str) -> Path:
     return FOLDER / f"replay-{release}.cbor.xz"
 
 
+@functools.cache
 def load(release: str) -> tuple[list, list[bytes]]:
     steps, roots = cbor2.loads(lzma.decompress(path_of(release).read_bytes()))
     return steps, roots
 
 
-def mismatches(release: str, steps: list, roots: list[bytes]) -> Iterator[str]:
-    """Replay the steps, and describe each that differs from the record. Steps that build on one are left out."""
-    states, calculator = [], RootCalculator()
-    for number, ((day, distance, content), root) in enumerate(zip(steps, roots, strict=True)):
+def parts(release: str) -> list[list[int]]:
+    """Divide the numbers of the steps into parts that consist of whole days."""
+    days, found = defaultdict(list), [[]]
+    for number, (day, _, _) in enumerate(load(release)[0]):
+        days[day].append(number)
+    for numbers in days.values():
+        if found[-1] and len(found[-1]) + len(numbers) > PART_STEPS:
+            found.append([])
+        found[-1] += numbers
+    return found
+
+
+def _with_beginnings(steps: list, numbers: Iterable[int]) -> list[int]:
+    needed = set()
+    for number in numbers:
+        while number not in needed:
+            needed.add(number)
+            number -= steps[number][1]
+    return sorted(needed)
+
+
+def mismatches(release: str, numbers: Iterable[int] | None = None) -> Iterator[str]:
+    """Replay these steps (by default all) and those that lead to them, and describe each that differs from the record.
+
+    Steps that build on one that differs are left out.
+    """
+    steps, roots = load(release)
+    states, calculator = {}, RootCalculator()
+    for number in range(len(steps)) if numbers is None else _with_beginnings(steps, numbers):
+        (day, distance, content), root = steps[number], roots[number]
         before = states[number - distance] if distance else {}
         after, fault = (None, None) if before is None else _replay(before, content)
         if after is not None and not fault:
@@ -56,7 +88,7 @@ def mismatches(release: str, steps: list, roots: list[bytes]) -> Iterator[str]:
                     f"{_describe(content)}: expected state root {root.hex() or 'unchanged'}, "
                     f"got {got.hex() or 'unchanged'} after writing {keys or 'nothing'}"
                 )
-        states.append(None if fault else after)
+        states[number] = None if fault else after
         if fault:
             yield f"release {release}, day {day!r}, step {number}, {fault}"
 

@@ -45,7 +45,7 @@ def replayed() -> set[tuple[str, int, str, str]]:
 
     sys.settrace(on_call)
     for release in corpus.RELEASES:
-        for mismatch in corpus.mismatches(release, *corpus.load(release)):
+        for mismatch in corpus.mismatches(release):
             sys.exit(mismatch)
     sys.settrace(None)
     return found

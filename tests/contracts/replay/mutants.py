@@ -105,7 +105,7 @@ def replay_difference() -> str:
     from tests.contracts.replay import corpus
 
     for release in reversed(corpus.RELEASES):
-        for mismatch in corpus.mismatches(release, *corpus.load(release)):
+        for mismatch in corpus.mismatches(release):
             return f"replay: {mismatch}"
     return ""
 

@@ -12,6 +12,8 @@ from pathlib import Path
 
 import pytest
 from block_runner import UNBOUND_CTI, Input, Statement, Untrue, cbor, content_id, execute
+from hypothesis import currently_in_test_context
+from new_versions import has_new_version
 
 MAX_BLOCKS_PER_TEST = 2_500
 MAX_RECORDS = 400
@@ -28,7 +30,7 @@ _init, _execute, _genesis_state = execute.BlockExecution.__init__, execute.Block
 def _snapshot(state):
     records = getattr(state, "records", state)
     items = list(records.items()) if hasattr(records, "items") else []
-    if not 0 < len(items) <= MAX_RECORDS:
+    if not 0 < len(items) <= MAX_RECORDS or not has_new_version(records):
         return None
     numbers = tuple([_records.setdefault(item, len(_records)) for item in items])
     return _states.setdefault(numbers, numbers)
@@ -37,11 +39,12 @@ def _snapshot(state):
 def _capture_block(self, state, time_ms, height, **options):
     global _count
     _count += 1
-    if _count > MAX_BLOCKS_PER_TEST and _test != "import":
+    has_enough = _count > MAX_BLOCKS_PER_TEST and _test != "import"
+    if has_enough and not currently_in_test_context():  # Hypothesis would report the skip as a flaky example
         pytest.skip("enough blocks of this test")
     _init(self, state, time_ms, height, **options)
     self.captured = None
-    if (snapshot := _snapshot(state)) is not None:
+    if not has_enough and (snapshot := _snapshot(state)) is not None:
         self.captured = (_test, snapshot, time_ms, height, [])
         _blocks.append(self.captured)
 

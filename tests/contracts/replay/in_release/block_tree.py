@@ -95,11 +95,12 @@ class BlockTree:
         self._states.setdefault(hash(frozenset(step.state.items())), step)
         return step
 
-    def genesis(self, day: str, encoded: bytes) -> None:
+    def genesis(self, day: str, encoded: bytes) -> Step | None:
         try:
-            self._add(Step(day, None, run_genesis(encoded), genesis=encoded))
+            return self._add(Step(day, None, run_genesis(encoded), genesis=encoded))
         except Exception as error:  # valid only under a test's patches
             self.failures[type(error).__name__] += 1
+            return None
 
     def reach(self, day: str, state: State, near: list[Step]) -> Step:
         """Return a step that ends in this state. If there is none, patch the most similar of `near`."""

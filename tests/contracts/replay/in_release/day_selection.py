@@ -1,7 +1,9 @@
-"""Writes a release's corpus: `day_selection.py CAPTURE OUTPUT STEPS RANDOM_DAYS`, run with the release's own code.
+"""Writes a release's corpus: `day_selection.py CAPTURE OUTPUT EARLIER_CORPUS...`, run with the release's own code.
 
-It keeps every block that first showed some behaviour, with the blocks that lead to it, and some random days whole. Up
-to STEPS it then adds whole tests, the shortest first, because these hold the boundary values.
+The candidates are the blocks of the release's tests, the days of earlier corpora under the new versions, random days,
+and a long silence in every state. It keeps every block that first showed some behaviour, with the blocks that lead to
+it, and some random days whole. Up to `MAX_STEPS` it then adds whole tests, the shortest first, because these hold the
+boundary values.
 """
 
 from __future__ import annotations
@@ -13,14 +15,20 @@ from collections import defaultdict, deque
 from pathlib import Path
 
 import cbor2
-from block_runner import Input, RootCalculator
+from block_runner import Input, RootCalculator, changed
 from block_tree import BlockTree, Step
+from new_versions import IN_FORCE
 from random_days import RandomDays, missing_rows
 
 SEED = 1
+MAX_STEPS = 25_000
+RANDOM_DAYS = 600
 WHOLE_RANDOM_DAYS = 40
 MAX_STEP_BYTES = 40_000
 MAX_DEPTH = 150
+# Larger records take longer to replay than all the rest of a corpus.
+MAX_RECORD_BYTES = 100_000
+DAY_MS = 86_400_000
 
 
 def captured_tree(capture: Path) -> BlockTree:
@@ -33,6 +41,38 @@ def captured_tree(capture: Path) -> BlockTree:
         before = tree.reach(test, dict(map(records.__getitem__, numbers)), [*recent, *first])
         recent.append(tree.block(test, before, time_ms, height, tuple(inputs)) or before)
     return tree
+
+
+def add_earlier_days(tree: BlockTree, corpus: Path) -> None:
+    """Play an earlier corpus with the new versions in force. Tests try an inherited rule under one version only."""
+    steps: list[Step | None] = []
+    for day, distance, content in cbor2.loads(lzma.decompress(corpus.read_bytes()))[0]:
+        name, parent = f"{day.replace('::', ' ')}, under the new versions", steps[-distance] if distance else None
+        if not distance:
+            parent, content = tree.genesis(name, content), {}
+        if parent is None or max(map(len, parent.state.values())) > MAX_RECORD_BYTES:
+            steps.append(None)
+        elif isinstance(content, dict):
+            patch = {key: value for key, value in content.items() if value is not None or key in parent.state}
+            steps.append(tree.reach(name, changed(parent.state, patch | IN_FORCE), [parent]))
+        else:
+            steps.append(tree.block(name, parent, *content[:2], tuple(Input(*each) for each in content[2])))
+
+
+def add_silences(tree: BlockTree) -> None:
+    """Let time pass after each kind of accepted statement, for the deadlines and for giving a movement up."""
+    last, giving_up = {}, {}
+    for step in tree.steps:
+        if step.inputs and step.result.outcomes[-1] == 0:
+            given = step.inputs[-1]
+            last.setdefault((given.kind, str((step.result.results or [[0]])[-1][1:])), step)
+            if given.kind == "escort.give_up":
+                giving_up.setdefault(given.iss, given)
+    for (kind, _), step in last.items():
+        tree.block("a long silence", step, step.time_ms + 400 * DAY_MS, step.height + 1, ())
+        for given in giving_up.values() if kind.startswith("escort.") else ():
+            inputs = (given._replace(sub=step.inputs[-1].sub, id=None),)
+            tree.block("a long silence", step, step.time_ms + 15 * DAY_MS, step.height + 1, inputs)
 
 
 def _size(step: Step) -> int:
@@ -86,13 +126,16 @@ def encode(steps: list[Step]) -> bytes:
     return lzma.compress(cbor2.dumps([rows, root_list]), preset=9 | lzma.PRESET_EXTREME)
 
 
-def main(capture: str, output: str, budget: str, random_days: str) -> None:
+def main(capture: str, output: str, *earlier: str) -> None:
     tree = captured_tree(Path(capture))
+    for corpus in earlier:
+        add_earlier_days(tree, Path(corpus))
     days = RandomDays(tree, SEED)
-    for number in range(int(random_days)):
+    for number in range(RANDOM_DAYS):
         days.day(f"random day {number}")
+    add_silences(tree)
     days.fill_rows()
-    steps = select(tree, int(budget))
+    steps = select(tree, MAX_STEPS)
     size = Path(output).write_bytes(encode(steps))
     sys.stdout.write(f"{output}: {len(steps)} steps, {size} bytes; {len(missing_rows(tree))} table rows not taken\n")
     for failure, count in tree.failures.most_common(20):

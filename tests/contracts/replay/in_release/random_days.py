@@ -7,6 +7,7 @@ from collections import defaultdict
 
 from block_runner import CONTRACTS, UNBOUND_CTI, Input, cbor, changed, execute
 from block_tree import BlockTree, Step
+from new_versions import NEW_VERSIONS
 
 DAY_BLOCKS = 30
 DELAYS_S = (1, 299, 301, 1_800, 3_600, 7_200, 86_400, 3 * 86_400, 7 * 86_400, 15 * 86_400, 100 * 86_400)
@@ -59,7 +60,7 @@ class RandomDays:
                 here = self._patched(name, here, step.patch)
                 continue
             if dice.random() < (0.5 if step.parent is path[start] else 0.05):
-                contract, version = dice.choice([key for key in CONTRACTS if f"contract/{key[0]}" in here.state])
+                contract, version = dice.choice(NEW_VERSIONS)
                 here = self._patched(name, here, {f"contract/{contract}": cbor.encode([version])})
             if dice.random() < 0.07:
                 delay_ms += self._delay_ms(here, step.time_ms + delay_ms)
@@ -140,8 +141,8 @@ class RandomDays:
 def missing_rows(tree: BlockTree) -> list[tuple]:
     return [
         row
-        for (name, version), contract in CONTRACTS.items()
-        for machine in contract.machines
+        for name, version in NEW_VERSIONS
+        for machine in CONTRACTS[name, version].machines
         for place in machine.transitions
         if (*(row := (name, version, machine.name, *place)), 0) not in tree.rows
     ]
