@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Annotated
 
 from comity.api.bridge._drivers.barrier import Barrier
 from comity.api.bridge._drivers.local_map import LocalMap
@@ -14,7 +15,10 @@ from comity.api.bridge._fleet.fleet import MessageSource, TruckConfig
 from comity.api.bridge._fleet.truck import FleetRules
 from comity.api.bridge._lane.lane import LaneRules
 from comity.api.bridge._lane.readings import ReaderConfig
+from comity.api.runtime._settings import Range
 from comity.ledger.keys.loader import KeyLocation
+
+_MAX_BATCH_S = 3600
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,10 +47,10 @@ class FleetConfig:
     keys: Mapping[str, KeyLocation]
     interface: str = ""
     maps: Mapping[str, LocalMap] = field(default_factory=dict)
-    batch_s: int = 60
-    fix_every_ms: int = 500
+    batch_s: Annotated[int, Range(1, _MAX_BATCH_S)] = 60
+    fix_every_ms: Annotated[int, Range(100, 60_000)] = 500
     # A driving truck that sends nothing for this long is reported to the officers.
-    silent_s: int = 600
+    silent_s: Annotated[int, Range(1, 86_400)] = 600
 
 
 @dataclass(frozen=True, slots=True)

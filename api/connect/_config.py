@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from fractions import Fraction
 from pathlib import Path
-from typing import Any
+from typing import Annotated, Any
 
+from comity.api.runtime._settings import Key, OneOf, Range
 from comity.contracts.payloads import SCHEMAS
 from comity.ledger.keys.loader import KeyLocation
 
@@ -21,8 +23,8 @@ FIELD_NAMES = frozenset(each.name for schema in SCHEMAS.values() for each in sch
 class Folder:
     path: Path
     # An incoming file must stay unchanged for this long. One that is not well-formed gets `incomplete_s` instead.
-    settle_s: float = 1.0
-    incomplete_s: float = 600.0
+    settle_s: Annotated[float, Range(0, 86_400)] = 1.0
+    incomplete_s: Annotated[float, Range(0, 86_400)] = 600.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,11 +67,14 @@ class Output:
     kinds: frozenset[str]
     format: str = CLOUDEVENTS
     subjects: tuple[str, ...] = ()  # shell patterns
-    side: str = ""  # only declarations of which our authority is this side
-    first: int | None = 0  # None: from where the ledger ends when this output is first used
-    opens: bool = True
+    # Only declarations of which our authority is this side.
+    side: Annotated[str, OneOf(SIDES)] = ""
+    # None: from where the ledger ends when this output is first used.
+    first: Annotated[int | None, Key("from")] = 0
+    opens: Annotated[bool, Key("open")] = True
     profiles: Path | None = None  # an importer's profile, or a folder of them, which complete drafts
-    trusts_refusals: bool = False  # a refused message is a dead letter at once, even if every message is refused
+    # Whether a refused message is a dead letter at once, even if every message is refused.
+    trusts_refusals: Annotated[bool, Key("trust_refusals")] = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,9 +97,11 @@ class Input:
     defaults: Mapping[str, Any] = field(default_factory=dict)  # for fields that a message lacks
     declarants: Mapping[str, str] = field(default_factory=dict)  # participant ids by business number; `*` for others
     carrier: str = ""
-    amends: bool = False
-    has_unique_ids: bool = True  # whether the sender gives no two messages the same id
-    ignores_unknown_references: bool = False  # if the message also has a subject or a number
+    amends: Annotated[bool, Key("amend")] = False
+    # Whether the sender gives no two messages the same id.
+    has_unique_ids: Annotated[bool, Key("unique_ids")] = True
+    # Applies if the message also has a subject or a number.
+    ignores_unknown_references: Annotated[bool, Key("ignore_unknown_references")] = False
     answers_by_first_reference: bool = False  # whether the lodged file's reference may answer any pending amendment
     openings: Path | None = None
     mappings: Path | None = None  # a folder of saved answers about spreadsheets
@@ -125,9 +132,9 @@ class ConnectorConfig:
     envelope_keys: tuple[Path, ...] = ()
     code_tables: Path | None = None
     metrics: tuple[str, int] | None = None
-    poll_s: float = 0.5
+    poll_s: Annotated[float, Key("poll_ms"), Range(20, 600_000, whole=True, unit=Fraction(1, 1000))] = 0.5
     # How long an early answer, or a message whose envelope has not arrived, waits before it is a dead letter.
-    patience_s: float = 72 * 3600.0
+    patience_s: Annotated[float, Key("patience_hours"), Range(0, 24 * 365, unit=3600)] = 72 * 3600.0
 
     @property
     def tables_file(self) -> Path:

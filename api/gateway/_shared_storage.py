@@ -4,8 +4,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Annotated
 
+from comity.api.runtime._settings import Matches
 from comity.ledger.errors import Misuse
+
+_REGION = Matches(r"[A-Za-z][A-Za-z0-9-]{0,61}[A-Za-z0-9]", "a name such as us-east-1")
 
 
 @dataclass(frozen=True, slots=True)
@@ -13,11 +17,11 @@ class BucketSettings:
     """An S3 bucket. `prefix` is empty or ends with a slash. `ca_certificate` replaces the system's trusted roots."""
 
     endpoint: str
-    name: str
+    name: Annotated[str, Matches(r"[a-z0-9][a-z0-9.-]{1,62}", "a bucket's name of a-z, 0-9, dots and hyphens")]
     access_key: str
     secret_key: str = field(repr=False)
-    region: str = "us-east-1"
-    prefix: str = ""
+    region: Annotated[str, _REGION] = "us-east-1"
+    prefix: Annotated[str, Matches(r"([A-Za-z0-9_-]+(/|$))*", "folder names of letters, digits, - and _")] = ""
     ca_certificate: Path | None = None
 
     def __post_init__(self) -> None:
@@ -33,4 +37,4 @@ class SharedStorage:
     database: str = field(repr=False)
     bucket: BucketSettings
     owner: str
-    schema: str = "comity_gateway"
+    schema: Annotated[str, Matches(r"[a-z][a-z0-9_]{0,62}", "a name of a-z, 0-9 and _")] = "comity_gateway"

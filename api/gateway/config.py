@@ -1,4 +1,4 @@
-"""The configuration of a gateway, as plain values. `nodes` reads them from a file.
+"""The configuration of a gateway, as plain values. The fields declare the keys of `gateway.toml`, which `nodes` reads.
 
 Every size limit is checked before the input is parsed.
 """
@@ -8,15 +8,20 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import NamedTuple
+from typing import Annotated, NamedTuple
 from urllib.parse import urlsplit
 
 from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.gateway._shared_storage import SharedStorage
+from comity.api.runtime._settings import MAX_ATTACHMENT_LIMIT, MAX_GATEWAY_LIMIT, Key, LogLevel, Matches, Range
 from comity.api.runtime.tracing import TracingTarget
 from comity.ledger.algorithms import PrivateKey
 
 LOOPBACK = ("127.0.0.1", "::1")
+
+_RequestLimit = Annotated[int, Range(1, MAX_GATEWAY_LIMIT)]
+_AttachmentLimit = Annotated[int, Range(1, MAX_ATTACHMENT_LIMIT)]
+_GATEWAY_URL = Matches(r"https?://[^\s/?#@]+(/[^\s?#]*)?", "the address of a gateway, such as https://host:port")
 
 
 class ValidatorEndpoint(NamedTuple):
@@ -32,8 +37,8 @@ class TlsPaths:
     """PEM files for mutual TLS with the validators."""
 
     certificate: Path
-    private_key: Path
-    authority_ca: Path
+    private_key: Annotated[Path, Key("certificate_key")]
+    authority_ca: Annotated[Path, Key("ca_certificate")]
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,26 +46,26 @@ class PublicTlsPaths:
     """PEM files for the gateway's public listeners, if no proxy terminates TLS."""
 
     certificate: Path
-    private_key: Path
+    private_key: Annotated[Path, Key("certificate_key")]
 
 
 @dataclass(frozen=True, slots=True)
 class RequestLimits:
     """Limits on requests, per caller and in total."""
 
-    sequence_max_bytes: int = 1024 * 1024
-    sequence_max_statements: int = 512
-    in_flight_max_statements: int = 16_384
-    in_flight_max_bytes: int = 64 * 1024 * 1024
-    stream_unanswered_max_statements: int = 8_192
-    page_items: int = 50
-    page_max_items: int = 200
-    event_streams_max: int = 512
-    submit_timeout_ms: int = 10_000
-    final_timeout_ms: int = 30_000
-    request_timeout_ms: int = 5_000
-    address_share_percent: int = 25
-    connections_max: int = 4_096
+    sequence_max_bytes: _RequestLimit = 1024 * 1024
+    sequence_max_statements: _RequestLimit = 512
+    in_flight_max_statements: _RequestLimit = 16_384
+    in_flight_max_bytes: _RequestLimit = 64 * 1024 * 1024
+    stream_unanswered_max_statements: _RequestLimit = 8_192
+    page_items: _RequestLimit = 50
+    page_max_items: _RequestLimit = 200
+    event_streams_max: _RequestLimit = 512
+    submit_timeout_ms: _RequestLimit = 10_000
+    final_timeout_ms: _RequestLimit = 30_000
+    request_timeout_ms: _RequestLimit = 5_000
+    address_share_percent: _RequestLimit = 25
+    connections_max: _RequestLimit = 4_096
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,10 +73,10 @@ class AttachmentLimits:
     """The attachments folder, its quotas and its retention times. With `shared`, nothing is stored in the folder."""
 
     directory: Path
-    quota_bytes: int = 256 * 1024**3  # the tracks of 100 trucks that drive for all of `telemetry_days`
-    participant_quota_bytes: int = 4 * 1024**3
-    telemetry_days: int = 400
-    envelope_days: int = 5 * 366
+    quota_bytes: _AttachmentLimit = 256 * 1024**3  # the tracks of 100 trucks that drive for all of `telemetry_days`
+    participant_quota_bytes: _AttachmentLimit = 4 * 1024**3
+    telemetry_days: _AttachmentLimit = 400
+    envelope_days: _AttachmentLimit = 5 * 366
     shared: SharedStorage | None = None
 
 
@@ -79,7 +84,7 @@ class CopySource(NamedTuple):
     """Another gateway to copy attachments from. `ca_certificate` replaces the system's trusted roots for it."""
 
     authority: str
-    url: str
+    url: Annotated[str, _GATEWAY_URL]
     ca_certificate: Path | None = None
     # Whether to also send it the files that it lacks, because it cannot dial us.
     push: bool = False
@@ -92,7 +97,7 @@ class CopySettings:
     participant: str
     key: PrivateKey = field(repr=False)
     sources: tuple[CopySource, ...]
-    rate_bytes_per_s: int = 1024 * 1024
+    rate_bytes_per_s: Annotated[int, Range(1024, MAX_GATEWAY_LIMIT)] = 1024 * 1024
     # The file that `key` was read from, for commands that act as this participant.
     key_file: Path | None = None
 
@@ -151,7 +156,7 @@ class GatewayConfig:
     reference: ReferenceFiles | None = None
     # Whether to accept tokens from older clients that name only the log and not the authority.
     unbound_tokens: bool = True
-    log_level: str = "info"
+    log_level: LogLevel = "info"
     # The policy file that a crossing certificate must pass before it is printed. Without it, printing is off.
     policy: Path | None = None
     # Whether `/console/` is served.

@@ -159,6 +159,16 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "read_map_settings": "nodes.config._map:read_map_settings",
         "tracing_is_installed": "api.runtime.tracing:tracing_is_installed",
     },
+    "nodes.config._bridge": {
+        "Malformed": "ledger.errors:Malformed",
+        "parse_key_location": "ledger.keys.loader:parse_key_location",
+    },
+    "nodes.config._lane": {
+        "DRIVERS": "api.bridge._drivers.indicators:DRIVERS",
+        "KINDS": "api.bridge._lane.readings:KINDS",
+        "Malformed": "ledger.errors:Malformed",
+        "parse_key_location": "ledger.keys.loader:parse_key_location",
+    },
     "nodes.docgen.verify_tables": {
         "Course": "contracts.escort.timeline:Course",
     },
@@ -177,5 +187,10 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "nodes.ordering.raft_ordering": {
         "LineAdapter": "nodes.ordering._link_adapter:LinkAdapter",
+    },
+    "nodes.provisioning.additional_gateway": {
+        "AttachmentLimits": "api.gateway.config:AttachmentLimits",
+        "RequestLimits": "api.gateway.config:RequestLimits",
+        "with_copying": "nodes.provisioning.document_exchange:with_copying",
     },
 }

@@ -5,11 +5,11 @@ A typing error never falls back to a default: an unknown key, a missing key or a
 """
 
 # No `__all__`, so that a star import also gets the released names from `comity.compat`.
-from comity.nodes.config._gateway import MAX_ATTACHMENT_LIMIT as MAX_ATTACHMENT_LIMIT
-from comity.nodes.config._gateway import MAX_GATEWAY_LIMIT as MAX_GATEWAY_LIMIT
+from comity.api.runtime._settings import LOG_LEVELS as LOG_LEVELS
+from comity.api.runtime._settings import MAX_ATTACHMENT_LIMIT as MAX_ATTACHMENT_LIMIT
+from comity.api.runtime._settings import MAX_GATEWAY_LIMIT as MAX_GATEWAY_LIMIT
+from comity.api.runtime._tracing_target import COLLECTOR as COLLECTOR
 from comity.nodes.config._gateway import load_gateway_config as load_gateway_config
-from comity.nodes.config._observability import COLLECTOR as COLLECTOR
-from comity.nodes.config._observability import LOG_LEVELS as LOG_LEVELS
 from comity.nodes.config._table import MAX_CONFIG_BYTES as MAX_CONFIG_BYTES
 from comity.nodes.config._table import MAX_PORT as MAX_PORT
 from comity.nodes.config._table import Address as Address

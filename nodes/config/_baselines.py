@@ -1,6 +1,8 @@
-"""Reads the tables `[[baselines]]` of a gateway's configuration."""
+"""Reads and writes the tables `[[baselines]]` of a gateway's configuration."""
 
 from __future__ import annotations
+
+from collections.abc import Mapping
 
 from comity.nodes.config._table import ConfigTable
 
@@ -26,3 +28,13 @@ def read_baselines(tables: list[ConfigTable]) -> dict[str, tuple[int, str]]:
         baselines[post] = median_ms, source
         table.end()
     return baselines
+
+
+def baseline_tables(baselines: Mapping[str, tuple[int, str]]) -> list[dict[str, str | int]]:
+    """Return the tables that `read_baselines` reads as `baselines`."""
+    from comity.contracts.queries.dwell import MINUTE_MS
+
+    return [
+        {"post": post, "median_min": median_ms // MINUTE_MS, "source": source}
+        for post, (median_ms, source) in baselines.items()
+    ]

@@ -8,6 +8,7 @@ from __future__ import annotations
 import datetime
 from functools import partial
 from pathlib import Path
+from typing import Any
 from zoneinfo import ZoneInfo
 
 from comity.api.bridge._drivers import jt808, seals, vda5050
@@ -17,19 +18,20 @@ from comity.api.bridge._drivers.mqtt import Broker, without_share
 from comity.api.bridge._drivers.mqtt_connection import MQTT_3, MQTT_5
 from comity.api.bridge._fleet.fleet import SEALS, MessageSource, TruckConfig
 from comity.api.bridge._fleet.truck import FleetRules
-from comity.api.bridge.config import FleetConfig, LedgerConfig
+from comity.api.bridge.config import _MAX_BATCH_S, FleetConfig, LedgerConfig
 from comity.api.bridge.report import Unreadable
 from comity.contracts.escort.v1_2.payloads import MAX_CORRIDOR_M
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id, parse_seal
 from comity.contracts.queries.route_deviation import positions_of
-from comity.ledger.errors import Malformed, Misuse
-from comity.ledger.keys.loader import KeyLocation, parse_key_location
+from comity.ledger.errors import Misuse
+from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.config._declared import read_fields, read_table
 from comity.nodes.config._device_settings import read_login, read_tls_files
 from comity.nodes.config._table import ConfigTable, parse_address, read_config
 from comity.nodes.config._url import read_url as read_url
 
 MAX_TRUCKS = 5000
-MAX_BATCH_S = 3600
+MAX_BATCH_S = _MAX_BATCH_S
 MAX_METRES = 1e7
 VDA5050, JT808 = "VDA 5050", "JT/T 808"
 DEFAULT_INTERFACE = "uagv"
@@ -42,7 +44,6 @@ def load_fleet_config(path: str | Path) -> FleetConfig:
     """Read the file of `comity bridge fleet`. Raises ConfigError."""
     file = Path(path).resolve()
     table = read_config(file)
-    data = table.file("data")
     ledger = read_ledger(table)
     broker = read_broker(table.subtable("mqtt"))
     border_nodes: tuple[str, ...] = ()
@@ -64,11 +65,9 @@ def load_fleet_config(path: str | Path) -> FleetConfig:
     if not sources:
         raise table.fault("vda5050", "is missing: expected one of vda5050, jt808 and seals")
     rules = _rules(table, border_nodes)
-    trucks, keys = _trucks(table, file.parent)
-    limits = {"batch_s": (1, MAX_BATCH_S), "fix_every_ms": (100, 60_000), "silent_s": (1, 86_400)}
-    pace = {name: table.number(name, *limit) for name, limit in limits.items() if name in table}
-    table.end()
-    return FleetConfig(file, ledger, data, broker, tuple(sources), rules, trucks, keys, interface, maps, **pace)
+    trucks, keys = _trucks(table)
+    parts: dict[str, Any] = {"ledger": ledger, "broker": broker, "rules": rules, "trucks": trucks, "keys": keys}
+    return read_table(FleetConfig, table, path=file, sources=tuple(sources), interface=interface, maps=maps, **parts)
 
 
 def read_topics(table: ConfigTable) -> tuple[str, ...]:
@@ -91,8 +90,7 @@ def _has_misplaced_wildcard(level: str) -> bool:
 
 def read_ledger(table: ConfigTable) -> LedgerConfig:
     gateway = read_url(table, "gateway", "http://", "https://")
-    policy = table.file("policy") if "policy" in table else None
-    return LedgerConfig(gateway, table.text("authority"), table.text("log"), policy)
+    return read_fields(LedgerConfig, table, gateway=gateway)
 
 
 def read_broker(table: ConfigTable) -> Broker:
@@ -162,12 +160,10 @@ def _rules(table: ConfigTable, border_nodes: tuple[str, ...]) -> FleetRules:
     if not route:
         raise corridor.fault("route", "expected at least one place")
     width_m = corridor.number("corridor_m", 1, MAX_CORRIDOR_M)
-    patience = {"outside_s": corridor.number("outside_s", 1, 3600)} if "outside_s" in corridor else {}
-    corridor.end()
-    return FleetRules(frozenset(border_nodes), route, width_m, **patience)
+    return read_table(FleetRules, corridor, border_nodes=frozenset(border_nodes), route=route, corridor_m=width_m)
 
 
-def _trucks(table: ConfigTable, folder: Path) -> tuple[tuple[TruckConfig, ...], dict[str, KeyLocation]]:
+def _trucks(table: ConfigTable) -> tuple[tuple[TruckConfig, ...], dict[str, KeyLocation]]:
     trucks: list[TruckConfig] = []
     keys: dict[str, KeyLocation] = {}
     known: dict[tuple[str, str], str] = {}
@@ -179,10 +175,7 @@ def _trucks(table: ConfigTable, folder: Path) -> tuple[tuple[TruckConfig, ...], 
             raise item.fault("participant", str(error)) from error
         if participant in keys:
             raise item.fault("participant", f"{participant} is listed twice")
-        try:
-            keys[participant] = parse_key_location(item.text("key"), folder)
-        except Malformed as error:
-            raise item.fault("key", str(error)) from error
+        keys[participant] = item.signing_key("key")
         devices = {name: item.text(key) for name, key in ((VDA5050, "vda5050"), (JT808, "jt808")) if key in item}
         if VDA5050 in devices and [*map(bool, devices[VDA5050].split("/"))] != [True, True]:
             raise item.fault("vda5050", f"expected MANUFACTURER/SERIAL, got {devices[VDA5050]!r}")

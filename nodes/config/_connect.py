@@ -5,7 +5,7 @@ from __future__ import annotations
 import base64
 import re
 from collections.abc import Collection, Iterator
-from dataclasses import replace
+from dataclasses import astuple, replace
 from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit
@@ -33,6 +33,7 @@ from comity.contracts.kernel.identifiers import IdentifierError, parse_participa
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import SCHEMAS
 from comity.contracts.queries._kinds import UnknownKindError, select_kinds
+from comity.nodes.config._declared import read_fields, read_table
 from comity.nodes.config._table import ConfigTable, read_config
 from comity.nodes.config._url import read_url
 
@@ -49,24 +50,16 @@ def load_connector_config(path: str | Path) -> ConnectorConfig:
     file = Path(path).resolve()
     table = read_config(file)
     data = table.file("data")
-    config = ConnectorConfig(
+    config = read_fields(
+        ConnectorConfig,
+        table,
+        {"participant": _participant, "metrics": lambda _, key: astuple(table.address(key))},
+        without=("outputs", "inputs", "tables"),
         path=file,
         gateway=read_url(table, "gateway", "http://", "https://"),
-        policy=table.file("policy"),
-        participant=_participant(table, "participant"),
-        key=table.signing_key("key"),
         data=data,
         dead_letters=table.file("dead_letters") if "dead_letters" in table else data / "dead-letters",
-        envelope_keys=table.files("envelope_keys") if "envelope_keys" in table else (),
-        code_tables=table.file("code_tables") if "code_tables" in table else None,
     )
-    if "metrics" in table:
-        address = table.address("metrics")
-        config = replace(config, metrics=(address.host, address.port))
-    if "poll_ms" in table:
-        config = replace(config, poll_s=table.number("poll_ms", 20, 600_000) / 1000)
-    if "patience_hours" in table:
-        config = replace(config, patience_s=table.decimal("patience_hours", 0, 24 * 365) * 3600)
     taken: set[str | Path] = {config.data, config.dead_letters}
     outputs = tuple(_output(name, each, taken) for name, each in _channels(table, "out", taken))
     inputs = tuple(_input(name, each, taken) for name, each in _channels(table, "in", taken))
@@ -78,12 +71,10 @@ def load_connector_config(path: str | Path) -> ConnectorConfig:
 
 
 def _tables(table: ConfigTable, has_envelope_keys: bool) -> Tables:
-    texts = {key: table.text(key) for key in ("postgres", "schema") if key in table}
-    sealed_values = table.flag("sealed_values")
-    if sealed_values and not has_envelope_keys:
+    tables = read_table(Tables, table)
+    if tables.sealed_values and not has_envelope_keys:
         raise table.fault("sealed_values", "needs envelope_keys")
-    table.end()
-    return Tables(**texts, sealed_values=sealed_values)
+    return tables
 
 
 def _channels(table: ConfigTable, direction: str, taken: set[str | Path]) -> Iterator[tuple[str, ConfigTable]]:
@@ -167,7 +158,7 @@ def _optional_file(table: ConfigTable, key: str) -> Path | None:
 def _webhook(table: ConfigTable) -> Webhook:
     url = read_url(table, "webhook", "https://", "http://")
     _require_tls(table, "webhook", url, url.lower().startswith("https:"))
-    return Webhook(url, _secrets(table), _optional_file(table, "ca_certificate"), table.flag("delivered_on_409"))
+    return read_fields(Webhook, table, {"ca_certificate": _optional_file}, url=url, secrets=_secrets(table))
 
 
 def _listener(table: ConfigTable) -> Listener:
@@ -230,26 +221,17 @@ def _output(name: str, table: ConfigTable, taken: set[str | Path]) -> Output:
         kinds = _kinds(table, [events.CERTIFICATE], [events.CERTIFICATE])
     else:
         kinds = _kinds(table, [each for each in events.KINDS if each.startswith("declaration.")], [events.IN_FORCE])
-    output = Output(
-        name,
-        transport,
-        kinds,
-        chosen,
-        subjects=table.texts("subjects") if "subjects" in table else (),
-        side=table.choice("side", SIDES, ""),
-        first=_first(table) if "from" in table else 0,
-        opens=table.flag("open") if chosen == CLOUDEVENTS and "open" in table else True,
-        profiles=table.file("profiles") if chosen in format_names() and "profiles" in table else None,
-        trusts_refusals=key != "folder" and table.flag("trust_refusals"),
+    applies = {"opens": chosen == CLOUDEVENTS, "profiles": chosen in format_names(), "trusts_refusals": key != "folder"}
+    without = [setting for setting in applies if not applies[setting]]
+    return read_table(
+        Output, table, {"first": _first}, without=without, name=name, transport=transport, kinds=kinds, format=chosen
     )
-    table.end()
-    return output
 
 
-def _first(table: ConfigTable) -> int | None:
-    value = table.take("from", int | str, 'the index of an entry, or "now"')
+def _first(table: ConfigTable, key: str) -> int | None:
+    value = table.take(key, int | str, 'the index of an entry, or "now"')
     if value != "now" and (isinstance(value, str) or not 0 <= value < 2**63):
-        raise table.fault("from", f'expected the index of an entry, or "now", got {value!r}')
+        raise table.fault(key, f'expected the index of an entry, or "now", got {value!r}')
     return None if value == "now" else int(value)
 
 
@@ -260,8 +242,7 @@ def _input(name: str, table: ConfigTable, taken: set[str | Path]) -> Input:
     key = _transport_key(table, "folder", "listen", "amqp")
     transport: Folder | Listener | Amqp
     if key == "folder":
-        times = {each: table.decimal(each, 0, 86_400) for each in ("settle_s", "incomplete_s") if each in table}
-        transport = Folder(_folder(table, taken).path, **times)
+        transport = read_fields(Folder, table, path=_folder(table, taken).path)
     else:
         transport = _listener(table) if key == "listen" else _amqp(table, "queue")
     kinds = _kinds(table, SCHEMAS, [each for each in SCHEMAS if kind_parts(each)[0] not in _RESERVED_CONTRACTS])
@@ -270,25 +251,19 @@ def _input(name: str, table: ConfigTable, taken: set[str | Path]) -> Input:
         raise table.fault("paths", "expected the path of code, and none of kind or payload")
     for unknown in sorted(paths.keys() - FIELD_NAMES - {"id", "code", "subject", "reference"}):
         raise table.fault("paths", f"{unknown}: {_NO_SUCH_FIELD}")
-    source = Input(
-        name,
-        transport,
-        kinds,
+    return read_table(
+        Input,
+        table,
+        {"carrier": _participant},
+        name=name,
+        transport=transport,
+        kinds=kinds,
         codes=_optional_table(table, "codes", lambda codes, code: _code_steps(codes, code, kinds)),
         paths=paths,
         defaults=_optional_table(table, "defaults", _default),
         declarants=_optional_table(table, "declarants", _participant),
-        carrier=_participant(table, "carrier") if "carrier" in table else "",
-        amends=table.flag("amend"),
-        has_unique_ids=table.flag("unique_ids") if "unique_ids" in table else True,
-        ignores_unknown_references=table.flag("ignore_unknown_references"),
-        answers_by_first_reference=table.flag("answers_by_first_reference"),
-        openings=table.file("openings") if "openings" in table else None,
-        mappings=table.file("mappings") if "mappings" in table else None,
         sheet_fields=_optional_table(table, "sheet_fields", ConfigTable.text),
     )
-    table.end()
-    return source
 
 
 def _optional_table(table: ConfigTable, key: str, read: Any) -> dict[str, Any]:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import ipaddress
 import re
 from collections.abc import Callable
-from dataclasses import fields, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -13,27 +12,26 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import Malformed
 from comity.nodes.config._baselines import read_baselines
 from comity.nodes.config._country_names import read_country_names
+from comity.nodes.config._declared import Reader, read_table
 from comity.nodes.config._map import read_map_settings
-from comity.nodes.config._observability import read_log_level, read_tracing
-from comity.nodes.config._table import MAX_CONFIG_BYTES, ConfigError, ConfigTable, read_config
+from comity.nodes.config._observability import read_tracing
+from comity.nodes.config._table import MAX_CONFIG_BYTES, ConfigTable, read_config
 
 if TYPE_CHECKING:
-    from comity.api.gateway.config import CopySettings, GatewayConfig
+    from comity.api.gateway.config import CopySettings, GatewayConfig, ReferenceFiles, ValidatorEndpoint
 
-MAX_GATEWAY_LIMIT = 1 << 30
 _Key = TypeVar("_Key")
-MAX_ATTACHMENT_LIMIT = 1 << 50  # for limits in bytes and in days
 
 
-def _code_tables(table: ConfigTable) -> Path:
+def _code_tables(table: ConfigTable, key: str) -> Path:
     from comity.api.formats.codes import CodeTables
     from comity.api.formats.errors import FormatError
 
-    folder = table.file("code_tables")
+    folder = table.file(key)
     try:
         CodeTables(folder).check()
     except FormatError as error:
-        raise table.fault("code_tables", str(error)) from error
+        raise table.fault(key, str(error)) from error
     return folder
 
 
@@ -43,41 +41,24 @@ def _attachment_settings(table: ConfigTable, owner: str) -> dict[str, Any]:
     from comity.api.gateway.config import AttachmentLimits
     from comity.nodes.config._shared_storage import read_shared_storage
 
-    numbers = [item.name for item in fields(AttachmentLimits) if isinstance(item.default, int) and item.name in table]
-    limits = AttachmentLimits(
-        table.file("directory"),
-        shared=read_shared_storage(table, owner),
-        **{name: table.number(name, 1, MAX_ATTACHMENT_LIMIT) for name in numbers},
-    )
     paths = table.files("envelope_keys") if "envelope_keys" in table else ()
     keys = tuple(_key_in(table, "envelope_keys", path, EnvelopePrivateKey.from_pem) for path in paths)
     copying = _copy_settings(table.subtable("copy")) if "copy" in table else None
-    table.end()
+    limits = read_table(AttachmentLimits, table, shared=read_shared_storage(table, owner))
     return {"attachments": limits, "envelope_keys": keys, "copying": copying}
 
 
 def _copy_settings(table: ConfigTable) -> CopySettings:
     from comity.api.gateway.config import CopySettings, CopySource
 
-    sources = []
     # Without sources, the gateway only receives what others push to it.
     listed = "sources" in table
-    for item in table.tables("sources") if listed else ():
-        url = item.text("url")
-        if not re.fullmatch(r"https?://[^\s/?#@]+(/[^\s?#]*)?", url):
-            raise item.fault("url", f"expected the address of a gateway, such as https://host:port, got {url!r}")
-        ca_certificate = item.file("ca_certificate") if "ca_certificate" in item else None
-        sources.append(CopySource(item.text("authority"), url, ca_certificate, item.flag("push")))
-        item.end()
+    sources = tuple(read_table(CopySource, item) for item in (table.tables("sources") if listed else ()))
     if listed and not sources:
         raise table.fault("sources", "expected at least one gateway to copy from")
     key_file = table.file("key")
     key = _key_in(table, "key", key_file, PrivateKey.from_pem)
-    settings = CopySettings(table.text("participant"), key, tuple(sources), key_file=key_file)
-    if "rate_bytes_per_s" in table:
-        settings = replace(settings, rate_bytes_per_s=table.number("rate_bytes_per_s", 1024, MAX_GATEWAY_LIMIT))
-    table.end()
-    return settings
+    return read_table(CopySettings, table, key=key, key_file=key_file, sources=sources)
 
 
 def _key_in(table: ConfigTable, setting: str, path: Path, parse: Callable[[bytes], _Key]) -> _Key:
@@ -124,74 +105,64 @@ def _origins(table: ConfigTable, key: str) -> tuple[str, ...]:
     return tuple(origins)
 
 
+def _validators(table: ConfigTable, key: str) -> tuple[ValidatorEndpoint, ...]:
+    from comity.api.gateway.config import ValidatorEndpoint
+
+    validators = []
+    for item in table.tables(key):
+        address = item.address("address")
+        validators.append(read_table(ValidatorEndpoint, item, host=address.host, port=address.port))
+    if not validators:
+        raise table.fault(key, "expected at least one")
+    return tuple(validators)
+
+
+def _reference(parent: ConfigTable, key: str) -> ReferenceFiles:
+    from comity.api.gateway.config import ReferenceFiles
+
+    table = parent.subtable(key)
+    return read_table(ReferenceFiles, table, refuse=table.choice("unlisted", ("refuse", "report")) == "refuse")
+
+
+_READERS: dict[str, Reader] = {
+    "validators": _validators,
+    "reference": _reference,
+    "code_tables": _code_tables,
+    "other_ledgers": _trust_files,
+    "trusted_proxies": _networks,
+    "cors_origins": _origins,
+    "tracing": read_tracing,
+    "map": lambda table, key: read_map_settings(table.subtable(key)),
+    "country_names": lambda table, key: read_country_names(table.subtable(key)),
+    "baselines": lambda table, key: read_baselines(table.tables(key)),
+}
+
+
 def load_gateway_config(path: str | Path) -> GatewayConfig:
     """Read `gateway.toml` into the gateway's own configuration type. Raises ConfigError."""
-    from comity.api.gateway import config as gateway
+    from comity.api.gateway.config import GatewayConfig, TlsPaths
 
-    file = Path(path).resolve()
-    table = read_config(file)
-    listen, keys = table.subtable("listen"), table.subtable("keys")
+    table = read_config(Path(path).resolve())
+    listen = table.subtable("listen")
     http, grpc = listen.address("http"), listen.address("grpc")
     metrics = listen.address("metrics") if "metrics" in listen else None
-    validators = []
-    for item in table.tables("validators"):
-        address = item.address("address")
-        validators.append(gateway.ValidatorEndpoint(item.text("name"), address.host, address.port))
-        item.end()
-    if not validators:
-        raise ConfigError(f"{file}: validators: expected at least one")
-    public_tls = None
-    if "public_tls" in table:
-        public = table.subtable("public_tls")
-        public_tls = gateway.PublicTlsPaths(public.file("certificate"), public.file("certificate_key"))
-        public.end()
-    limits = gateway.RequestLimits()
-    if "limits" in table:
-        given = table.subtable("limits")
-        names = [item.name for item in fields(gateway.RequestLimits) if item.name in given]
-        limits = gateway.RequestLimits(**{name: given.number(name, 1, MAX_GATEWAY_LIMIT) for name in names})
-        given.end()
+    listen.end()
     authority, origin = table.text("authority"), table.text("origin")
-    owner = f"{authority} of {origin}"
-    attachments = _attachment_settings(table.subtable("attachments"), owner) if "attachments" in table else {}
-    reference = None
-    if "reference" in table:
-        given = table.subtable("reference")
-        reference = gateway.ReferenceFiles(
-            given.files("unlocode") if "unlocode" in given else (),
-            given.file("hs") if "hs" in given else None,
-            given.choice("unlisted", ("refuse", "report")) == "refuse",
-        )
-        given.end()
-    config = gateway.GatewayConfig(
-        name=table.text("name"),
+    attachments: dict[str, Any] = {"attachments": None, "envelope_keys": (), "copying": None}
+    if "attachments" in table:
+        attachments = _attachment_settings(table.subtable("attachments"), f"{authority} of {origin}")
+    return read_table(
+        GatewayConfig,
+        table,
+        _READERS,
         authority=authority,
         origin=origin,
-        validators=tuple(validators),
         http_host=http.host,
         http_port=http.port,
         grpc_host=grpc.host,
         grpc_port=grpc.port,
         metrics_host=metrics.host if metrics else "",
         metrics_port=metrics.port if metrics else None,
-        tls=gateway.TlsPaths(keys.file("certificate"), keys.file("certificate_key"), keys.file("ca_certificate")),
-        public_tls=public_tls,
-        limits=limits,
+        tls=read_table(TlsPaths, table.subtable("keys")),
         **attachments,
-        reference=reference,
-        code_tables=_code_tables(table) if "code_tables" in table else None,
-        policy=table.file("policy") if "policy" in table else None,
-        other_ledgers=_trust_files(table, "other_ledgers") if "other_ledgers" in table else (),
-        unbound_tokens=table.flag("unbound_tokens", True),
-        console=table.flag("console", True),
-        trusted_proxies=_networks(table, "trusted_proxies") if "trusted_proxies" in table else gateway.LOOPBACK,
-        cors_origins=_origins(table, "cors_origins") if "cors_origins" in table else (),
-        map=read_map_settings(table.subtable("map")) if "map" in table else gateway.MapSettings(),
-        country_names=read_country_names(table.subtable("country_names")) if "country_names" in table else {},
-        baselines=read_baselines(table.tables("baselines")) if "baselines" in table else {},
-        tracing=read_tracing(table.subtable("tracing")) if "tracing" in table else None,
-        log_level=read_log_level(table),
     )
-    for part in (listen, keys, table):
-        part.end()
-    return config

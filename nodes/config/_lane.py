@@ -11,23 +11,21 @@ from dataclasses import replace
 from pathlib import Path
 
 from comity.api.bridge._drivers.barrier import Barrier, HttpBarrier, MqttBarrier, OpcUaBarrier
-from comity.api.bridge._drivers.indicators import DRIVERS
 from comity.api.bridge._drivers.mqtt import Broker
 from comity.api.bridge._drivers.weighbridge import OpcUaSource, TcpLineSource
+from comity.api.bridge._lane.lane import SEAL_CLASSES as SEAL_CLASSES
 from comity.api.bridge._lane.lane import LaneRules
 from comity.api.bridge._lane.passage import EXPECTING_STATES
-from comity.api.bridge._lane.readings import KINDS, ReaderConfig
+from comity.api.bridge._lane.readings import ReaderConfig
 from comity.api.bridge.config import FleetConfig, LaneConfig
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import validate_payload
-from comity.ledger.errors import Malformed
-from comity.ledger.keys.loader import parse_key_location
 from comity.nodes.config._bridge import load_fleet_config, read_broker, read_ledger, read_url
+from comity.nodes.config._declared import read_fields, read_table
 from comity.nodes.config._device_settings import read_node_id, read_opcua_access
 from comity.nodes.config._table import ConfigTable, read_config
 
-SEAL_CLASSES = ("I", "S", "H")
 OPC_UA = "opc.tcp://"
 # Leaves room for a movement's number after the name in the console.
 MAX_NAME_CHARS = 40
@@ -50,10 +48,7 @@ def load_lane_config(path: str | Path) -> LaneConfig:
         parse_participant_id(participant)
     except IdentifierError as error:
         raise table.fault("participant", str(error)) from error
-    try:
-        key = parse_key_location(table.text("key"), file.parent)
-    except Malformed as error:
-        raise table.fault("key", str(error)) from error
+    key = table.signing_key("key")
     listen = table.address("listen") if "listen" in table else None
     broker = read_broker(table.subtable("mqtt")) if "mqtt" in table else None
     readings, topics = _readings(table, broker, listen is not None)
@@ -65,7 +60,7 @@ def load_lane_config(path: str | Path) -> LaneConfig:
         data,
         participant,
         key,
-        replace(_rules(table, weighbridge), reads_trailers=any(each.of_trailer for each in readings)),
+        _rules(table, weighbridge, readings),
         readings,
         _barrier(table.subtable("barrier"), broker),
         None if listen is None else (listen.host, listen.port),
@@ -77,26 +72,22 @@ def load_lane_config(path: str | Path) -> LaneConfig:
     return config
 
 
-def _rules(table: ConfigTable, weighbridge: ConfigTable | None) -> LaneRules:
-    signs = table.texts("signs")
-    order = [event for event in EXPECTING_STATES if event in signs]
-    if not signs or list(signs) != order:
+def _rules(table: ConfigTable, weighbridge: ConfigTable | None, readings: tuple[ReaderConfig, ...]) -> LaneRules:
+    rules = read_fields(
+        LaneRules,
+        table,
+        {"not_weighed": lambda *_: _not_weighed(table, weighbridge)},
+        without=("weighed_until_open",),
+        reads_trailers=any(each.of_trailer for each in readings),
+    )
+    if not rules.signs or list(rules.signs) != [event for event in EXPECTING_STATES if event in rules.signs]:
         raise table.fault(
-            "signs", f"expected some of {', '.join(EXPECTING_STATES)}, in this order, got {', '.join(signs)}"
+            "signs", f"expected some of {', '.join(EXPECTING_STATES)}, in this order, got {', '.join(rules.signs)}"
         )
-    seal_class = table.choice("seal_class", SEAL_CLASSES, "H")
-    name = table.text("lane")
-    if len(name) > MAX_NAME_CHARS:
-        raise table.fault("lane", f"expected at most {MAX_NAME_CHARS} characters, got {len(name)}")
-    rules = LaneRules(name, signs, seal_class=seal_class)
-    if "not_weighed" in table:
-        rules = replace(rules, not_weighed=_not_weighed(table, weighbridge))
-    if "patience_s" in table:
-        rules = replace(rules, patience_s=float(table.number("patience_s", 1, 3600)))
-    if "unseen_s" in table:
-        rules = replace(rules, unseen_s=float(table.number("unseen_s", 10, 86_400)))
+    if len(rules.name) > MAX_NAME_CHARS:
+        raise table.fault("lane", f"expected at most {MAX_NAME_CHARS} characters, got {len(rules.name)}")
     if weighbridge is not None and "until_open" in weighbridge:
-        rules = replace(rules, weighed_until_open=weighbridge.flag("until_open"))
+        return replace(rules, weighed_until_open=weighbridge.flag("until_open"))
     return rules
 
 
@@ -118,12 +109,8 @@ def _readings(table: ConfigTable, broker: Broker | None, http: bool) -> tuple[tu
         name = item.text("name")
         if name in readings or "/" in name:
             raise item.fault("name", f"expected a unique name without /, got {name!r}")
-        field = item.text("field", "")
         country, *more = _countries(item) if "country" in item else ("",)
-        silent_s = item.number("silent_s", 1, 86_400, 0)
-        of_trailer = item.flag("trailer")
-        kind = item.choice("kind", KINDS)
-        readings[name] = ReaderConfig(name, kind, field, country, tuple(more), silent_s, of_trailer)
+        readings[name] = read_fields(ReaderConfig, item, name=name, country=country, more_countries=tuple(more))
         if "topic" in item:
             topic = item.text("topic")
             if broker is None or topic in topics or set("+#") & set(topic):
@@ -162,15 +149,8 @@ def _barrier(table: ConfigTable, broker: Broker | None) -> Barrier:
 
 
 def _weighbridge(table: ConfigTable) -> OpcUaSource | TcpLineSource:
-    source: OpcUaSource | TcpLineSource
-    value = table.choice("value", ("Gross", "Net")) if "value" in table else "Gross"
-    steady_s = table.decimal("steady_s", 0.5, 60) if "steady_s" in table else 3.0
     if "lines" in table:
         address = table.address("lines")
-        protocol = table.choice("protocol", tuple(DRIVERS)) if "protocol" in table else ""
-        source = TcpLineSource(address.host, address.port, value, protocol, steady_s)
-    else:
-        url, node = read_url(table, "opcua", OPC_UA), read_node_id(table, "node")
-        source = OpcUaSource(url, node, value, read_opcua_access(table), steady_s)
-    table.end()
-    return source
+        return read_table(TcpLineSource, table, host=address.host, port=address.port)
+    url, node = read_url(table, "opcua", OPC_UA), read_node_id(table, "node")
+    return read_table(OpcUaSource, table, url=url, node=node, access=read_opcua_access(table))

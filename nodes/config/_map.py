@@ -1,10 +1,11 @@
-"""Reads the table `[map]` of a gateway's configuration."""
+"""Reads and writes the table `[map]` of a gateway's configuration."""
 
 from __future__ import annotations
 
 import re
 from typing import TYPE_CHECKING
 
+from comity.nodes.config._declared import read_table
 from comity.nodes.config._table import ConfigTable
 
 if TYPE_CHECKING:
@@ -28,6 +29,12 @@ def read_map_settings(table: ConfigTable) -> MapSettings:
         latitude, longitude = place.decimal("latitude", -90, 90), place.decimal("longitude", -180, 180)
         places[place.text("code")] = (round(latitude * _UDEG), round(longitude * _UDEG))
         place.end()
-    attribution = table.text("attribution", "")
-    table.end()
-    return MapSettings(tiles, attribution, places)
+    return read_table(MapSettings, table, tiles=tiles, places=places)
+
+
+def place_tables(settings: MapSettings) -> list[dict[str, str | float]]:
+    """Return the tables `[[map.places]]` that `read_map_settings` reads as these places."""
+    return [
+        {"code": code, "latitude": latitude / _UDEG, "longitude": longitude / _UDEG}
+        for code, (latitude, longitude) in settings.places.items()
+    ]

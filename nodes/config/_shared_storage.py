@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qs, quote, unquote, urlsplit
 
 from comity.api.gateway._shared_storage import BucketSettings, SharedStorage
 from comity.api.runtime.proxies import is_loopback
+from comity.nodes.config._declared import as_table, read_table
 from comity.nodes.config._table import ConfigTable
 from comity.nodes.config._url import read_url
 
@@ -23,12 +26,8 @@ def read_shared_storage(attachments: ConfigTable, owner: str) -> SharedStorage |
     if len(given) == 1:
         raise attachments.fault(given[0], "gateways share both or neither: expected [attachments.database] and .bucket")
     table = attachments.subtable("database")
-    schema = table.text("schema", "comity_gateway")
-    if not re.fullmatch(r"[a-z][a-z0-9_]{0,62}", schema):
-        raise table.fault("schema", f"expected a name of a-z, 0-9 and _, got {schema!r}")
-    address = _database_address(table)
-    table.end()
-    return SharedStorage(address, _bucket(attachments.subtable("bucket")), owner, schema)
+    address, bucket = _database_address(table), _bucket(attachments.subtable("bucket"))
+    return read_table(SharedStorage, table, database=address, bucket=bucket, owner=owner)
 
 
 def _require_tls(table: ConfigTable, key: str, url: str, has_tls: bool, how: str) -> None:
@@ -69,27 +68,11 @@ def _bucket(table: ConfigTable) -> BucketSettings:
         # The URL is not repeated: it may have a secret.
         raise table.fault("endpoint", "expected https://HOST:PORT, with only letters, digits, . and - in the host")
     _require_tls(table, "endpoint", endpoint, _bucket_has_tls(endpoint), "https://")
-    name, prefix = table.text("name"), table.text("prefix") if "prefix" in table else ""
-    if not re.fullmatch(r"[a-z0-9][a-z0-9.-]{1,62}", name):
-        raise table.fault("name", f"expected a bucket's name of a-z, 0-9, dots and hyphens, got {name!r}")
-    if not re.fullmatch(r"([A-Za-z0-9_-]+(/|$))*", prefix):
-        raise table.fault("prefix", f"expected folder names of letters, digits, - and _, got {prefix!r}")
-    region, secret = table.text("region", "us-east-1"), table.secret("secret_key_file")
-    if not re.fullmatch(r"[A-Za-z][A-Za-z0-9-]{0,61}[A-Za-z0-9]", region):
-        raise table.fault("region", f"expected a name such as us-east-1, got {region!r}")
+    secret = table.secret("secret_key_file")
     if not secret:
         raise table.fault("secret_key_file", "the file is empty")
-    settings = BucketSettings(
-        endpoint,
-        name,
-        table.text("access_key"),
-        secret,
-        region,
-        prefix and f"{prefix.removesuffix('/')}/",
-        table.file("ca_certificate") if "ca_certificate" in table else None,
-    )
-    table.end()
-    return settings
+    bucket = read_table(BucketSettings, table, endpoint=endpoint, secret_key=secret)
+    return replace(bucket, prefix=bucket.prefix and f"{bucket.prefix.removesuffix('/')}/")
 
 
 def shared_storage_tables(storage: SharedStorage) -> tuple[dict[str, dict[str, Any]], dict[str, str | Path]]:
@@ -100,8 +83,11 @@ def shared_storage_tables(storage: SharedStorage) -> tuple[dict[str, dict[str, A
         files[name] = content
         return name
 
+    def file_of(part: str) -> Callable[[str, Path], str]:
+        return lambda key, path: beside(f"{part}-{key.removesuffix('_certificate')}.pem", path)
+
     url, _, query = storage.database.partition("?")
-    database: dict[str, Any] = {"address": url, "schema": storage.schema}
+    database = as_table(storage, file_of("database"), without=("database", "bucket", "owner"), address=url)
     kept = []
     for option in filter(None, query.split("&")):
         name, _, value = option.partition("=")
@@ -114,14 +100,10 @@ def shared_storage_tables(storage: SharedStorage) -> tuple[dict[str, dict[str, A
     if kept:
         database["address"] = f"{url}?{'&'.join(kept)}"
     given = storage.bucket
-    bucket: dict[str, Any] = {"endpoint": given.endpoint, "name": given.name, "region": given.region}
-    bucket |= {"access_key": given.access_key, "secret_key_file": beside("bucket-secret.key", given.secret_key)}
-    if given.prefix:
-        bucket["prefix"] = given.prefix
-    if given.ca_certificate is not None:
-        bucket["ca_certificate"] = beside("bucket-ca.pem", given.ca_certificate)
+    secret_key_file = beside("bucket-secret.key", given.secret_key)
+    bucket = as_table(given, file_of("bucket"), secret_key=None, secret_key_file=secret_key_file)
     if not (_database_has_tls(storage.database) or is_loopback(url)):
         database["plaintext"] = True
     if not (_bucket_has_tls(given.endpoint) or is_loopback(given.endpoint)):
         bucket["plaintext"] = True
-    return {"attachments.database": database, "attachments.bucket": bucket}, files
+    return {"database": database, "bucket": bucket}, files

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import os
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Annotated
 
+from comity.api.runtime._settings import Key, LogLevel, Range
 from comity.api.runtime.tracing import TracingTarget
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.tlog.membership import MAX_NUMBER
-from comity.nodes.config._observability import read_log_level, read_tracing
-from comity.nodes.config._table import Address, ConfigError, ConfigTable, read_config
+from comity.nodes.config._declared import read_table
+from comity.nodes.config._observability import read_tracing
+from comity.nodes.config._table import Address, ConfigError, read_config
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,38 +43,38 @@ class Tuning:
     threads as cores, and the switch interval is Python's own.
     """
 
-    tick_ms: int = 50
-    election_timeout_ticks: int = 20
-    heartbeat_ticks: int = 2
-    block_max_statements: int = 400
-    block_max_bytes: int = 1024 * 1024
-    block_interval_ms: int = 30
-    block_interval_max_ms: int = 120
-    blocks_in_flight: int = 4
-    pending_max_statements: int = 20_000
-    pending_max_bytes: int = 64 * 1024 * 1024
-    order_timeout_ms: int = 3000
-    signature_threads: int = field(default_factory=lambda: max(1, (os.cpu_count() or 1) // 2))
+    tick_ms: Annotated[int, Range(5, 1000)] = 50
+    election_timeout_ticks: Annotated[int, Range(5, 1000)] = 20
+    heartbeat_ticks: Annotated[int, Range(1, 100)] = 2
+    block_max_statements: Annotated[int, Range(1, 10_000)] = 400
+    block_max_bytes: Annotated[int, Range(64 * 1024, 8 * 1024**2)] = 1024 * 1024
+    block_interval_ms: Annotated[int, Range(1, 10_000)] = 30
+    block_interval_max_ms: Annotated[int, Range(1, 10_000)] = 120
+    blocks_in_flight: Annotated[int, Range(1, 64)] = 4
+    pending_max_statements: Annotated[int, Range(1, 1_000_000)] = 20_000
+    pending_max_bytes: Annotated[int, Range(64 * 1024, 1024**3)] = 64 * 1024 * 1024
+    order_timeout_ms: Annotated[int, Range(100, 60_000)] = 3000
+    signature_threads: Annotated[int, Range(1, 64)] = field(default_factory=lambda: max(1, (os.cpu_count() or 1) // 2))
     # Use this many processes (30 MB each) instead of those threads, on a machine with spare cores.
-    signature_processes: int = 0
-    inline_max_bytes: int = 16 * 1024
+    signature_processes: Annotated[int, Range(0, 64)] = 0
+    inline_max_bytes: Annotated[int, Range(0, 1024**2)] = 16 * 1024
     # The scrub re-reads and verifies all stored data: its rate (0 disables it), and the pause between passes.
-    scrub_bytes_per_s: int = 2 * 1024 * 1024
-    scrub_interval_s: int = 3600
+    scrub_bytes_per_s: Annotated[int, Range(0, 1024**3)] = 2 * 1024 * 1024
+    scrub_interval_s: Annotated[int, Range(1, 30 * 24 * 3600)] = 3600
     # How many executed entries of the Raft log are retained, and how many bytes. A validator that is no further behind
     # catches up from them, without a snapshot.
-    order_tail_entries: int = 100_000
-    order_tail_bytes: int = 512 * 1024 * 1024
+    order_tail_entries: Annotated[int, Range(16, 10**9)] = 100_000
+    order_tail_bytes: Annotated[int, Range(64 * 1024, 1024**4)] = 512 * 1024 * 1024
     # After this many Raft entries, an admitted observer that has never connected no longer delays anything.
-    unheard_observer_entries: int = 10_000
-    switch_interval_us: int = 5000
+    unheard_observer_entries: Annotated[int, Range(1, 10**9)] = 10_000
+    switch_interval_us: Annotated[int, Range(50, 100_000)] = 5000
     # Daily budget of one participant, depending on its roles (`nodes.intake.budgets`).
-    budget_statements: int = 10_000
-    budget_bytes: int = 24 * 1024**2
-    device_budget_statements: int = 200_000
-    device_budget_bytes: int = 128 * 1024**2
-    customs_budget_statements: int = 2_000_000
-    customs_budget_bytes: int = 2 * 1024**3
+    budget_statements: Annotated[int, Range(1, 10**12)] = 10_000
+    budget_bytes: Annotated[int, Range(64 * 1024, 10**15)] = 24 * 1024**2
+    device_budget_statements: Annotated[int, Range(1, 10**12)] = 200_000
+    device_budget_bytes: Annotated[int, Range(64 * 1024, 10**15)] = 128 * 1024**2
+    customs_budget_statements: Annotated[int, Range(1, 10**12)] = 2_000_000
+    customs_budget_bytes: Annotated[int, Range(64 * 1024, 10**15)] = 2 * 1024**3
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,7 +83,7 @@ class ExtraCosignatureSettings:
 
     # The policy file that names the cosigners. None uses the policy that both authorities agreed on the ledger.
     policy: Path | None = None
-    interval_s: int = 30
+    interval_s: Annotated[int, Range(1, 86_400)] = 30
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,33 +105,33 @@ class ValidatorConfig:
     genesis: Path
     policy: Path
     data: Path
-    peer_address: Address
-    service_address: Address
-    http_address: Address | None
-    certificate: Path
-    certificate_key: Path
+    peer_address: Annotated[Address, Key("listen.peers")]
+    service_address: Annotated[Address, Key("listen.gateways")]
+    http_address: Annotated[Address | None, Key("listen.http")]
+    certificate: Annotated[Path, Key("keys.certificate")]
+    certificate_key: Annotated[Path, Key("keys.certificate_key")]
     # None if the node does not cosign: a witness has neither key, and an observer may lack its authority's log key.
-    cosigner_key: KeyLocation | None
-    log_key: KeyLocation | None
+    cosigner_key: Annotated[KeyLocation | None, Key("keys.cosigner")]
+    log_key: Annotated[KeyLocation | None, Key("keys.log")]
     authorities: tuple[AuthorityEntry, ...]
     peers: tuple[PeerEntry, ...]
     gateways: tuple[str, ...]
     # Optional: an ML-DSA-44 key for extra cosignatures, and the settings for collecting them.
-    ml_dsa_key: Path | None = None
+    ml_dsa_key: Annotated[Path | None, Key("keys.ml_dsa")] = None
     further: ExtraCosignatureSettings | None = None
     # A file with the signed membership changes that were in force when this folder was created, in order.
     membership: Path | None = None
     # The key that replaces `log_key` at the height that both authorities have agreed on.
-    log_key_next: KeyLocation | None = None
-    log_level: str = "info"
+    log_key_next: Annotated[KeyLocation | None, Key("keys.log_next")] = None
+    log_level: LogLevel = "info"
     tuning: Tuning = field(default_factory=Tuning)
     tracing: TracingTarget | None = None
     # Optional keys of other algorithms for extra cosignatures.
-    sm2_key: Path | None = None
-    gost_key: Path | None = None
+    sm2_key: Annotated[Path | None, Key("keys.sm2")] = None
+    gost_key: Annotated[Path | None, Key("keys.gost")] = None
     line: LinkSettings = LinkSettings()
     # The last membership change whose end this validator may estimate, or take from the other authority.
-    estimate_ends_up_to: int = 0
+    estimate_ends_up_to: Annotated[int, Range(0, MAX_NUMBER)] = 0
 
     def authority_of(self, validator: str) -> AuthorityEntry:
         """Return the authority of a validator, which may be this node itself."""
@@ -141,106 +144,17 @@ class ValidatorConfig:
         raise ConfigError(f"{self.path}: {validator} is not a validator of this network")
 
 
-_TUNING_LIMITS = {
-    "tick_ms": (5, 1000),
-    "election_timeout_ticks": (5, 1000),
-    "heartbeat_ticks": (1, 100),
-    "block_max_statements": (1, 10_000),
-    "block_max_bytes": (64 * 1024, 8 * 1024 * 1024),
-    "block_interval_ms": (1, 10_000),
-    "block_interval_max_ms": (1, 10_000),
-    "blocks_in_flight": (1, 64),
-    "pending_max_statements": (1, 1_000_000),
-    "pending_max_bytes": (64 * 1024, 1024 * 1024 * 1024),
-    "order_timeout_ms": (100, 60_000),
-    "signature_threads": (1, 64),
-    "signature_processes": (0, 64),
-    "inline_max_bytes": (0, 1024 * 1024),
-    "scrub_bytes_per_s": (0, 1024 * 1024 * 1024),
-    "scrub_interval_s": (1, 30 * 24 * 3600),
-    "order_tail_entries": (16, 1_000_000_000),
-    "unheard_observer_entries": (1, 1_000_000_000),
-    "order_tail_bytes": (64 * 1024, 1024 * 1024 * 1024 * 1024),
-    "switch_interval_us": (50, 100_000),
-    **{f"{role}budget_statements": (1, 10**12) for role in ("", "device_", "customs_")},
-    **{f"{role}budget_bytes": (64 * 1024, 10**15) for role in ("", "device_", "customs_")},
-}
-
-
-def _tuning(table: ConfigTable) -> Tuning:
-    values = {
-        item.name: table.number(item.name, *_TUNING_LIMITS[item.name]) for item in fields(Tuning) if item.name in table
-    }
-    table.end()
-    tuning = Tuning(**values)
-    if tuning.election_timeout_ticks < 3 * tuning.heartbeat_ticks:
-        raise table.fault("election_timeout_ticks", "expected at least three times tuning.heartbeat_ticks")
-    return tuning
-
-
-def _further(table: ConfigTable) -> ExtraCosignatureSettings:
-    policy = table.file("policy") if "policy" in table else None
-    interval = {"interval_s": table.number("interval_s", 1, 86_400)} if "interval_s" in table else {}
-    table.end()
-    return ExtraCosignatureSettings(policy, **interval)
-
-
-def _line(table: ConfigTable, authorities: tuple[str, ...]) -> LinkSettings:
-    dial = table.flag("dial", True)
-    leader = table.choice("leader", authorities) if "leader" in table else None
-    table.end()
-    return LinkSettings(dial, leader)
-
-
 def load_validator_config(path: str | Path) -> ValidatorConfig:
     """Read `validator.toml`. Raises ConfigError."""
     file = Path(path).resolve()
     table = read_config(file)
-    listen, keys = table.subtable("listen"), table.subtable("keys")
-    authorities = []
-    for item in table.tables("authorities"):
-        named = item.digest("ca_sha256") if "ca_sha256" in item else None
-        authorities.append(AuthorityEntry(item.text("name"), item.text("country"), item.file("ca_certificate"), named))
-        item.end()
-    peers = []
-    for item in table.tables("peers"):
-        peers.append(PeerEntry(item.text("name"), item.text("authority"), item.address("address")))
-        item.end()
-    config = ValidatorConfig(
-        path=file,
-        name=table.text("name"),
-        authority=table.text("authority"),
-        origin=table.text("origin"),
-        genesis=table.file("genesis"),
-        policy=table.file("policy"),
-        data=table.file("data"),
-        peer_address=listen.address("peers"),
-        service_address=listen.address("gateways"),
-        http_address=listen.address("http") if "http" in listen else None,
-        certificate=keys.file("certificate"),
-        certificate_key=keys.file("certificate_key"),
-        cosigner_key=keys.signing_key("cosigner") if "cosigner" in keys else None,
-        log_key=keys.signing_key("log") if "log" in keys else None,
-        log_key_next=keys.signing_key("log_next") if "log_next" in keys else None,
-        authorities=tuple(authorities),
-        peers=tuple(peers),
-        gateways=table.texts("gateways"),
-        ml_dsa_key=keys.file("ml_dsa") if "ml_dsa" in keys else None,
-        sm2_key=keys.file("sm2") if "sm2" in keys else None,
-        gost_key=keys.file("gost") if "gost" in keys else None,
-        further=_further(table.subtable("further")) if "further" in table else None,
-        membership=table.file("membership") if "membership" in table else None,
-        estimate_ends_up_to=table.number("estimate_ends_up_to", 0, MAX_NUMBER, 0),
-        log_level=read_log_level(table),
-        tuning=_tuning(table.subtable("tuning")) if "tuning" in table else Tuning(),
-        line=_line(table.subtable("line"), tuple(each.name for each in authorities))
-        if "line" in table
-        else LinkSettings(),
-        tracing=read_tracing(table.subtable("tracing")) if "tracing" in table else None,
-    )
-    for part in (listen, keys, table):
-        part.end()
+    config = read_table(ValidatorConfig, table, {"tracing": read_tracing}, path=file)
+    if config.tuning.election_timeout_ticks < 3 * config.tuning.heartbeat_ticks:
+        raise table.fault("tuning.election_timeout_ticks", "expected at least three times tuning.heartbeat_ticks")
     _check_names(config)
+    authorities = [authority.name for authority in config.authorities]
+    if config.line.leader not in (None, *authorities):
+        raise table.fault("line.leader", f"expected {' or '.join(authorities)}, got {config.line.leader!r:.80}")
     return config
 
 

@@ -1,27 +1,41 @@
 """Creates the folder of an additional gateway for a running network, modelled on an existing one of the same authority.
 
-No file is overwritten. The new gateway gets the same limits, reference tables and shared storage.
+No file is overwritten. The new gateway gets every setting of the existing one, with copies of the files that they name,
+except what belongs to one machine: its name, its addresses, its own keys and its folder of attachments.
 The operator must add its name to the validators' configuration.
 """
 
 from __future__ import annotations
 
 import ipaddress
+import itertools
 import re
-from dataclasses import fields
 from pathlib import Path
 from typing import Any
 
-from comity.api.gateway.config import AttachmentLimits, GatewayConfig, RequestLimits
+from comity.api.gateway.config import GatewayConfig
 from comity.nodes.config import Address, ConfigError
+from comity.nodes.config._baselines import baseline_tables
+from comity.nodes.config._declared import as_table
+from comity.nodes.config._map import place_tables
 from comity.nodes.config._shared_storage import shared_storage_tables
-from comity.nodes.provisioning.document_exchange import copier_id, with_copying, with_envelope_keys
+from comity.nodes.provisioning.document_exchange import (
+    COPIER_KEY,
+    _new_copier_key,
+    copier_id,
+    with_envelope_keys,
+)
 from comity.nodes.provisioning.node_folders import FileContents, gateway_keys, gateway_settings, write_files
 from comity.nodes.provisioning.rehearsal_network import check_node_name
 from comity.nodes.transport import certificates
 
 _LABEL = r"[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?"
 _match_name = re.compile(rf"(\*\.)?{_LABEL}(\.{_LABEL})*\.?", re.ASCII).fullmatch
+# The fields of `GatewayConfig` that `gateway_settings` writes, or that are not for another machine.
+_NOT_COPIED = (
+    *("name", "authority", "origin", "validators", "policy", "tls"),
+    *("http_host", "http_port", "grpc_host", "grpc_port", "metrics_host", "metrics_port"),
+)
 
 
 def check_host(host: str) -> None:
@@ -55,10 +69,12 @@ def make_gateway(
         raise ConfigError(f"{ca_directory}: expected ca.pem and ca.key of {like.authority}: {error}") from error
     if certificates.certificate_sha256(ca.certificate_pem) not in certificates.certificates_by_sha256(trusted):
         raise ConfigError(f"{ca_directory}: is not the CA of {like.authority} that {like.name} trusts")
-    chosen, tables = _copied_settings(like, directory)
+    config, copies = directory / "gateway.toml", _CopiedFiles(directory)
+    chosen = {"": _copied_settings(like, copies), "attachments": _copied_attachment_settings(like, name, copies)}
     files = (
         gateway_keys(directory, name, ca, http.host)
-        | tables
+        | copies.files
+        | ({} if like.copying is None else _new_copier_key(config))
         | gateway_settings(
             directory,
             name,
@@ -71,75 +87,75 @@ def make_gateway(
             chosen=chosen,
         )
     )
-    config = directory / "gateway.toml"
-    write_files(_with_documents_like(like, files, config, name), durable=True)
+    write_files(with_envelope_keys(files, config, like.envelope_keys) if like.envelope_keys else files, durable=True)
     return config
 
 
-def _with_documents_like(like: GatewayConfig, files: FileContents, config: Path, name: str) -> FileContents:
-    """Give the new gateway the other one's envelope keys and sources, and a copier key of its own."""
-    if like.envelope_keys:
-        files = with_envelope_keys(files, config, like.envelope_keys)
-    if like.copying is None:
-        return files
-    sources = []
-    for number, source in enumerate(like.copying.sources, 1):
-        sources.append({"authority": source.authority, "url": source.url})
-        if source.ca_certificate is not None:
-            place = sources[-1]["ca_certificate"] = f"source-{number}-ca.pem"
-            files = files | {config.with_name(place): _table(source.ca_certificate)}
-    return with_copying(files, config, copier_id(like.authority, name), sources, like.copying.rate_bytes_per_s)
+class _CopiedFiles:
+    """The files that the copied settings name. They are put into the new folder, so that it can be moved."""
+
+    def __init__(self, directory: Path) -> None:
+        self._directory = directory
+        self.files: FileContents = {}
+
+    def add(self, place: str, content: str | Path) -> None:
+        """Add a line of text, or a copy of a file. Raises ConfigError."""
+        try:
+            self.files[self._directory / place] = content.read_bytes() if isinstance(content, Path) else f"{content}\n"
+        except OSError as error:
+            raise ConfigError(f"{content}: {error.strerror or error}") from error
+
+    def copy(self, folder: str, path: Path) -> str:
+        """Copy a file into a subfolder under an unused name, and return its path for the configuration."""
+        place = f"{folder}/{path.name}"
+        for number in itertools.count(1):
+            if self._directory / place not in self.files:
+                break
+            place = f"{folder}/{number}-{path.name}"
+        self.add(place, path)
+        return place
+
+    def copy_all(self, folder: str, paths: list[Path]) -> str:
+        """Copy files into a subfolder, which is created even if there are none, and return its path."""
+        for path in paths:
+            self.copy(folder, path)
+        if not paths:
+            self.files[self._directory / folder] = None
+        return folder
 
 
-def _copied_settings(like: GatewayConfig, directory: Path) -> tuple[dict[str, dict[str, Any]], FileContents]:
-    """Return the existing gateway's settings other than addresses, and copies of the files that they name."""
-    given: dict[str, Any] = {
-        "unbound_tokens": like.unbound_tokens,
-        "console": like.console,
-        "log_level": like.log_level,
+def _copied_settings(like: GatewayConfig, copies: _CopiedFiles) -> dict[str, Any]:
+    """Return the settings outside `[attachments]`. Only those that the file has in another form are named here."""
+    converted: dict[str, Any] = {
+        "map": as_table(like.map, copies.copy, places=place_tables(like.map) or None),
+        "baselines": baseline_tables(like.baselines) or None,
     }
-    given |= {"trusted_proxies": like.trusted_proxies, "cors_origins": like.cors_origins}
-    usual = {each.name: each.default for each in fields(GatewayConfig)}
-    chosen: dict[str, dict[str, Any]] = {
-        "": {name: value for name, value in given.items() if value != usual[name]},
-        "limits": _non_default(like.limits, RequestLimits),
-        "attachments": {} if like.attachments is None else _non_default(like.attachments, AttachmentLimits),
-    }
-    if like.tracing is not None:
-        chosen["tracing"] = {"endpoint": like.tracing.endpoint, "one_in": like.tracing.one_in}
-    tables: FileContents = {}
+    if like.public_tls is not None:
+        # The existing certificate names another host. The new gateway's own is valid for the new host, so it never
+        # serves plain HTTP where the existing gateway does not.
+        converted["public_tls"] = {"certificate": "certificate.pem", "certificate_key": "certificate.key"}
     if like.reference is not None:
-        named: dict[str, Any] = {"unlisted": "refuse" if like.reference.refuse else "report"}
-        copied: dict[Path, str] = {}
-        for path in (*like.reference.unlocode, like.reference.hs):
-            if path is not None and path not in copied:
-                place = f"reference/{path.name}"
-                copied[path] = place if place not in copied.values() else f"reference/{len(copied)}-{path.name}"
-        if like.reference.unlocode:
-            named["unlocode"] = [copied[path] for path in like.reference.unlocode]
-        if like.reference.hs:
-            named["hs"] = copied[like.reference.hs]
-        chosen["reference"] = named
-        tables = {directory / place: _table(path) for path, place in copied.items()}
+        unlisted = "refuse" if like.reference.refuse else "report"
+        converted["reference"] = as_table(
+            like.reference, lambda _, path: copies.copy("reference", path), refuse=None, unlisted=unlisted
+        )
     if like.code_tables is not None:
-        chosen[""]["code_tables"] = "codes"
-        tables |= {directory / "codes" / path.name: _table(path) for path in sorted(like.code_tables.glob("*.csv"))}
-    if like.attachments is not None and like.attachments.shared is not None:
-        storage, named_files = shared_storage_tables(like.attachments.shared)
-        chosen |= storage
-        for name, content in named_files.items():
-            tables[directory / name] = _table(content) if isinstance(content, Path) else f"{content}\n"
-    return chosen, tables
+        converted["code_tables"] = copies.copy_all("codes", sorted(like.code_tables.glob("*.csv")))
+    return as_table(like, copies.copy, without=(*_NOT_COPIED, "attachments", "envelope_keys", "copying"), **converted)
 
 
-def _non_default(limits: RequestLimits | AttachmentLimits, kind: type) -> dict[str, int]:
-    """Return the limits that differ from their defaults."""
-    numbers = [each for each in fields(kind) if isinstance(each.default, int)]
-    return {each.name: getattr(limits, each.name) for each in numbers if getattr(limits, each.name) != each.default}
-
-
-def _table(path: Path) -> bytes:
-    try:
-        return path.read_bytes()
-    except OSError as error:
-        raise ConfigError(f"{path}: {error.strerror or error}") from error
+def _copied_attachment_settings(like: GatewayConfig, name: str, copies: _CopiedFiles) -> dict[str, Any]:
+    """Return the table `[attachments]`. The new gateway copies from the same sources, under its own name and key."""
+    table = {}
+    if like.attachments is not None:
+        table = as_table(like.attachments, copies.copy, without=("directory", "shared"))
+        if like.attachments.shared is not None:
+            storage, files = shared_storage_tables(like.attachments.shared)
+            table |= storage
+            for place, content in files.items():
+                copies.add(place, content)
+    if like.copying is not None:
+        own = {"participant": copier_id(like.authority, name), "key": COPIER_KEY}
+        without = ("key_file",) if like.copying.sources else ("key_file", "sources")
+        table["copy"] = as_table(like.copying, lambda _, path: copies.copy("sources", path), without=without, **own)
+    return table

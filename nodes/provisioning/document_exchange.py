@@ -49,7 +49,6 @@ def with_copying(
     rate_bytes_per_s: int | None = None,
 ) -> FileContents:
     """Return `files` with a new key for a gateway's copier, and with its settings appended to `files[config]`."""
-    key = PrivateKey.generate(EDDSA)
     rate = {} if rate_bytes_per_s is None else {"rate_bytes_per_s": rate_bytes_per_s}
     parts = [
         str(files[config]),
@@ -58,11 +57,12 @@ def with_copying(
         toml_text({"participant": participant, "key": COPIER_KEY, **rate}),
         *(f"\n[[attachments.copy.sources]]\n{toml_text(source)}" for source in sources),
     ]
-    return files | {
-        config: "".join(parts),
-        config.with_name(COPIER_KEY): key.to_pem(),
-        config.with_name(f"{COPIER_KEY}.pub"): key.public.cose_key,
-    }
+    return files | {config: "".join(parts)} | _new_copier_key(config)
+
+
+def _new_copier_key(config: Path) -> FileContents:
+    key = PrivateKey.generate(EDDSA)
+    return {config.with_name(COPIER_KEY): key.to_pem(), config.with_name(f"{COPIER_KEY}.pub"): key.public.cose_key}
 
 
 def with_envelope_keys(files: FileContents, config: Path, keys: Sequence[EnvelopePrivateKey]) -> FileContents:

@@ -15,7 +15,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from types import MappingProxyType
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.atomic_files import PUBLIC_FILE_MODE, sync, write_new_file
@@ -114,7 +114,24 @@ def write_new(path: Path, data: bytes | str, *, durable: bool = False) -> None:
 
 
 def toml_text(values: Mapping[str, str | int | list[str]]) -> str:
-    return "".join(f"{key} = {json.dumps(value, ensure_ascii=False)}\n" for key, value in values.items())
+    # TOML forbids the character DEL in a string, and JSON does not escape it.
+    lines = (f"{key} = {json.dumps(value, ensure_ascii=False)}\n" for key, value in values.items())
+    return "".join(lines).replace("\x7f", "\\u007f")
+
+
+def _toml_table(values: Mapping[str, Any], prefix: str = "") -> tuple[str, str]:
+    """Return the text of a table's plain values, and that of its subtables, whose names begin with `prefix`."""
+    plain, subtables = {}, []
+    for key, value in values.items():
+        name = prefix + key
+        if isinstance(value, Mapping):
+            subtables += [f"\n[{name}]\n", *_toml_table(value, f"{name}.")]
+        elif isinstance(value, list) and value and isinstance(value[0], Mapping):
+            for each in value:
+                subtables += [f"\n[[{name}]]\n", *_toml_table(each, f"{name}.")]
+        else:
+            plain[key] = value
+    return toml_text(plain), "".join(subtables)
 
 
 # --- folder contents --------------------------------------------------------------------------------------------------
@@ -213,16 +230,20 @@ def gateway_settings(
     grpc: Address,
     validators: Iterable[tuple[str, Address]],
     policy: str | bytes | None = None,
-    chosen: Mapping[str, Mapping[str, str | int | list[str]]] = MappingProxyType({}),
+    chosen: Mapping[str, Mapping[str, Any]] = MappingProxyType({}),
 ) -> FileContents:
     """Return a gateway's configuration and policy files.
 
     `validators` are its authority's validators, with their addresses for gateways. `policy` is its authority's policy.
-    `chosen` has additional settings by TOML table, with top-level keys under "".
+    `chosen` has additional settings by TOML table, with top-level keys under "". Values may be tables too.
     """
+    named = {table: values for table, values in chosen.items() if table not in ("", "attachments") and values}
+    top_level, tables = _toml_table(
+        {"name": name, "authority": authority, "origin": origin, **chosen.get("", {}), **named}
+    )
     parts = [
         f"# Gateway {name} of {authority}. Paths are relative to this file.\n",
-        toml_text({"name": name, "authority": authority, "origin": origin, **chosen.get("", {})}),
+        top_level,
         *(() if policy is None else (toml_text({"policy": "network.policy"}),)),
         "\n[listen]\n",
         toml_text({"http": str(http), "grpc": str(grpc)}),
@@ -230,11 +251,9 @@ def gateway_settings(
         toml_text({"certificate": "certificate.pem", "certificate_key": "certificate.key", "ca_certificate": "ca.pem"}),
         "\n# Telemetry and envelopes: what statements refer to by hash. The one thing of a gateway to be backed up.\n",
         "[attachments]\n",
-        toml_text({"directory": "attachments", **chosen.get("attachments", {})}),
+        *_toml_table({"directory": "attachments", **chosen.get("attachments", {})}, "attachments."),
+        tables,
     ]
-    for table, values in chosen.items():
-        if table not in ("", "attachments") and values:
-            parts += [f"\n[{table}]\n", toml_text(values)]
     for validator, address in validators:
         parts += ["\n[[validators]]\n", toml_text({"name": validator, "address": str(address)})]
     settings: FileContents = {directory / "gateway.toml": "".join(parts)}

@@ -2,28 +2,50 @@
 
 from __future__ import annotations
 
+import json
 import re
-from collections.abc import Callable
-from dataclasses import fields
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from comity.api.gateway.config import AttachmentLimits, RequestLimits
+from comity.api.bridge._drivers.weighbridge import TcpLineSource
+from comity.api.bridge._fleet.truck import FleetRules
+from comity.api.bridge._lane.lane import LaneRules
+from comity.api.bridge.config import FleetConfig
+from comity.api.connect._config import ConnectorConfig, Folder
+from comity.api.gateway._shared_storage import BucketSettings, SharedStorage
+from comity.api.gateway.config import (
+    AttachmentLimits,
+    CopySettings,
+    CopySource,
+    GatewayConfig,
+    MapSettings,
+    PublicTlsPaths,
+    ReferenceFiles,
+    RequestLimits,
+    TlsPaths,
+)
+from comity.api.runtime._settings import Range
 from comity.api.runtime.tracing import TracingTarget
 from comity.nodes.config import (
+    AuthorityEntry,
     ConfigError,
     ExtraCosignatureSettings,
+    LinkSettings,
+    PeerEntry,
     Tuning,
+    ValidatorConfig,
     load_gateway_config,
     load_validator_config,
 )
-from comity.nodes.config._table import ConfigTable
-from comity.nodes.config._validator import _TUNING_LIMITS
+from comity.nodes.config._declared import NO_DEFAULT, Setting, settings_of
 from comity.nodes.provisioning.rehearsal_network import init_network
+from tests.nodes.config.keys_support import known_keys
 
-PAGE = (Path(__file__).parents[2] / "docs" / "configuration.md").read_text()
+DOCS = Path(__file__).parents[2] / "docs"
+PAGE = (DOCS / "configuration.md").read_text()
 VALIDATOR, GATEWAY = (re.split(r"(?m)^## ", part)[0] for part in re.split(r"(?m)^## `\w+\.toml`$", PAGE)[1:])
 WHOLE = {
     "validator.toml": """
@@ -98,29 +120,6 @@ def made(tmp_path: Path, name: str) -> tuple[Path, Callable[[Path], object]]:
     return network.gateways[0].config, load_gateway_config
 
 
-@pytest.fixture
-def asked(monkeypatch: pytest.MonkeyPatch) -> set[str]:
-    """Every key that a loader looks for, whether it is there or not."""
-    keys: set[str] = set()
-    take, contains = ConfigTable.take, ConfigTable.__contains__
-
-    def note(table: Any, key: str) -> None:
-        where = table.where.partition("[")[0]
-        keys.add(f"{where}.{key}" if where else key)
-
-    def noted_take(table: Any, key: str, *more: Any) -> Any:
-        note(table, key)
-        return take(table, key, *more)
-
-    def noted_contains(table: Any, key: str) -> bool:
-        note(table, key)
-        return contains(table, key)
-
-    monkeypatch.setattr(ConfigTable, "take", noted_take)
-    monkeypatch.setattr(ConfigTable, "__contains__", noted_contains)
-    return keys
-
-
 @pytest.mark.parametrize(
     ("name", "part", "tables"),
     [
@@ -139,30 +138,56 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> set[str]:
     ],
 )
 def test_every_key_that_a_node_looks_for_is_on_the_page_and_no_other(
-    tmp_path: Path, asked: set[str], name: str, part: str, tables: set[str]
+    tmp_path: Path, name: str, part: str, tables: set[str]
 ) -> None:
     path, load = made(tmp_path, name)
     path.write_text(path.read_text() + WHOLE[name])
-    load(path)
-    assert set(rows(part)) == asked - tables
+    assert set(rows(part)) == known_keys(load, path) - tables
 
 
-def test_the_page_has_the_defaults_and_limits_of_tuning() -> None:
-    page = {key.removeprefix("tuning."): row for key, row in rows(VALIDATOR).items() if key.startswith("tuning.")}
-    for key, (low, high) in _TUNING_LIMITS.items():
-        default = "half the cores" if key == "signature_threads" else str(getattr(Tuning(), key))
-        assert page[key][:3] == [default, str(low), str(high)], key
+DECLARED = [
+    (VALIDATOR, {"": ValidatorConfig, "authorities.": AuthorityEntry, "peers.": PeerEntry, "line.": LinkSettings}),
+    (VALIDATOR, {"further.": ExtraCosignatureSettings, "tuning.": Tuning, "tracing.": TracingTarget}),
+    (GATEWAY, {"": GatewayConfig, "keys.": TlsPaths, "public_tls.": PublicTlsPaths, "limits.": RequestLimits}),
+    (GATEWAY, {"map.": MapSettings, "reference.": ReferenceFiles, "tracing.": TracingTarget}),
+    (GATEWAY, {"attachments.": AttachmentLimits, "attachments.database.": SharedStorage}),
+    (GATEWAY, {"attachments.bucket.": BucketSettings, "attachments.copy.": CopySettings}),
+    (GATEWAY, {"attachments.copy.sources.": CopySource}),
+]
 
 
-def test_the_page_has_the_other_defaults() -> None:
-    validator, gateway = rows(VALIDATOR), rows(GATEWAY)
-    assert validator["further.interval_s"][0] == str(ExtraCosignatureSettings(Path()).interval_s)
-    for part in (validator, gateway):
-        assert part["tracing.one_in"][0] == str(TracingTarget("").one_in)
-    for each in fields(RequestLimits):
-        assert gateway[f"limits.{each.name}"][0] == str(each.default)
-    for each in (each for each in fields(AttachmentLimits) if isinstance(each.default, int)):
-        assert gateway[f"attachments.{each.name}"][0] == str(each.default)
+def documented_settings() -> Iterator[Any]:
+    for part, kinds in DECLARED:
+        page = rows(part)
+        for prefix, kind in kinds.items():
+            for setting in settings_of(kind):
+                if (key := prefix + setting.key) in page:
+                    yield pytest.param(setting, page[key], id=key)
+
+
+@pytest.mark.parametrize(("setting", "row"), list(documented_settings()))
+def test_the_page_has_the_declared_default_and_limits(setting: Setting, row: list[str]) -> None:
+    default, *limits, meaning = row
+    assert (default == "required") == (setting.default is NO_DEFAULT and not setting.may_be_none)
+    if isinstance(setting.default, int | str | tuple) and setting.default not in ("", ()):
+        assert default.strip("`") == json.dumps(setting.default).strip('"')
+    elif setting.name == "signature_threads":
+        assert default == "half the cores"
+    elif default != "required":
+        assert default in ("none", "`[]`", "as agreed on the ledger", "the browser's", "the system's")
+    stated = limits or re.findall(r"(?:from|to) (\d+)", meaning)
+    if stated:
+        assert stated == [str(setting.limit.low), str(setting.limit.high)]
+
+
+@pytest.mark.parametrize(
+    ("page", "kinds"),
+    [("devices.md", (FleetConfig, FleetRules, LaneRules, TcpLineSource)), ("connect.md", (ConnectorConfig, Folder))],
+)
+def test_the_pages_of_bridges_and_connectors_have_the_declared_defaults(page: str, kinds: tuple[type, ...]) -> None:
+    text = (DOCS / page).read_text()
+    for setting in (each for kind in kinds for each in settings_of(kind) if isinstance(each.limit, Range)):
+        assert re.search(rf"`{setting.key}`.*\({setting.default / setting.limit.unit:g}\)", text), setting.key
 
 
 @pytest.mark.parametrize("name", ["validator.toml", "gateway.toml"])

@@ -18,13 +18,14 @@ import socket
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any, Final
+from typing import Annotated, Any, Final
 
-from comity.api.bridge._drivers.indicators import FrameReader
+from comity.api.bridge._drivers.indicators import DRIVERS, FrameReader
 from comity.api.bridge._drivers.indicators.driver import EMPTY_G, GRAMS, OUT_OF_RANGE, Weighing, parse_mass_g
 from comity.api.bridge._drivers.opcua import OpcUaAccess, explain, find_node, session
 from comity.api.bridge._health import DEVICE_FAULT, DEVICE_SILENT, DeviceHealth
 from comity.api.runtime._redaction import redact
+from comity.api.runtime._settings import OneOf, Range
 
 POLL_INTERVAL_S: Final = 0.5
 RETRY_DELAY_S: Final = 2.0
@@ -48,15 +49,19 @@ _match_line = re.compile(
 ).match
 
 
+_MassKind = Annotated[str, OneOf(("Gross", "Net"))]
+_SteadyTime = Annotated[float, Range(0.5, 60)]
+
+
 @dataclass(frozen=True, slots=True)
 class OpcUaSource:
     """The address of an OPC UA weighbridge. `node` is the variable CurrentWeight; `value` is "Gross" or "Net"."""
 
     url: str
     node: str
-    value: str = "Gross"
+    value: _MassKind = "Gross"
     access: OpcUaAccess | None = None
-    steady_s: float = 3.0
+    steady_s: _SteadyTime = 3.0
 
     def __str__(self) -> str:
         return redact(self.url)
@@ -72,9 +77,9 @@ class TcpLineSource:
 
     host: str
     port: int
-    value: str = "Gross"
-    protocol: str = ""
-    steady_s: float = 3.0
+    value: _MassKind = "Gross"
+    protocol: Annotated[str, OneOf(tuple(DRIVERS))] = ""
+    steady_s: _SteadyTime = 3.0
 
     def __str__(self) -> str:
         return f"{self.host}:{self.port}"

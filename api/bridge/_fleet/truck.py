@@ -13,7 +13,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from functools import lru_cache
-from typing import Any, NamedTuple
+from typing import Annotated, Any, NamedTuple
 
 from comity.api.bridge._fleet.intervals import (
     ConditionInterval,
@@ -23,6 +23,7 @@ from comity.api.bridge._fleet.intervals import (
     values_around,
 )
 from comity.api.bridge.report import Incident, Report
+from comity.api.runtime._settings import Range
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity.contracts.queries.route_deviation import Position, distance_m
 
@@ -47,7 +48,7 @@ class FleetRules:
     border_nodes: frozenset[str] = frozenset()
     route: tuple[Position, ...] = ()
     corridor_m: int = 0
-    outside_s: int = 60
+    outside_s: Annotated[int, Range(1, 3600)] = 60
 
 
 class Journey(NamedTuple):

@@ -22,7 +22,7 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any, Final, Protocol
+from typing import Annotated, Any, Final, Protocol
 
 from comity.api._payload_fields import version_in_force
 from comity.api.bridge._drivers.barrier import Barrier, BarrierFailed
@@ -53,6 +53,7 @@ from comity.api.bridge.alerts import ALERT_INTERVAL_S, AlertPublisher, Halt, Lan
 from comity.api.client.exchange import ClientError, Overloaded, RejectedStatement, Unavailable, Unreachable
 from comity.api.client.http import AsyncClient
 from comity.api.client.onboard import Refusal, SendResult
+from comity.api.runtime._settings import Key, OneOf, Range
 from comity.contracts.escort import record as escort
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.proofs.file_verifier import Context
@@ -62,6 +63,7 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.tlog.proof_check import Verdict
 
+SEAL_CLASSES: Final = ("I", "S", "H")
 POLL_INTERVAL_S: Final = 0.25
 QUERY_INTERVAL_S: Final = 1.0
 # How long the ledger must be unreachable before the crossing pass decides.
@@ -87,12 +89,12 @@ _UNAVAILABLE: Final = (Unreachable, Unavailable, Overloaded)
 class LaneRules:
     """The settings of a lane. `signs` lists the events that it signs, in the order in which a vehicle passes."""
 
-    name: str
+    name: Annotated[str, Key("lane")]
     signs: tuple[str, ...]
-    patience_s: float = 90.0
-    seal_class: str = "H"
+    patience_s: Annotated[float, Range(1, 3600, whole=True)] = 90.0
+    seal_class: Annotated[str, OneOf(SEAL_CLASSES)] = "H"
     # A vehicle has left if its plate was not read for this long.
-    unseen_s: float = 600.0
+    unseen_s: Annotated[float, Range(10, 86_400, whole=True)] = 600.0
     # True if the vehicle stays on the weighbridge until the barrier opens; False if it drives on to the barrier.
     weighed_until_open: bool = True
     # Whether a device reads trailers' plates, so that the lane waits for one if the movement has a trailer.

@@ -9,7 +9,7 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, Final
+from typing import Annotated, Any, Final
 
 from comity.api.attachments.kinds import MAX_PHOTO_BYTES, check_photo
 from comity.api.bridge._drivers.cameras import CAMERAS
@@ -17,6 +17,7 @@ from comity.api.bridge._drivers.cameras.capture import Capture
 from comity.api.bridge._lane.passage import INTACT, LaneReadings
 from comity.api.bridge._lane.plates import with_country
 from comity.api.bridge.report import Salvage, Unreadable, parse_json_object, value_at
+from comity.api.runtime._settings import Key, OneOf, Range
 from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_seal, parse_vehicle
 from comity.contracts.proofs.crossing_pass import parse_pass
@@ -40,13 +41,13 @@ class ReaderConfig:
     """
 
     name: str
-    kind: str
+    kind: Annotated[str, OneOf(KINDS)]
     field: str = ""
     country: str = ""
     more_countries: tuple[str, ...] = ()
-    silent_s: float = 0.0
+    silent_s: Annotated[float, Range(1, 86_400, whole=True)] = 0.0
     # Whether the plates that it reads are those of trailers.
-    of_trailer: bool = False
+    of_trailer: Annotated[bool, Key("trailer")] = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -265,8 +265,8 @@ gateway.add_command(gateway_move_in)
     "--like",
     required=True,
     type=click.Path(path_type=Path, dir_okay=False),
-    help="gateway.toml of another gateway of this authority. The log's name, validators, limits, shared storage and "
-    "reference tables are copied from it.",
+    help="gateway.toml of another gateway of this authority. Its settings and their files are copied, except its "
+    "name, addresses and own keys.",
 )
 @click.option(
     "--ca",
@@ -315,7 +315,12 @@ def gateway_init(
     click.echo(
         f"add {json.dumps(name)} to `gateways` in validator.toml of {validators}; restart them one after the other"
     )
-    click.echo(f"  {command('gateway', 'run', '--config', made)}    # http://{http}")
+    if other.public_tls is not None:
+        click.echo(f"[public_tls] names the new gateway's own certificate for {host}; replace it if you use another CA")
+    if other.metrics_port is not None:
+        click.echo("listen.metrics was not copied; give the new gateway an address of its own")
+    scheme = "http" if other.public_tls is None else "https"
+    click.echo(f"  {command('gateway', 'run', '--config', made)}    # {scheme}://{http}")
 
 
 @gateway.command("run")
