@@ -15,13 +15,15 @@ from pathlib import Path
 
 from packaging.requirements import Requirement
 
+from tests.waiting import PATIENCE_S
+
 ROOT = Path(__file__).resolve().parent.parent
 
 
 def build(kind: str, source: Path, into: Path) -> Path:
     """Makes a `wheel` or an `sdist` of the sources, as docs/install.md says."""
     command = [sys.executable, "-m", "hatchling", "build", "-t", kind, "-d", str(into)]
-    subprocess.run(command, cwd=source, check=True, capture_output=True, timeout=120)
+    subprocess.run(command, cwd=source, check=True, capture_output=True, timeout=PATIENCE_S)
     (built,) = into.iterdir()
     return built
 
@@ -60,5 +62,7 @@ def pip(programs: Path, *arguments: str) -> None:
     command = [sys.executable, "-m", "pip", "--disable-pip-version-check", "--python", str(programs / "python")]
     # Python compiles what is used; all of it would take longer than the rest.
     options = ["--no-index", "--no-compile"] if "install" in arguments else ["--no-index"]
-    done = subprocess.run([*command, *arguments, *options], capture_output=True, text=True, timeout=120, check=False)
+    done = subprocess.run(
+        [*command, *arguments, *options], capture_output=True, text=True, timeout=PATIENCE_S, check=False
+    )
     assert done.returncode == 0, done.stderr

@@ -14,6 +14,7 @@ from cyclonedx.validation.json import JsonStrictValidator
 
 from tests.installed import ROOT
 from tests.unpacking import take_out
+from tests.waiting import scaled
 
 pytestmark = [pytest.mark.soak, pytest.mark.processes]
 
@@ -22,7 +23,7 @@ OFFLINE = {"PATH": os.environ["PATH"], "PYTHON": sys.executable, "https_proxy": 
 
 
 def run(*command, cwd, env=None):
-    return subprocess.run(command, cwd=cwd, env=env, capture_output=True, text=True, timeout=280, check=False)
+    return subprocess.run(command, cwd=cwd, env=env, capture_output=True, text=True, timeout=scaled(280), check=False)
 
 
 @pytest.fixture(scope="module")

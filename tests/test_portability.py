@@ -8,6 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.waiting import PATIENCE_S
+
 ROOT = Path(__file__).resolve().parent.parent
 # Servers and bridges run on Linux only.
 LINUX_ONLY = ("bridge", "connect", "demo", "gateway", "network", "restore", "storage", "up", "validator")
@@ -17,7 +19,9 @@ def run_like_windows(program, *arguments, folder):
     """Also fails wherever a text file is opened in the locale's encoding, which on Windows is not UTF-8."""
     source = f"import sys; sys.path.append({str(ROOT)!r})\nimport tests.windows_like as w; w.imitate()\n{program}"
     command = [sys.executable, "-X", "warn_default_encoding", "-W", "always::EncodingWarning", "-c", source]
-    done = subprocess.run([*command, *map(str, arguments)], cwd=folder, capture_output=True, text=True, timeout=120)
+    done = subprocess.run(
+        [*command, *map(str, arguments)], cwd=folder, capture_output=True, text=True, timeout=PATIENCE_S
+    )
     assert done.returncode == 0, done.stderr
     assert [line for line in done.stderr.splitlines() if "EncodingWarning" in line and "comity" in line] == []
     return done.stdout

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -27,6 +27,7 @@ from comity.api.runtime.logs import configure_logs
 from comity.ledger.algorithms import PrivateKey
 from tests.api.fakes import ORIGIN, FakeLedger, FakeValidator
 from tests.api.people import enrol_people
+from tests.waiting import PATIENCE_S, until
 
 
 @pytest.fixture(autouse=True)
@@ -54,13 +55,6 @@ async def validators(ledger: FakeLedger) -> AsyncIterator[list[FakeValidator]]:
     yield both
     for validator in both:
         await validator.stop()
-
-
-async def until(condition: Callable[[], bool], timeout_s: float = 60.0) -> None:
-    """Wait for a condition, since a gateway learns of events asynchronously."""
-    async with asyncio.timeout(timeout_s):
-        while not condition():  # noqa: ASYNC110 - what it waits for has no event
-            await asyncio.sleep(0.01)
 
 
 async def settled(pool: ValidatorPool) -> None:
@@ -150,7 +144,7 @@ async def running(
     await settled(made[0].pool)
     url = f"http://127.0.0.1:{where.http_port}"
     metrics_url = f"http://{where.metrics_host}:{where.metrics_port}/metrics"
-    async with httpx.AsyncClient(base_url=url, timeout=10) as http:
+    async with httpx.AsyncClient(base_url=url, timeout=PATIENCE_S) as http:
         yield Running(url, metrics_url, f"127.0.0.1:{where.grpc_port}", ledger, validators, http, people, made[0])
     stop.set()
     await serving

@@ -11,11 +11,12 @@ from comity.api.connect._config import Listener
 from comity.api.connect._transports.webhook_listener import WebhookListener
 from tests.api.connect.receiver_support import SECRET
 from tests.api.connect.world_support import free_port
+from tests.waiting import PATIENCE_S
 
 
 def refuses_a_huge_head(port):
     headers = (b"x-a: " + b"a" * 1000 + b"\r\n") * 2000
-    with socket.create_connection(("127.0.0.1", port), timeout=60) as sock:
+    with socket.create_connection(("127.0.0.1", port), timeout=PATIENCE_S) as sock:
         try:
             sock.sendall(b"GET / HTTP/1.1\r\nhost: a\r\n" + headers + b"\r\n")
             return sock.recv(100).startswith(b"HTTP/1.1 400")

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import os
 import re
 import shutil
-import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -16,16 +14,16 @@ import pytest
 from playwright.sync_api import Browser, BrowserContext, Page, Route, expect, sync_playwright
 
 from comity.api.gateway.routes._pages.static import MEDIA_TYPES, pages_of
-from tests.browser.corridor import KZ, PATIENCE_S, Corridor
+from tests.browser.corridor import KZ, Corridor
+from tests.waiting import PATIENCE_MS, wait_until
 
 PROGRAMS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 LANGUAGES = ("en", "ru", "kk", "zh")
 DESKTOP = {"width": 1440, "height": 900}
 PHONE = {"width": 390, "height": 844}
 AXE = Path(__file__).parents[2] / "node_modules/axe-core/axe.min.js"
-TIMEOUT_MS = float(os.environ.get("COMITY_BROWSER_TIMEOUT_S", PATIENCE_S)) * 1000
 
-expect.set_options(timeout=TIMEOUT_MS)
+expect.set_options(timeout=PATIENCE_MS)
 
 
 def chromium() -> str:
@@ -57,7 +55,7 @@ class Computers:
         # Without a graphics card, an animation keeps a processor busy for as long as a screen loads.
         defaults = {"viewport": DESKTOP, "locale": language, "reduced_motion": "reduce"}
         context = self._browser.new_context(**{**defaults, **options})
-        context.set_default_timeout(TIMEOUT_MS)
+        context.set_default_timeout(PATIENCE_MS)
         context.on("weberror", lambda error: self.problems.append(error.error.stack or error.error.message))
         context.on("console", self._note_policy_violation)
         context.on("request", self._note_other_host)
@@ -116,10 +114,7 @@ _ARE_CACHED = """async (keys) => {
 
 def wait_until_cached(page: Page, *keys: str) -> None:
     """Wait until the console has loaded this data in advance."""
-    deadline = time.monotonic() + TIMEOUT_MS / 1000
-    while not page.evaluate(_ARE_CACHED, list(keys)):
-        assert time.monotonic() < deadline, f"never loaded: {keys}"
-        page.wait_for_timeout(200)
+    wait_until(lambda: page.evaluate(_ARE_CACHED, list(keys)), f"{keys} in the cache")
 
 
 def speak(page: Page, language: str) -> None:

@@ -13,10 +13,9 @@ from typing import Any, TypeVar
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.demo.traffic import DIFFERS, TrafficTiming, Trip
 from comity.nodes.demo.up import DemoNetwork, demonstration
+from tests.waiting import PATIENCE_S
 
 KZ, CN = "kz-kgd", "cn-gacc"
-# A machine that does eight other things is slow, not wrong.
-PATIENCE_S = 120.0
 T = TypeVar("T")
 
 
@@ -135,5 +134,5 @@ class Corridor:
             story.cancel()
         self.do(self._context.__aexit__(None, None, None))
         self._loop.call_soon_threadsafe(self._loop.stop)
-        self._thread.join(30)
+        self._thread.join(PATIENCE_S)
         self._loop.close()

@@ -16,8 +16,9 @@ from comity.api.client.http import Client, TokenSigner
 from comity.contracts.declaration.private_fields import default_sealed_fields
 from comity.contracts.official_documents.ids import document_id
 from comity.nodes.demo.traffic import Trip
-from tests.browser.corridor import CN, KZ, PATIENCE_S, Corridor
+from tests.browser.corridor import CN, KZ, Corridor
 from tests.contracts.declaration.v3.samples import import_figures, lodging, usd, wheat
+from tests.waiting import wait_until
 
 DECLARANT, GATE = "kz/abai-agro", "kz/bakhty/gate-1"
 INVOICE = b"%PDF-1.4\n% an invoice\n"
@@ -41,10 +42,7 @@ def client_of(corridor: Corridor, who: str, authority: str = KZ) -> Iterator[Cli
 
 
 def wait_for_file(client: Client, sha256: str) -> None:
-    deadline = time.monotonic() + PATIENCE_S
-    while not client.has_attachment(sha256):
-        assert time.monotonic() < deadline, "the gateway never got the file"
-        time.sleep(0.2)
+    wait_until(lambda: client.has_attachment(sha256), "the file at the gateway")
 
 
 def record_of(corridor: Corridor, collection: str, subject: str) -> dict[str, Any]:

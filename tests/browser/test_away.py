@@ -11,6 +11,7 @@ from tests.browser import scenes
 from tests.browser.console_support import give_reason, go, sign, speak, wait_until_cached
 from tests.browser.corridor import CN, KZ
 from tests.browser.scenes import address, record_of, say
+from tests.waiting import PATIENCE_S
 
 
 def expect_all_final(page, count):
@@ -81,7 +82,7 @@ def stop(corridor, names):
     processes = corridor.running.running.processes
     for name in names:
         processes[name].terminate()
-        processes[name].wait(time.monotonic() + 30)
+        processes[name].wait(time.monotonic() + PATIENCE_S)
 
 
 @pytest.mark.soak

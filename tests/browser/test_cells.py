@@ -13,6 +13,7 @@ from comity.api.formats.tabular._mapping import ColumnMapping
 from comity.api.formats.tabular._units import Names
 from comity.api.formats.tabular._vocabulary import KILOGRAMS, as_mass_unit
 from comity.api.gateway.routes._pages.static import pages_of
+from tests.waiting import PATIENCE_S
 
 LANGUAGES = ("en", "ru", "kk", "zh")
 TABLES = CodeTables()
@@ -32,7 +33,7 @@ def run(node, tmp_path_factory):
     def run(calls):
         command = [node, "--no-warnings", Path(__file__).with_name("cells.mjs"), folder]
         done = subprocess.run(
-            command, input=json.dumps(calls), capture_output=True, text=True, timeout=120, check=False
+            command, input=json.dumps(calls), capture_output=True, text=True, timeout=PATIENCE_S, check=False
         )
         assert done.returncode == 0, done.stderr
         return json.loads(done.stdout)

@@ -6,10 +6,11 @@ import http.client
 import socket
 import subprocess
 import sys
-import time
+from contextlib import closing
 
 from comity.api.gateway.routes._pages.verify import pages
 from tests.docs.documented_commands_support import ROOT, documented_commands
+from tests.waiting import PATIENCE_S, wait_until
 
 
 def test_the_page_is_served_by_the_command_that_the_document_gives() -> None:
@@ -24,21 +25,13 @@ def test_the_page_is_served_by_the_command_that_the_document_gives() -> None:
             assert fetched(port, name) == (200, content)
     finally:
         server.terminate()
-        server.wait(15)
+        server.wait(PATIENCE_S)
 
 
 def fetched(port: int, name: str) -> tuple[int, bytes]:
-    deadline = time.monotonic() + 15
-    while True:
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=5)
-        try:
-            connection.request("GET", f"/{name}")
-            answer = connection.getresponse()
-            assert name.endswith(("html", "css")) or "javascript" in answer.headers["content-type"], name
-            return answer.status, answer.read()
-        except ConnectionRefusedError:
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(0.05)
-        finally:
-            connection.close()
+    with closing(http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE_S)) as connection:
+        wait_until(lambda: connection.connect() or connection.sock, retry_on=ConnectionRefusedError)
+        connection.request("GET", f"/{name}")
+        answer = connection.getresponse()
+        assert name.endswith(("html", "css")) or "javascript" in answer.headers["content-type"], name
+        return answer.status, answer.read()

@@ -11,6 +11,7 @@ from comity.contracts.proofs._journey.file import MAX_LEGS, TAG
 from comity.contracts.proofs.file_verifier import Context, verify_file
 from comity.ledger.cbor import encode
 from tests.contracts.proofs.journey_support import journeys
+from tests.waiting import scaled
 
 
 def test_the_catalogue_has_the_texts_of_the_command_line():
@@ -25,7 +26,7 @@ def test_the_page_and_the_command_agree_on_every_journey(node, tmp_path):
     given = {name: [each.hex() for each in (file, *policies)] for name, (file, policies) in cases.items()}
     (tmp_path / "cases.json").write_text(json.dumps(given))
     command = ["--no-warnings", Path(__file__).with_name("journeys.mjs"), tmp_path / "cases.json"]
-    done = subprocess.run([node, *command], capture_output=True, text=True, timeout=240, check=False)
+    done = subprocess.run([node, *command], capture_output=True, text=True, timeout=scaled(240), check=False)
     assert done.returncode == 0, done.stderr
     reports = json.loads(done.stdout)
     for name, (file, (policy, *others)) in cases.items():

@@ -25,8 +25,8 @@ from tests.browser.console_support import (
     settled,
     sign,
 )
+from tests.commands import run_command
 from tests.docs.documented_commands_support import ROOT
-from tests.nodes.cli_support import run
 
 PAGE = (ROOT / "docs" / "journeys.md").read_text()
 DEMO, ENTER, *COMMANDS = "".join(re.findall(r"(?s)```sh\n(.*?)```", PAGE)).splitlines()
@@ -163,7 +163,7 @@ def steps(monkeypatch, people):
 @pytest.mark.processes
 def test_two_consignments_cross_two_ledgers_and_the_page_can_be_followed(tmp_path, monkeypatch, people, steps):
     monkeypatch.chdir(tmp_path)
-    played = run(*shlex.split(DEMO)[1:])
+    played = run_command(*shlex.split(DEMO)[1:])
     assert (played.exit_code, steps) == (0, ["saved", "lodged", "answered"]), played.output
     out = tmp_path / ENTER.removeprefix("cd ")
     monkeypatch.chdir(out)
@@ -177,11 +177,11 @@ def test_two_consignments_cross_two_ledgers_and_the_page_can_be_followed(tmp_pat
     shutil.copy(SAMPLE, out)
     for line in COMMANDS:
         command, _, failure = line.partition("# exits with 1: ")
-        result = run(*shlex.split(command)[1:])
+        result = run_command(*shlex.split(command)[1:])
         assert (result.exit_code, failure in result.output) == (int(bool(failure)), True), (line, result.output)
     assert (out / "apples.journey").read_bytes() == (out / "papers" / "whole.journey").read_bytes()
     assert "NOTHING DIFFERS" in pypdfium2.PdfDocument(out / "apples.pdf")[0].get_textpage().get_text_range()
 
     [printing] = (line for line in COMMANDS if "journey pdf" in line)
     lost = printing.replace("apples.journey", "papers/short.journey").replace("apples.pdf", "short.pdf")
-    assert (run(*shlex.split(lost)[1:]).exit_code, (out / "short.pdf").exists()) == (1, True)
+    assert (run_command(*shlex.split(lost)[1:]).exit_code, (out / "short.pdf").exists()) == (1, True)

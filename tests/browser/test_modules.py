@@ -20,6 +20,7 @@ from tests.contracts import floods
 from tests.contracts.crossings import DECLARED, POLICY, RealLedger
 from tests.contracts.escort.v5.certificate_support import certificates
 from tests.contracts.timelines_support import eventful_day, forged_certificates
+from tests.waiting import PATIENCE_S
 
 HERE = Path(__file__).parent
 
@@ -27,7 +28,7 @@ HERE = Path(__file__).parent
 def run(node: str, cases: tuple[Case, ...], folder: Path) -> list[dict[str, Any]]:
     (folder / "cases.json").write_text(json.dumps([case.as_json() for case in cases]))
     command = [node, "--no-warnings", str(HERE / "run.mjs"), str(folder / "cases.json")]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
     assert done.returncode == 0, done.stderr
     reports: list[dict[str, Any]] = json.loads(done.stdout)
     return reports

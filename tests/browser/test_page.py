@@ -29,10 +29,10 @@ from tests.browser.cases import POLICY, Case, good, spoilt, tampered, under_trus
 from tests.ledger.evidence.bundles import BUNDLES
 from tests.ledger.formats_document_support import crossing as crossing_pass
 from tests.ledger.periods import three_periods
+from tests.waiting import PATIENCE_S
 
 HERE = Path(__file__).parent
 PROGRAMS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
-PATIENCE_S = 120
 
 
 def chosen() -> tuple[Case, ...]:
@@ -148,7 +148,7 @@ def shown(chromium: str, tmp_path_factory: pytest.TempPathFactory) -> dict[str, 
                 pytest.fail("the page did not report: " + (profile / "log").read_text(errors="replace")[-2000:])
             finally:
                 os.killpg(browser.pid, signal.SIGKILL)
-                browser.wait(30)
+                browser.wait(PATIENCE_S)
     assert "error" not in found, found["error"]
     return found
 

@@ -12,8 +12,9 @@ from pathlib import Path
 import pytest
 
 from tests.browser.corridor import KZ, Corridor
+from tests.commands import run_command
 from tests.docs.client_page_support import DOCUMENTED_GATEWAY, PAGE, PRACTICE, TRUCK, blocks
-from tests.nodes.cli_support import run
+from tests.waiting import PATIENCE_S
 
 DOCUMENTED_GRPC = "127.0.0.1:7007"
 DOCUMENTED_MOVEMENT = "26KZ000000000001J9"
@@ -22,7 +23,7 @@ SEEN = "\nprint(sent.final, sent.refusals, found.holds)\n"
 
 
 def lines_of(*command: str) -> list[str]:
-    done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
     assert done.returncode == 0, (command, done.stdout, done.stderr)
     return done.stdout.splitlines()
 
@@ -53,7 +54,7 @@ def test_programs_can_be_tried_with_a_truck_of_the_demonstration(
                 shutil.copy(*words)
             elif words[0] == "find":
                 (names[DOCUMENTED_MOVEMENT],) = re.findall(
-                    r"\Aescort/(\w+): started$", run(*words).output, re.MULTILINE
+                    r"\Aescort/(\w+): started$", run_command(*words).output, re.MULTILINE
                 )
     assert names[DOCUMENTED_MOVEMENT] == trip.mrn
     Path("truck.py").write_text(programs["python"] + SEEN)

@@ -14,6 +14,7 @@ from comity.api.client.http import Unreachable
 from comity.ledger.algorithms import ES256, PrivateKey
 from tests.browser.console_support import go, settled, sign, upload
 from tests.browser.corridor import CN, KZ
+from tests.waiting import PATIENCE_S
 
 REGISTRAR = "customs.registrar"
 
@@ -189,7 +190,7 @@ def test_a_registrar_compares_digits_enrols_adds_a_key_and_suspends_all(corridor
         key = PrivateKey.generate(ES256).public
         request = {"participant": who, "key": key.cose_key.hex(), "roles": [role], "description": "Night shift"}
         httpx.post(
-            f"{corridor.running.running.url(KZ)}/v1/enrolments", json=request, trust_env=False
+            f"{corridor.running.running.url(KZ)}/v1/enrolments", json=request, trust_env=False, timeout=PATIENCE_S
         ).raise_for_status()
         expect(page.locator("#requests tr", has_text=who)).to_contain_text(text)
         page.click(f"[data-enrol='{who}']")

@@ -16,6 +16,7 @@ from comity.ledger.tlog.signed_changes import signer_key
 from tests.browser.cases import Case, flipped, under_trust
 from tests.ledger.periods import CN, DAY_MS, KZ, Periods, invented, invented_pass, three_periods
 from tests.ledger.trust_updates import updates
+from tests.waiting import PATIENCE_S
 
 HERE = Path(__file__).parent
 
@@ -23,7 +24,7 @@ HERE = Path(__file__).parent
 def compared(node: str, folder: Path, cases: list[Case]) -> list[dict]:
     (folder / "cases.json").write_text(json.dumps([case.as_json() for case in cases]))
     command = [node, "--no-warnings", str(HERE / "run.mjs"), str(folder / "cases.json")]
-    reports = json.loads(subprocess.run(command, capture_output=True, text=True, timeout=120, check=True).stdout)
+    reports = json.loads(subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=True).stdout)
     for case, report in zip(cases, reports, strict=True):
         expected = case.expected()
         assert report["holds"] == expected.holds, (case.name, report, expected.checks)
@@ -107,7 +108,7 @@ def test_the_page_takes_exactly_the_updates_that_the_command_takes(node, tmp_pat
     }
     (tmp_path / "pairs.json").write_text(json.dumps(pairs))
     command = [node, "--no-warnings", str(HERE / "updates.mjs"), str(tmp_path / "pairs.json")]
-    taken = json.loads(subprocess.run(command, capture_output=True, text=True, timeout=120, check=True).stdout)
+    taken = json.loads(subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=True).stdout)
     assert taken == {name: code is None for name, (_, _, code) in updates().items()}
 
 

@@ -11,6 +11,7 @@ import pytest
 
 from comity.compat._finder import PACKAGES, new_name
 from comity.compat._renames import MODULES, NAMES
+from tests.waiting import PATIENCE_S
 
 ROOT = Path(__file__).resolve().parents[2]
 RELEASED_MODULES = [
@@ -20,7 +21,7 @@ RELEASED_MODULES = [
 
 def run(*arguments, folder):
     done = subprocess.run(
-        [sys.executable, *arguments], cwd=folder, capture_output=True, text=True, timeout=60, check=True
+        [sys.executable, *arguments], cwd=folder, capture_output=True, text=True, timeout=PATIENCE_S, check=True
     )
     return done.stdout
 

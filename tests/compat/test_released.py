@@ -21,6 +21,7 @@ from comity.nodes.config import load_gateway_config, load_validator_config
 from tests.compat import surface
 from tests.compat.imported_names import lost_names
 from tests.releases import RELEASES
+from tests.waiting import PATIENCE_S
 
 RELEASED = Path(__file__).parent / "released"
 MISSING = object()
@@ -176,7 +177,7 @@ def test_the_program_and_its_worker_start_under_their_released_names(module, tmp
     assert entry_points(group="console_scripts", name="comity")["comity"].load() is main
     # A released validator starts this worker, which exits at the end of its input.
     command = [sys.executable, "-m", module]
-    subprocess.run(command, cwd=tmp_path, stdin=subprocess.DEVNULL, capture_output=True, timeout=60, check=True)
+    subprocess.run(command, cwd=tmp_path, stdin=subprocess.DEVNULL, capture_output=True, timeout=PATIENCE_S, check=True)
 
 
 @every_release

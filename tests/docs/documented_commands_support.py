@@ -8,13 +8,13 @@ import shlex
 import socket
 import subprocess
 import sys
-import time
 from collections.abc import Collection, Iterator
 from pathlib import Path
 
 import pytest
 
 from comity.nodes.provisioning.rehearsal_network import load_network
+from tests.waiting import PATIENCE_S, wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGES = [ROOT / "docs" / name for name in ("install.md", "repair.md", "audit.md", "members.md")]
@@ -54,7 +54,7 @@ def free_base_port() -> int:
 
 def comity(arguments: list[str], cwd: Path) -> subprocess.CompletedProcess[str]:
     command = [sys.executable, "-m", "comity.nodes.cli", *arguments]
-    return subprocess.run(command, cwd=cwd, capture_output=True, text=True, timeout=120, check=False)
+    return subprocess.run(command, cwd=cwd, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
 
 
 @pytest.fixture
@@ -65,7 +65,7 @@ def processes() -> Iterator[list[subprocess.Popen[bytes]]]:
         process.terminate()
     for process in started:
         try:
-            process.wait(15)
+            process.wait(PATIENCE_S)
         except subprocess.TimeoutExpired:
             process.kill()
 
@@ -84,15 +84,8 @@ def start_nodes(directory: Path, processes: list[subprocess.Popen[bytes]]) -> No
 
 def wait_until_started(config: Path) -> None:
     """Wait until the node handles signals and has opened its stores."""
-    deadline = time.monotonic() + 60
-    while '"event": "started"' not in config.with_name("log.jsonl").read_text():
-        if time.monotonic() > deadline:
-            pytest.fail(f"{config} did not start within 60 s")
-        time.sleep(0.05)
+    wait_until(lambda: '"event": "started"' in config.with_name("log.jsonl").read_text(), f"{config} to start")
 
 
 def wait_until_ready(gateway: str, cwd: Path) -> None:
-    deadline = time.monotonic() + 150
-    while comity(["status", "--gateway", f"http://{gateway}"], cwd).returncode:
-        if time.monotonic() > deadline:
-            pytest.fail("the network did not become ready within 150 s")
+    wait_until(lambda: comity(["status", "--gateway", f"http://{gateway}"], cwd).returncode == 0, "a ready network")

@@ -5,9 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from click.testing import CliRunner, Result
-
-from comity.nodes.cli import comity
+from tests.commands import run_command
 
 CONTENT: dict[str, Any] = {
     "consignor": "Agro Export LLP",
@@ -22,12 +20,8 @@ CONTENT: dict[str, Any] = {
 }
 
 
-def run(*arguments: str) -> Result:
-    return CliRunner().invoke(comity, list(arguments))
-
-
 def must(*arguments: str) -> str:
-    result = run(*arguments)
+    result = run_command(*arguments)
     assert result.exit_code == 0, (arguments, result.output, result.exception)
     return result.output
 

@@ -11,9 +11,9 @@ import pytest
 
 from comity.nodes.cli.proofs import crossing as command
 from comity.nodes.exit_status import EXIT_OK
+from tests.commands import run_command
 from tests.contracts.crossings import POLICY, crossed
 from tests.docs.documented_commands_support import ROOT, documented_commands
-from tests.nodes.cli_support import run
 
 PAGE = ROOT / "docs" / "proofs.md"
 
@@ -38,7 +38,7 @@ def test_the_page_can_be_followed_command_by_command(tmp_path: Path, monkeypatch
     monkeypatch.setattr(command, "open_client", client)
     for words in documented_commands(PAGE, "The crossing certificate"):
         assert words[0] == "comity"
-        result = run(*words[1:])
+        result = run_command(*words[1:])
         assert result.exit_code == EXIT_OK, (words, result.output)
     assert asked == [("http://127.0.0.1:7006", "kz-kgd/officer", "officer.key"), ("26KZ000000000001J9", True)]
-    assert run("verify", "b.crossing", "--policy", "kz-kgd.policy").exit_code == EXIT_OK
+    assert run_command("verify", "b.crossing", "--policy", "kz-kgd.policy").exit_code == EXIT_OK

@@ -18,6 +18,7 @@ from tests import installed
 from tests.contracts import corridor as c
 from tests.docs.client_page_support import DOCUMENTED_GATEWAY, blocks, start_movement
 from tests.nodes.network import gateway_of, running
+from tests.waiting import PATIENCE_S
 
 # Added to the page's Python: what it has come to, and whose code it was.
 SEEN = """
@@ -43,7 +44,7 @@ def run_commands(text: str, url: str, directory: Path, programs: Path) -> None:
 
 
 def run(command: list[str | Path], directory: Path) -> list[str]:
-    done = subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=120, check=False)
+    done = subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
     assert done.returncode == 0, (command, done.stdout, done.stderr)
     return done.stdout.splitlines()
 

@@ -12,8 +12,8 @@ from comity.contracts._corridors.file import format_corridor_file
 from comity.contracts._corridors.in_force import pilot_corridor
 from comity.nodes.config import load_gateway_config, load_validator_config
 from comity.nodes.exit_status import EXIT_OK
+from tests.commands import run_command
 from tests.docs.documented_commands_support import PAGES, ROOT, documented_commands
-from tests.nodes.cli_support import run
 
 PAGE = ROOT / "docs" / "corridors.md"
 STEPS = ("part", "terms", "agree")
@@ -32,19 +32,19 @@ def addresses(folder: Path) -> set[str]:
 def found(commands: list[list[str]], other_side: Path) -> None:
     """One side at home. The other side makes its part, and reads out its digits."""
     part, terms, agree = (next(words for words in commands if words[1:3] == ["network", step]) for step in STEPS)
-    assert run(*part[1:]).exit_code == EXIT_OK
-    assert run(*terms[1:]).exit_code == EXIT_OK
+    assert run_command(*part[1:]).exit_code == EXIT_OK
+    assert run_command(*terms[1:]).exit_code == EXIT_OK
     other_side.mkdir()
-    made = run(
+    made = run_command(
         "network", "part", f"{other_side}/cn-gacc", "--authority", "cn-gacc:CN", "--validator", "198.51.100.11:7000"
     )
     assert made.exit_code == EXIT_OK, made.output
     shutil.copy(other_side / "cn-gacc" / "cn-gacc.part", "cn-gacc.part")
-    seen = run("network", "agree", f"{other_side}/cn-gacc", terms[3], f"{part[3]}/kz-kgd.part")
+    seen = run_command("network", "agree", f"{other_side}/cn-gacc", terms[3], f"{part[3]}/kz-kgd.part")
     assert seen.exit_code == EXIT_OK, seen.output
     digits = re.findall(r"read to the other side: +([0-9-]+)", seen.output)[0]
-    assert run(*agree[1:]).exit_code == EXIT_OK
-    agreed = run(*agree[1:], "--fingerprint", digits)
+    assert run_command(*agree[1:]).exit_code == EXIT_OK
+    agreed = run_command(*agree[1:], "--fingerprint", digits)
     assert agreed.exit_code == EXIT_OK, agreed.output
 
 

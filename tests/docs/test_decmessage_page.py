@@ -6,10 +6,9 @@ import shutil
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner
 
-from comity.nodes.cli import comity
 from tests.api.formats.decmessage.support import EXAMPLES, NUMBER
+from tests.commands import run_command
 from tests.docs.documented_commands_support import documented_commands
 from tests.nodes.network import gateway_of, running
 
@@ -24,9 +23,7 @@ KZ_IMPORT = "57301/181126/0000018"
 
 
 def run(*arguments, status=0):
-    result = CliRunner().invoke(comity, list(arguments), catch_exceptions=False)
-    assert result.exit_code == status, (arguments, result.output)
-    return result.stdout
+    return run_command(*arguments, status=status).stdout
 
 
 def system(side, gateways):

@@ -25,6 +25,7 @@ from tests.api.bridge.fleet.fleets import free_port, mosquitto
 from tests.contracts import corridor as c
 from tests.docs.client_page_support import DOCUMENTED_GATEWAY, TRUCK, start_movement
 from tests.nodes.network import ORIGIN, gateway_of, running
+from tests.waiting import PATIENCE_S, wait_until
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "devices.md"
 DOCUMENTED_BROKER = "127.0.0.1:1883"
@@ -107,17 +108,19 @@ def follow(url: str, broker: str, network: Network, folder: Path) -> str:
                     said = folder / f"{words[1]}.said"
                     with said.open("wb") as out:
                         bridges[words[1]] = subprocess.Popen(comity(*words), cwd=folder, stdout=out, stderr=out)
-                    wait_for(said, "connected")
+                    wait_for_text(said, "connected")
                 else:
-                    done = subprocess.run(comity(*words), cwd=folder, capture_output=True, text=True, timeout=120)
+                    done = subprocess.run(
+                        comity(*words), cwd=folder, capture_output=True, text=True, timeout=PATIENCE_S
+                    )
                     assert done.returncode == 0, (line, done.stdout, done.stderr)
-        wait_for(folder / "fleet.said", " final")
-        wait_for(folder / "lane.said", "opened after")
+        wait_for_text(folder / "fleet.said", " final")
+        wait_for_text(folder / "lane.said", "opened after")
         assert devices.opened.is_set()
     finally:
         for bridge in bridges.values():
             bridge.terminate()
-        codes = [bridge.wait(60) for bridge in bridges.values()]
+        codes = [bridge.wait(PATIENCE_S) for bridge in bridges.values()]
         devices.close()
     assert codes == [0, 0]
     return "".join(path.read_text() for path in folder.glob("*.said"))
@@ -127,15 +130,12 @@ def post(words: list[str], folder: Path) -> None:
     """What curl would do."""
     option, data, address = words
     content = (folder / data[1:]).read_bytes() if option == "--data-binary" else data.encode()
-    answer = httpx.post(address, content=content)
+    answer = httpx.post(address, content=content, timeout=PATIENCE_S)
     assert answer.status_code == 204, answer.text
 
 
-def wait_for(file: Path, text: str) -> None:
-    until_s = time.monotonic() + 120
-    while text not in file.read_text():
-        assert time.monotonic() < until_s, file.read_text()
-        time.sleep(0.05)
+def wait_for_text(file: Path, text: str) -> None:
+    wait_until(lambda: text in file.read_text(), file.read_text)
 
 
 @pytest.mark.processes

@@ -25,6 +25,7 @@ from tests.docs.documented_commands_support import (
     wait_until_ready,
     wait_until_started,
 )
+from tests.waiting import PATIENCE_S
 
 __all__ = ["processes"]  # fixtures
 
@@ -40,7 +41,7 @@ def while_stopped(
     position = [validator.config for validator in load_network(cwd / "border").validators].index(config)
     wait_until_started(config)
     processes[position].terminate()
-    assert processes[position].wait(60) == 0
+    assert processes[position].wait(PATIENCE_S) == 0
     result = comity(arguments, cwd)
     config.with_name("log.jsonl").unlink()
     processes[position] = start_node("validator", config)

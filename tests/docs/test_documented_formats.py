@@ -10,11 +10,11 @@ import pytest
 from comity.api.formats.wco.importer import WcoImportOptions, import_declaration
 from comity.nodes.exit_status import EXIT_OK
 from tests.api.formats.wco.documents import lodged
+from tests.commands import run_command
 from tests.docs.documented_commands_support import ROOT, documented_commands
 from tests.ledger.archives import write_archive
 from tests.ledger.toy import World
 from tests.nodes.cli.declarations.exports_support import STATEMENTS, entries_of
-from tests.nodes.cli_support import run
 
 EXAMPLE = ROOT / "docs" / "examples" / "wheat.xml"
 
@@ -33,7 +33,7 @@ def test_the_page_can_be_followed_command_by_command(
     assert commands
     for words in commands:
         assert words[0] == "comity"
-        result = run(*words[1:])
+        result = run_command(*words[1:])
         assert result.exit_code == EXIT_OK, (words, result.output)
     if page == "wco.md":
         assert (tmp_path / "signed" / "wheat.cose").exists()

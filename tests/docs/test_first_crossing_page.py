@@ -6,8 +6,7 @@ import json
 import re
 import shlex
 import shutil
-import time
-from contextlib import chdir, suppress
+from contextlib import chdir
 from string import Template
 
 import httpx
@@ -16,9 +15,10 @@ import pytest
 
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli._enrol_request import key_digits
+from tests.commands import run_command
 from tests.docs.documented_commands_support import ROOT, free_base_port, start_node
 from tests.docs.documented_commands_support import processes as processes
-from tests.nodes.cli_support import run
+from tests.waiting import PATIENCE_S, wait_until
 
 PAGE = (ROOT / "docs" / "first-crossing.md").read_text()
 BLOCKS = re.findall(r"(?s)```sh\n# (Russia|China)\n(.*?)```", PAGE)
@@ -42,16 +42,6 @@ limit_to_destination_min = 60
 """
 
 
-def wait_for(condition):
-    deadline = time.monotonic() + 150
-    while time.monotonic() < deadline:
-        with suppress(httpx.TransportError):
-            if condition():
-                return
-        time.sleep(0.2)
-    pytest.fail("not within 150 s")
-
-
 class Administrators:
     """Types the page's lines. What people read off a screen replaces the page's example values."""
 
@@ -66,7 +56,7 @@ class Administrators:
     def run(self, side, line):
         words = shlex.split(Template(line).substitute(self.variables[side]))
         with chdir(self.folder / side):
-            return run(*words[1:])
+            return run_command(*words[1:])
 
     def must(self, side, line):
         result = self.run(side, line)
@@ -75,9 +65,12 @@ class Administrators:
 
     def caught_up(self, side):
         def status(each):
-            return httpx.get(f"{self.url(each)}/v1/status").json()
+            return httpx.get(f"{self.url(each)}/v1/status", timeout=PATIENCE_S).json()
 
-        wait_for(lambda: status(side)["ready"] and status(side)["final_size"] >= status(OTHER[side])["size"])
+        wait_until(
+            lambda: status(side)["ready"] and status(side)["final_size"] >= status(OTHER[side])["size"],
+            retry_on=httpx.TransportError,
+        )
 
     def type(self, side, line):
         line = re.sub(r"127\.0\.0\.1:70(\d\d)", lambda port: f"127.0.0.1:{self.base + int(port[1])}", line)
@@ -98,7 +91,7 @@ class Administrators:
         if "--request" in line:
             key = PrivateKey.generate().public
             request = {"participant": "ru-fts/deputy", "key": key.cose_key.hex(), "roles": ["customs.registrar"]}
-            httpx.post(f"{self.url(side)}/v1/enrolments", json=request).raise_for_status()
+            httpx.post(f"{self.url(side)}/v1/enrolments", json=request, timeout=PATIENCE_S).raise_for_status()
             line = re.sub(r'"[0-9 ]+"', key_digits(key), line)
         self.output = self.must(side, line)
         if heard := re.search(r"read to the other side: +(\S+)", self.output):
@@ -153,7 +146,10 @@ def _add_a_crossing(both):
                     file.write(SECOND_CROSSING)
             if "governance show" in line:
                 assert re.findall(r"(?m)^ +([+-] \w+)", both.output) == ["+ post", "+ post", "+ route"]
-    wait_for(lambda: len(httpx.get(f"{both.url('Russia')}/v1/corridor").json()["posts"]) == 4)
+    wait_until(
+        lambda: len(httpx.get(f"{both.url('Russia')}/v1/corridor", timeout=PATIENCE_S).json()["posts"]) == 4,
+        retry_on=httpx.TransportError,
+    )
 
     plan = "comity movement plan $OFFICER --empty --no-containers --manned --vehicle RU/B1 --carrier ru/amur-soy"
     assert "--exit-post, one of RU/KANIKURGAN, RU/ZABAIKALSK" in both.run("Russia", plan).output

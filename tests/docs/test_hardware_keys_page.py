@@ -17,6 +17,7 @@ from comity.nodes.config import load_validator_config
 from comity.nodes.membership.identity import load_identity
 from tests.nodes.network import make_network
 from tests.tokens import MODULE, forget_tokens
+from tests.waiting import PATIENCE_S, scaled
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "hardware-keys.md"
 
@@ -29,7 +30,12 @@ def test_the_page_can_be_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
     commands = "\n".join(re.findall(r"```sh\n(.*?)```", text, re.DOTALL))
     program = f'comity() {{ "{sys.executable}" -m comity.nodes.cli "$@"; }}\n'
     done = subprocess.run(
-        ["bash", "-euxc", program + commands], cwd=tmp_path, capture_output=True, text=True, timeout=200, check=False
+        ["bash", "-euxc", program + commands],
+        cwd=tmp_path,
+        capture_output=True,
+        text=True,
+        timeout=scaled(200),
+        check=False,
     )
     assert done.returncode == 0, done.stdout + done.stderr
     assert done.stdout.count("good_for: log, cosigner") == 3
@@ -43,7 +49,7 @@ def test_the_page_can_be_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
     ):
         assert there in as_root
         as_root = as_root.replace(there, here)
-    subprocess.run(["bash", "-euc", as_root], cwd=tmp_path, check=True, timeout=60)
+    subprocess.run(["bash", "-euc", as_root], cwd=tmp_path, check=True, timeout=PATIENCE_S)
     assert (tmp_path / "etc/comity/pin").stat().st_mode & 0o777 == 0o400
     monkeypatch.setenv("SOFTHSM2_CONF", str(tmp_path / "hsm" / "softhsm2.conf"))
     monkeypatch.delenv("COMITY_PKCS11_MODULE", raising=False)

@@ -5,12 +5,11 @@ import json
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner
 
 from comity.ledger.keys.loader import parse_key_location
-from comity.nodes.cli import comity
 from comity.nodes.cli.connection import connect
 from tests.api.formats.support import GOODS_CSV, NUMBER, ROOT, many_items, wheat
+from tests.commands import run_command
 from tests.docs.documented_commands_support import documented_commands
 from tests.nodes.network import gateway_of, running
 
@@ -22,9 +21,7 @@ CONSIGNEE = "塔城样例面粉有限公司"
 
 
 def run(*arguments, status=0):
-    result = CliRunner().invoke(comity, [str(each) for each in arguments])
-    assert result.exit_code == status, (arguments, result.output, result.exception)
-    return result
+    return run_command(*arguments, status=status)
 
 
 def set_up(url):

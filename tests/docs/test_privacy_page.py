@@ -13,9 +13,10 @@ import pytest
 
 from comity.nodes.cli import comity
 from comity.nodes.exit_status import EXIT_FAILED
+from tests.commands import run_command
 from tests.contracts import large
 from tests.docs.documented_commands_support import documented_commands
-from tests.docs.privacy_page_support import CONTENT, enrol, must, run
+from tests.docs.privacy_page_support import CONTENT, enrol, must
 from tests.nodes.network import Processes, gateway_of, running
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "privacy.md"
@@ -41,7 +42,7 @@ def follow_the_page(network: Processes, gateways: dict[str, str]) -> list[str]:
         for authority, documented in DOCUMENTED.items():
             arguments = [gateways[authority] if word == documented else word for word in arguments]
         if arguments[0] == "erase" and "--list" in arguments:
-            listed = run(*arguments)
+            listed = run_command(*arguments)
             assert (listed.exit_code, "2 found, 2 to delete" in listed.output) == (EXIT_FAILED, True)
         else:
             must(*arguments)
@@ -61,10 +62,10 @@ def check_what_came_of_it(gateways: dict[str, str]) -> None:
     )
     assert (shown["holds"], shown["fields"]) == (True, {"consignee": "Tacheng Flour Mill"})
     assert b"Tacheng" not in Path("lodge.cose").read_bytes()
-    stranger = run("envelope", "open", "lodge.envelope", "--key", "truck.key", "--statement", "lodge.cose")
+    stranger = run_command("envelope", "open", "lodge.envelope", "--key", "truck.key", "--statement", "lodge.cose")
     assert stranger.exit_code == 2
     must("envelope", "new-key", "other.key")
-    other = run("envelope", "open", "lodge.envelope", "--key", "other.key", "--statement", "lodge.cose")
+    other = run_command("envelope", "open", "lodge.envelope", "--key", "other.key", "--statement", "lodge.cose")
     assert (other.exit_code, "not_for_this_key" in other.output) == (EXIT_FAILED, True)
     # Deleting the envelope on both sides leaves the proof, the audit and the statement's answer as they were.
     registrar = ["--as", "kz-kgd/registrar", "--key", "border/authorities/kz-kgd/registrar.key"]
@@ -77,11 +78,13 @@ def check_what_came_of_it(gateways: dict[str, str]) -> None:
     assert Path("copy").read_bytes() == Path("lodge.envelope").read_bytes()
     erased = must("erase", "KZ26-000001", "--yes", "--gateway", gateways["cn-gacc"], *officer)
     assert f"kept     envelope  {digest}" in erased
-    back = run("attachment", "put", "lodge.envelope", "--kind", "envelope", "--gateway", gateways["cn-gacc"], *officer)
+    back = run_command(
+        "attachment", "put", "lodge.envelope", "--kind", "envelope", "--gateway", gateways["cn-gacc"], *officer
+    )
     assert (back.exit_code, "was deleted at this gateway" in back.output) == (EXIT_FAILED, True)
     of_declarant = must("erase", "kz/declarant/agro", "--yes", "--gateway", gateways["kz-kgd"], *registrar)
     assert "about KZ26-000002" in of_declarant  # its goods list
-    gone = run("attachment", "get", digest, "--gateway", gateways["cn-gacc"], *officer, "--out", "none")
+    gone = run_command("attachment", "get", digest, "--gateway", gateways["cn-gacc"], *officer, "--out", "none")
     assert gone.exit_code == EXIT_FAILED
     must("verify", "lodge.tlog-proof", "--policy", "border/policy/kz-kgd.policy")
     must("disclosure", "verify", "consignee.disclosure", "--policy", "border/policy/kz-kgd.policy")

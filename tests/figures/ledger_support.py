@@ -25,6 +25,7 @@ from comity.nodes.execution.state_lists import StateLists
 from comity.nodes.intake.service import ValidatorService
 from tests.api import tales
 from tests.api.conftest import bearer
+from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY, RealLedger, corridor_registrar, registrar_of
 from tests.contracts.escort.v4.post_support import CN_REGISTRAR, KZ, KZ_REGISTRAR
@@ -33,7 +34,6 @@ from tests.contracts.official_documents import support as docs
 from tests.contracts.today import versions_with
 from tests.ledger.corridor import ORIGIN
 from tests.ledger.formats_document_support import genesis
-from tests.nodes.cli_support import run
 
 BAKHTY, BAKETU, NUR_ZHOLY, KHORGOS = POSTS = ("KZ/BAKHTY", "CNBKT", "KZ/NURZHOLY", "CNHRS")
 _SECOND = [f"{NUR_ZHOLY}@44150000,80330000", KHORGOS]
@@ -170,7 +170,7 @@ def commands_of(border, folder):
     def command(name, *flags, as_json=True, **query):
         options = [each for key, value in query.items() if value for each in (f"--{key.replace('_', '-')}", value)]
         options += ["--json"] if as_json else []
-        result = run(name, folder / "archive", "--policy", folder / "a.policy", *flags, *options)
+        result = run_command(name, folder / "archive", "--policy", folder / "a.policy", *flags, *options)
         assert not as_json or result.exit_code == 0, result.output
         return json.loads(result.stdout) if as_json else result
 

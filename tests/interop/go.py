@@ -9,7 +9,9 @@ from pathlib import Path
 
 import pytest
 
-BUILD_TIMEOUT_S = 600
+from tests.waiting import scaled
+
+BUILD_TIMEOUT_S = scaled(600)
 
 
 def build(folder: Path, what: str, binary: Path) -> Path:

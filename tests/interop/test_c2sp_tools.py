@@ -21,9 +21,9 @@ from tests.interop import go
 from tests.interop.c2sp_tools_support import write_archive
 from tests.ledger import corridor
 from tests.ledger.tlog.cosignature_mldsa_support import QUANTUM_SAFE, note_with
+from tests.waiting import PATIENCE_S
 
 HERE = Path(__file__).parent
-RUN_TIMEOUT_S = 60
 
 
 @pytest.fixture(scope="session")
@@ -33,7 +33,7 @@ def program(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def run(program: Path, *arguments: str | Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
-        [str(program), *map(str, arguments)], capture_output=True, text=True, timeout=RUN_TIMEOUT_S, check=False
+        [str(program), *map(str, arguments)], capture_output=True, text=True, timeout=PATIENCE_S, check=False
     )
 
 

@@ -19,6 +19,7 @@ from comity.ledger.algorithms.weierstrass import Curve, TimingLeakWarning
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.keys.pkcs12 import private_key_pem
 from tests.ledger.kazakh_keys import PASSWORD, kazakh_pkcs8, kazakh_pkcs12
+from tests.waiting import PATIENCE_S
 
 BOTH = pytest.mark.parametrize("module", [sm2, gost3410], ids=["SM2", "GOST"])
 
@@ -129,7 +130,7 @@ def test_streebog_gives_the_digests_of_the_standard() -> None:
 
 
 def openssl(*arguments: object) -> bytes:
-    return subprocess.run(["openssl", *map(str, arguments)], check=True, capture_output=True, timeout=60).stdout
+    return subprocess.run(["openssl", *map(str, arguments)], check=True, capture_output=True, timeout=PATIENCE_S).stdout
 
 
 @cache

@@ -1,4 +1,4 @@
-"""Runs the command line in this process, or in a subprocess where the optional extras cannot be imported."""
+"""Runs the command line in a subprocess where the optional extras cannot be imported."""
 
 from __future__ import annotations
 
@@ -6,9 +6,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from click.testing import CliRunner, Result
-
-from comity.nodes.cli import comity
+from tests.waiting import PATIENCE_S
 
 # What the auditor's install does not have.
 ABSENT = (
@@ -32,11 +30,6 @@ ABSENT = (
 )
 
 
-def run(*arguments: str | Path) -> Result:
-    """Run a command. Unhandled exceptions are raised, so that a bug does not look like a failed verification."""
-    return CliRunner(catch_exceptions=False).invoke(comity, [str(argument) for argument in arguments])
-
-
 def run_light(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
     """Run the command line in a process in which nothing of the extras can be imported."""
     program = (
@@ -50,4 +43,4 @@ def run_light(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
         "main()\n"
     )
     command = [sys.executable, "-c", program, *map(str, arguments)]
-    return subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+    return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)

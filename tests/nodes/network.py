@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import json
 import os
@@ -11,7 +10,8 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import AsyncIterator, Callable, Iterable, Sequence
+from collections.abc import AsyncIterator, Iterable, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -22,12 +22,11 @@ from comity.api.proto import validator_pb2, validator_pb2_grpc
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import Statement, sign_statement
 from comity.nodes.provisioning.rehearsal_network import Network, NetworkValidator, init_network
+from tests import waiting
+from tests.waiting import PATIENCE_S
 
 AUTHORITIES = [("kz-kgd", "KZ"), ("cn-gacc", "CN")]
 ORIGIN = "comity.example/bakhty-baketu"
-# How long something may take that has to come about. Only a failure waits so long: a machine that runs eight other
-# things beside these processes is slow, not wrong.
-PATIENCE_S = 180.0
 # Under the names that releases before have, too.
 RUN = """
 import sys
@@ -86,7 +85,7 @@ class Processes:
         codes = {}
         for name, process in chosen.items():
             try:
-                codes[name] = process.wait(timeout=10)
+                codes[name] = process.wait(timeout=PATIENCE_S)
             except subprocess.TimeoutExpired:
                 process.kill()
                 codes[name] = process.wait()
@@ -146,10 +145,10 @@ class Client:
         return results
 
     async def status(self) -> Any:
-        return await self.stub.GetStatus(validator_pb2.StatusQuery(), timeout=5)
+        return await self.stub.GetStatus(validator_pb2.StatusQuery(), timeout=PATIENCE_S)
 
     async def statement(self, id_: bytes) -> Any:
-        return await self.stub.GetStatement(validator_pb2.StatementQuery(id=id_), timeout=5)
+        return await self.stub.GetStatement(validator_pb2.StatementQuery(id=id_), timeout=PATIENCE_S)
 
     async def close(self) -> None:
         await self.channel.close()
@@ -161,19 +160,8 @@ class Client:
         await self.close()
 
 
-async def until(condition: Callable[[], Any], *, timeout_s: float = PATIENCE_S, what: str = "condition") -> Any:
-    """Poll an async condition until it gives something true."""
-    deadline = time.monotonic() + timeout_s
-    last: object = None
-    while time.monotonic() < deadline:
-        try:
-            last = await condition()
-            if last:
-                return last
-        except grpc.aio.AioRpcError as error:
-            last = error.code()
-        await asyncio.sleep(0.05)
-    raise TimeoutError(f"{what} did not come about within {timeout_s} s; last: {last!r}")
+# Polling that tolerates a validator that is starting or stopped.
+until = partial(waiting.until, retry_on=grpc.aio.AioRpcError)
 
 
 async def wait_ready(network: Network, names: Iterable[str], *, timeout_s: float = PATIENCE_S) -> None:
@@ -193,7 +181,7 @@ async def wait_indexed(network: Network, names: Iterable[str], *, timeout_s: flo
 
             async def indexed(client: Client = client) -> bool:
                 query = validator_pb2.FindQuery(kind="participant", identifier="kz/truck/nobody")
-                return bool((await client.stub.Find(query, timeout=5)).complete)
+                return bool((await client.stub.Find(query, timeout=PATIENCE_S)).complete)
 
             await until(indexed, timeout_s=timeout_s, what=f"{name} having indexed its log")
 
@@ -274,7 +262,7 @@ async def gateway_of(processes: Processes, authority: str) -> AsyncIterator[str]
     process = start_gateway(gateway.config)
     url = f"http://{gateway.http_address}"
     try:
-        async with httpx.AsyncClient(base_url=url) as http:
+        async with httpx.AsyncClient(base_url=url, timeout=PATIENCE_S) as http:
 
             async def ready() -> bool:
                 try:
@@ -287,7 +275,7 @@ async def gateway_of(processes: Processes, authority: str) -> AsyncIterator[str]
     finally:
         process.terminate()
         try:
-            process.wait(20)
+            process.wait(PATIENCE_S)
         except subprocess.TimeoutExpired:
             process.kill()
             process.wait()

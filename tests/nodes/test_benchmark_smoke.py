@@ -19,9 +19,9 @@ from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.report import FIGURES as ROWS
 from tests.benchmarks.report import ratios, table
 from tests.benchmarks.workload import Workload
+from tests.waiting import PATIENCE_S
 
 REPOSITORY = Path(__file__).parents[2]
-TIMEOUT_S = 150
 FIGURES = (
     "final_per_s",
     "submit_to_final_ms",
@@ -42,7 +42,7 @@ def test_a_quick_run_of_the_benchmark_reports_every_figure(tmp_path: Path) -> No
         cwd=REPOSITORY,
         capture_output=True,
         text=True,
-        timeout=TIMEOUT_S,
+        timeout=PATIENCE_S,
     )
     assert done.returncode == 0, done.stderr[-4000:]
     report = json.loads(out.read_text())
@@ -73,7 +73,7 @@ def report_of(benchmark: str, *arguments: str) -> Any:
         cwd=REPOSITORY,
         capture_output=True,
         text=True,
-        timeout=TIMEOUT_S,
+        timeout=PATIENCE_S,
     )
     assert done.returncode == 0, done.stderr[-4000:]
     return json.loads(done.stdout)
@@ -113,7 +113,7 @@ def test_every_network_gets_every_turn_of_the_throughput_comparison():
 def test_half_of_saturation_is_half_of_what_the_same_run_found(tmp_path: Path) -> None:
     out = tmp_path / "bench.json"
     options = ["--quick", "--only", "half", "--mixed", "--share", "0.25", "--out", str(out)]
-    subprocess.run([sys.executable, "-m", "tests.benchmarks", *options], cwd=REPOSITORY, timeout=TIMEOUT_S, check=True)
+    subprocess.run([sys.executable, "-m", "tests.benchmarks", *options], cwd=REPOSITORY, timeout=PATIENCE_S, check=True)
     report = json.loads(out.read_text())
     assert report["half"]["per_s"] == report["half"]["mixed"]["per_s"] == round(report["final_per_s"] / 2)
     assert [each["per_s"] for each in report["shares"]] == [round(report["final_per_s"] / 4)]
@@ -126,7 +126,7 @@ def test_the_release_is_measured_by_its_own_benchmark_in_the_same_run(tmp_path):
     out = tmp_path / "bench.json"
     options = ["--quick", "--only", "saturated", "--only", "half", "--baseline", "52e1408", "--out", str(out)]
     options += ["--keep", os.path.relpath(tmp_path / "kept", REPOSITORY)]
-    subprocess.run([sys.executable, "-m", "tests.benchmarks", *options], cwd=REPOSITORY, timeout=TIMEOUT_S, check=True)
+    subprocess.run([sys.executable, "-m", "tests.benchmarks", *options], cwd=REPOSITORY, timeout=PATIENCE_S, check=True)
     report = json.loads(out.read_text())
     before = report["baseline"]
     assert before["commit"].startswith("52e1408")
@@ -140,7 +140,7 @@ def test_the_release_is_measured_by_its_own_benchmark_in_the_same_run(tmp_path):
 def test_a_short_run_over_a_line_reports_every_figure(tmp_path):
     out = tmp_path / "bench.json"
     command = [sys.executable, "-m", "tests.benchmarks", "--quick", "--line", "200ms,2mbit", "--out", str(out)]
-    subprocess.run(command, cwd=REPOSITORY, timeout=TIMEOUT_S, check=True)
+    subprocess.run(command, cwd=REPOSITORY, timeout=PATIENCE_S, check=True)
     figures = json.loads(out.read_text())["systems"]["this commit"]
     assert figures["leaders_side"]["p50"] >= 1
     assert figures["other_side"]["p50"] >= 2
@@ -157,7 +157,7 @@ def test_a_line_is_named_by_its_round_trip_and_rate():
 
 def test_a_baseline_that_is_no_commit_is_refused_before_anything_is_measured():
     command = [sys.executable, "-m", "tests.benchmarks", "--baseline=--no-such"]
-    done = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, timeout=TIMEOUT_S)
+    done = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, timeout=PATIENCE_S)
     assert done.returncode == 2
     assert "has no commit --no-such" in done.stderr
 

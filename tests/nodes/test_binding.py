@@ -28,6 +28,7 @@ from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.contracts.governing import contract, parameter
 from tests.nodes.two_ledgers import KINDS, REGISTRAR, signed
 from tests.nodes.world import HandClock, World
+from tests.waiting import PATIENCE_S
 
 LOOKS_BOUND = MARKER + bytes(12)
 
@@ -89,7 +90,7 @@ class Live:
                 yield validator_pb2.SubmitRequest(items=items)
 
             stream, results = intake.stream(requests()), []
-            async with asyncio.timeout(60):
+            async with asyncio.timeout(PATIENCE_S):
                 while (reply := await stream.next()) is not None:
                     results += reply.results
             intake.close()

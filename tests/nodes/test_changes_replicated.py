@@ -20,6 +20,7 @@ from comity.nodes.proto import peer_pb2
 from comity.nodes.transport import codec as wire
 from tests.nodes.membership.roster_support import Log
 from tests.nodes.world import HandClock
+from tests.waiting import until
 
 FOLLOWER, LEADER = "kz-kgd-2", "cn-gacc-1"
 
@@ -109,10 +110,7 @@ async def test_a_new_change_is_accepted_in_one_append_with_committed_ones() -> N
     async with following() as follower:
         entries = follower.changes()
         await follower.append(0, entries[:6], commit=6)
-        for _ in range(200):
-            await asyncio.sleep(0.001)
-            if follower.roster.committed.number == 2:
-                break
+        await until(lambda: follower.roster.committed.number == 2)
         assert follower.roster.committed.number == 2
         # The leader has not heard that, for the answers were lost. It is told again, and goes on from there.
         follower.clock.time_ms += 10_000_000

@@ -6,14 +6,13 @@ import json
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner
 
-from comity.nodes.cli import comity
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
+from tests.commands import run_command
 from tests.contracts.proving import started
 from tests.ledger import corridor
 from tests.ledger.tlog.proof_check_support import POLICY, STATEMENT, proof_of
-from tests.nodes.cli_support import run, run_light
+from tests.nodes.cli_support import run_light
 
 
 @pytest.fixture
@@ -26,7 +25,7 @@ def proof(tmp_path: Path) -> Path:
 
 
 def test_a_valid_proof_exits_with_0_and_says_what_was_not_checked(proof: Path) -> None:
-    result = run("verify", proof, "--policy", proof.with_suffix(".policy"))
+    result = run_command("verify", proof, "--policy", proof.with_suffix(".policy"))
     assert result.exit_code == EXIT_OK
     assert "holds" in result.output
     assert "not checked:" in result.output
@@ -34,7 +33,7 @@ def test_a_valid_proof_exits_with_0_and_says_what_was_not_checked(proof: Path) -
 
 def test_an_invalid_proof_exits_with_1_and_names_the_check(proof: Path) -> None:
     proof.write_bytes(proof_of(STATEMENT, ("kz-kgd-1", "kz-kgd-2")))
-    result = run("verify", proof, "--policy", proof.with_suffix(".policy"), "--json")
+    result = run_command("verify", proof, "--policy", proof.with_suffix(".policy"), "--json")
     assert result.exit_code == EXIT_FAILED
     checks = json.loads(result.stdout)["proofs"][0]["checks"]
     assert [check["name"] for check in checks if check["verdict"] == "fails"] == ["quorum"]
@@ -45,20 +44,22 @@ def test_one_bad_proof_among_good_ones_exits_with_1(proof: Path, tmp_path: Path)
     bad = tmp_path / "b.tlog-proof"
     bad.write_bytes(proof.read_bytes()[:-10])
     bad.with_suffix(".cose").write_bytes(STATEMENT)
-    assert run("verify", proof, bad, "--policy", proof.with_suffix(".policy")).exit_code == EXIT_FAILED
+    assert run_command("verify", proof, bad, "--policy", proof.with_suffix(".policy")).exit_code == EXIT_FAILED
 
 
 def test_a_single_receipt_is_verified_with_the_statement_beside_it(tmp_path: Path) -> None:
     (tmp_path / "a.receipt").write_bytes(started().receipt("kz-kgd-1").encode())
     (tmp_path / "a.cose").write_bytes(corridor.STATEMENT.raw)
     (tmp_path / "a.policy").write_bytes(corridor.policy_text("kz").replace(b"quorum both", b"quorum kz"))
-    result = run("verify", tmp_path / "a.receipt", "--policy", tmp_path / "a.policy")
+    result = run_command("verify", tmp_path / "a.receipt", "--policy", tmp_path / "a.policy")
     assert result.exit_code == EXIT_OK, result.output
     # One that has the name of a statement is not its own statement.
     (tmp_path / "a.receipt").rename(tmp_path / "b.cose")
-    result = run("verify", tmp_path / "b.cose", "--policy", tmp_path / "a.policy")
+    result = run_command("verify", tmp_path / "b.cose", "--policy", tmp_path / "a.policy")
     assert (result.exit_code, "no statement beside it" in result.output) == (EXIT_USAGE, True), result.output
-    named = run("verify", tmp_path / "b.cose", "--statement", tmp_path / "a.cose", "--policy", tmp_path / "a.policy")
+    named = run_command(
+        "verify", tmp_path / "b.cose", "--statement", tmp_path / "a.cose", "--policy", tmp_path / "a.policy"
+    )
     assert named.exit_code == EXIT_OK, named.output
 
 
@@ -95,12 +96,12 @@ def test_a_single_receipt_is_verified_with_the_statement_beside_it(tmp_path: Pat
 def test_each_wrong_call_has_its_status_and_says_what_is_wrong(
     proof: Path, arguments: list[str], status: int, says: str
 ) -> None:
-    result = run(*(argument.replace("{dir}", str(proof.parent)) for argument in arguments))
+    result = run_command(*(argument.replace("{dir}", str(proof.parent)) for argument in arguments))
     assert (result.exit_code, says in result.output) == (status, True), result.output
 
 
 def test_an_unreachable_gateway_exits_with_3() -> None:
-    result = run("status", "--gateway", "http://127.0.0.1:1")
+    result = run_command("status", "--gateway", "http://127.0.0.1:1")
     assert result.exit_code == EXIT_UNAVAILABLE
     assert "http://127.0.0.1:1" in result.output
 
@@ -108,15 +109,18 @@ def test_an_unreachable_gateway_exits_with_3() -> None:
 def test_a_new_key_is_private_and_its_public_part_can_be_shown(tmp_path: Path) -> None:
     for alg in ("eddsa", "es256"):
         path = tmp_path / f"{alg}.key"
-        made = run("keys", "new", path, "--alg", alg, "--json")
+        made = run_command("keys", "new", path, "--alg", alg, "--json")
         assert made.exit_code == EXIT_OK
         assert path.stat().st_mode & 0o777 == 0o600
-        for shown in (run("keys", "show", path, "--json"), run("keys", "show", f"{path}.pub", "--json")):
+        for shown in (
+            run_command("keys", "show", path, "--json"),
+            run_command("keys", "show", f"{path}.pub", "--json"),
+        ):
             assert json.loads(shown.stdout) == json.loads(made.stdout)
 
 
 def test_a_payload_that_the_contract_would_refuse_is_refused_before_it_is_signed(tmp_path: Path) -> None:
-    run("keys", "new", tmp_path / "k")
+    run_command("keys", "new", tmp_path / "k")
     (tmp_path / "p.json").write_text('{"kid": {"hex": "00"}, "reason": "r"}')
     out = tmp_path / "s.cose"
     sign = ("sign", "--key", tmp_path / "k", "--as", "kz-kgd/registrar", "--payload", tmp_path / "p.json", "--out", out)
@@ -126,12 +130,12 @@ def test_a_payload_that_the_contract_would_refuse_is_refused_before_it_is_signed
         ("registry.nonsense", "kz/truck/t-1", "kind_unknown"),
         ("registry.suspnd", "kz/truck/t-1", "did you mean registry.suspend?"),
     ):
-        result = run(*sign, "--kind", kind, "--about", about)
+        result = run_command(*sign, "--kind", kind, "--about", about)
         assert (result.exit_code, says in result.output) == (EXIT_USAGE, True), result.output
     (tmp_path / "p.json").write_text("[" * 100_000)
-    assert run(*sign, "--kind", "escort.load", "--about", "19GBCKKCQSXV2FGVA8").exit_code == EXIT_USAGE
+    assert run_command(*sign, "--kind", "escort.load", "--about", "19GBCKKCQSXV2FGVA8").exit_code == EXIT_USAGE
     (tmp_path / "p.json").write_text('{"mass_g": 1.5}')
-    said = run(*sign, "--kind", "escort.load", "--about", "19GBCKKCQSXV2FGVA8").output
+    said = run_command(*sign, "--kind", "escort.load", "--about", "19GBCKKCQSXV2FGVA8").output
     assert "p.json: line 1: mass_g: expected a whole number, got 1.5" in said
     assert not out.exists()
 
@@ -193,12 +197,12 @@ def test_a_command_that_needs_extras_names_them_all_before_it_makes_anything(
 def test_identify_says_what_a_text_is_and_which_character_is_wrong(
     arguments: list[str], status: int, says: str
 ) -> None:
-    result = run("identify", *arguments)
+    result = run_command("identify", *arguments)
     assert (result.exit_code, says in result.output) == (status, True), result.output
 
 
 def test_identify_takes_lines_of_standard_input_and_gives_json() -> None:
-    result = CliRunner().invoke(comity, ["identify", "--json", "--kind", "mrn", "-"], input="19GBCKKCQSXV2FGVA8\nx\n")
+    result = run_command("identify", "--json", "--kind", "mrn", "-", input="19GBCKKCQSXV2FGVA8\nx\n")
     good, bad = json.loads(result.output)
     assert result.exit_code == EXIT_FAILED
     assert good["readings"][0]["parts"]["country"] == "GB"

@@ -14,7 +14,8 @@ import yaml
 
 from comity.nodes.config import load_gateway_config, load_validator_config
 from comity.nodes.provisioning.rehearsal_network import Network, NetworkGateway, NetworkValidator, init_network
-from tests.nodes.cli_support import run
+from tests.commands import run_command
+from tests.waiting import PATIENCE_S
 
 DOCKER = Path(__file__).resolve().parents[2] / "docker"
 
@@ -117,15 +118,15 @@ def test_the_commands_for_shared_storage_make_the_gateways_that_its_services_exp
     text = (DOCKER / "compose.shared.yaml").read_text()
     services = yaml.safe_load(text)["services"]
     monkeypatch.chdir(tmp_path)
-    assert run("network", "init", "docker/network", "--host", "{name}", "--base-port", "7000").exit_code == 0
+    assert run_command("network", "init", "docker/network", "--host", "{name}", "--base-port", "7000").exit_code == 0
     shutil.copytree(DOCKER / "shared", "docker/shared")
     first, *commands = (line[4:] for line in text.replace("\\\n#", "").splitlines() if line.startswith("#   "))
     for command in commands[:-2]:  # the last two need root and Docker
         words = shlex.split(command.replace("$first", first.partition("=")[2]))
         if words[0] == "comity":
-            assert run(*words[1:]).exit_code == 0
+            assert run_command(*words[1:]).exit_code == 0
         else:
-            subprocess.run(["sh", "-ec", f"{first}; {command}"], check=True, timeout=60)
+            subprocess.run(["sh", "-ec", f"{first}; {command}"], check=True, timeout=PATIENCE_S)
     for name in ("kz-kgd-gateway-1", "kz-kgd-gateway-2"):
         config = load_gateway_config(Path(f"docker/network/gateways/{name}/gateway.toml"))
         assert f"server {name}:{config.http_port};" in (DOCKER / "shared/nginx.conf").read_text()

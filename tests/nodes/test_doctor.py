@@ -13,8 +13,8 @@ from comity.nodes._doctor.support_bundle import filtered_log
 from comity.nodes.config import load_validator_config
 from comity.nodes.provisioning.rehearsal_network import init_network
 from comity.nodes.transport.certificates import NODE_LIFETIME, issue, load_authority
+from tests.commands import run_command
 from tests.docs.documented_commands_support import free_base_port
-from tests.nodes.cli_support import run
 
 
 @pytest.fixture
@@ -25,7 +25,7 @@ def network(tmp_path):
 
 def faults(config, *options):
     """The failed checks, except dialling: no peer runs in these tests."""
-    result = run("doctor", "--config", config, "--wait", "0", "--json", *options)
+    result = run_command("doctor", "--config", config, "--wait", "0", "--json", *options)
     report = json.loads(result.stdout)
     assert (result.exit_code, report["healthy"]) == (1, False)
     assert all(each["advice"] for each in report["findings"] if each["verdict"] != "ok")

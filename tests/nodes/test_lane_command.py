@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import time
 from collections.abc import AsyncIterator
 from dataclasses import replace
 from pathlib import Path
@@ -22,6 +21,7 @@ from tests.api.bridge.lane.lane_support import GATE, JPEG, VEHICLE, Link
 from tests.contracts import corridor as c
 from tests.contracts.proving import POLICY
 from tests.nodes.config.lane_config_support import written
+from tests.waiting import PATIENCE_S, until
 
 
 class Said:
@@ -35,10 +35,7 @@ class Said:
         self.texts.append(text)
 
     async def about(self, what: str) -> str:
-        until_s = time.monotonic() + 60
-        while not (found := [each for each in self.texts if what in each]):
-            assert time.monotonic() < until_s, self.texts
-            await asyncio.sleep(0.02)
+        found = await until(lambda: [each for each in self.texts if what in each], lambda: f"{what!r} in {self.texts}")
         return found[0]
 
 
@@ -78,7 +75,7 @@ async def test_a_dry_run_sends_no_photo(tmp_path: Path, monkeypatch: pytest.Monk
     link, said = Link(c.at("started", 3)), Said()
     async with (
         lane(set_up(tmp_path, monkeypatch, link), said, dry_run=True) as address,
-        httpx.AsyncClient(base_url=address, trust_env=False) as device,
+        httpx.AsyncClient(base_url=address, trust_env=False, timeout=PATIENCE_S) as device,
     ):
         assert (await device.post("/photo", content=JPEG)).status_code == 204
         assert (await device.post("/plates", json={"plate": VEHICLE})).status_code == 204

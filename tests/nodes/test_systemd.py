@@ -12,6 +12,7 @@ import pytest
 
 from comity.nodes.provisioning.rehearsal_network import Network, init_network
 from comity.nodes.validator import EXIT_CONFIG, EXIT_DURABLE_STATE, EXIT_HALTED, EXIT_REMOVED
+from tests.waiting import PATIENCE_S
 
 ROOT = Path(__file__).resolve().parents[2]
 UNITS = ROOT / "docker" / "systemd"
@@ -74,7 +75,7 @@ def test_an_upgrade_polls_the_validators_health_address(network: Network) -> Non
     node.config.write_text(text.replace(f'http = "{node.http_address}"', 'http = "203.0.113.11:7002"'))
     assert HOME in find
     command = find.replace(HOME, str(node.config.parents[2]))
-    found = subprocess.run(["sh", "-c", command], capture_output=True, text=True, timeout=60, check=True).stdout
+    found = subprocess.run(["sh", "-c", command], capture_output=True, text=True, timeout=PATIENCE_S, check=True).stdout
     node.config.write_text(text)
     assert found == "203.0.113.11:7002\n"
 
@@ -86,12 +87,12 @@ def test_systemd_accepts_the_unit_and_rates_its_exposure_low(kind: str, tmp_path
     path.write_text(unit(kind).replace(PROGRAM, sys.executable))
     for timer in UNITS.glob(f"comity-{kind}@.timer"):
         verify = ["systemd-analyze", "verify", shutil.copy(timer, tmp_path)]
-        result = subprocess.run(verify, capture_output=True, text=True, timeout=60, check=False)
+        result = subprocess.run(verify, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
         assert (result.returncode, "ignoring" in result.stderr) == (0, False), result.stderr
     security = ["security", "--offline=true", f"--threshold={EXPOSURE_MAX_TENTHS}"]
     for arguments in (["verify"], security):
         command = ["systemd-analyze", *arguments, str(path)]
-        result = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+        result = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
         assert result.returncode == 0, result.stdout + result.stderr
         # A key that it does not know is a warning to `verify`, and ignored when the node is started.
         assert "ignoring" not in result.stderr

@@ -11,9 +11,10 @@ from comity.api._messages import catalogue
 from comity.contracts.queries.dwell import INTERVALS
 from comity.ledger.audit.report import AuditCheck
 from tests.benchmarks.auditing import make_archives
+from tests.commands import run_command
 from tests.docs.documented_commands_support import documented_commands
 from tests.installed import ROOT
-from tests.nodes.cli_support import run, run_light
+from tests.nodes.cli_support import run_light
 
 
 @pytest.fixture(scope="module")
@@ -22,7 +23,7 @@ def archives(tmp_path_factory):
 
 
 def export(archive, out, *options):
-    return run("export", archive[0], "--policy", archive[1], "--format", "csv", "--out", out, *options)
+    return run_command("export", archive[0], "--policy", archive[1], "--format", "csv", "--out", out, *options)
 
 
 def test_a_second_run_reads_only_the_new_entries(archives, tmp_path):
@@ -40,7 +41,7 @@ def test_the_commands_of_the_page_work(archives, tmp_path, monkeypatch):
     shutil.copytree(archive, "archive")
     shutil.copytree(policy.parent, "border/policy")
     for _, *words in documented_commands(ROOT / "docs/tables.md"):
-        assert run(*words).exit_code == 0
+        assert run_command(*words).exit_code == 0
     assert (tmp_path / "january/goods.xlsx").exists()
 
 
@@ -77,7 +78,7 @@ def test_the_audits_page_is_translated_and_links_to_the_tables(archives, tmp_pat
     archive, policy = archives[1]
     page = tmp_path / "report.html"
     options = ["--jobs", "1", "--html", page, "--language", language, "--tables", tmp_path / "my tables"]
-    assert run("audit", archive, "--policy", policy, *options).exit_code == 0
+    assert run_command("audit", archive, "--policy", policy, *options).exit_code == 0
     text = page.read_text()
     body = fromstring(text[text.index("<body") : text.index("</html>")])
     assert f'<html lang="{language}">' in text

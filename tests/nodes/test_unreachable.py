@@ -21,6 +21,7 @@ from comity.api.runtime.connection_errors import (
 )
 from comity.api.runtime.proxies import WITHOUT_PROXY
 from comity.nodes.transport.certificates import CertificateAuthority, create_authority, issue
+from tests.waiting import PATIENCE_S
 
 NOW = datetime.datetime.now(datetime.UTC)
 
@@ -37,7 +38,7 @@ async def why(target: str, ca: CertificateAuthority, name: str = "kz-kgd-1") -> 
     async with grpc.aio.secure_channel(target, credentials, options=options) as channel:
         ask: Any = channel.unary_unary("/a/b")
         with pytest.raises(grpc.aio.AioRpcError) as error:
-            await ask(b"", timeout=10)
+            await ask(b"", timeout=PATIENCE_S)
     assert str(target) not in explain_connection_error(detail_of(error.value))
     return explain_connection_error(detail_of(error.value))
 

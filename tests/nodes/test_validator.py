@@ -25,6 +25,7 @@ from comity.nodes.validator import EXIT_DURABLE_STATE, Validator
 from tests.ledger.evidence.bundles import BUNDLES
 from tests.nodes.network import AUTHORITIES, ORIGIN, make_network, until
 from tests.nodes.validator_support import made
+from tests.waiting import PATIENCE_S
 
 
 async def test_nothing_is_executed_while_something_is_being_signed(tmp_path: Path) -> None:
@@ -52,7 +53,7 @@ async def test_nothing_is_executed_while_something_is_being_signed(tmp_path: Pat
         task = asyncio.create_task(validator._apply())
         await asyncio.sleep(0.05)
         assert not executed.is_set()
-    async with asyncio.timeout(60):
+    async with asyncio.timeout(PATIENCE_S):
         await executed.wait()
     task.cancel()
 

@@ -26,6 +26,7 @@ from comity.nodes.docgen.metrics_reference import registries
 from comity.nodes.monitoring.health_server import HealthServer
 from tests.docs.documents_support import anchors
 from tests.nodes.network import make_network
+from tests.waiting import PATIENCE_S, scaled
 
 ROOT = Path(__file__).resolve().parents[2]
 WATCH = ROOT / "docker" / "watch"
@@ -102,7 +103,7 @@ def test_the_commands_of_the_page_do_what_it_says() -> None:
     assert {words[0] for words in commands} >= {"promtool"}
     there = [words for words in commands if shutil.which(words[0])]
     for words in there:
-        result = subprocess.run(words, cwd=ROOT, capture_output=True, text=True, timeout=300, check=False)
+        result = subprocess.run(words, cwd=ROOT, capture_output=True, text=True, timeout=scaled(300), check=False)
         assert result.returncode == 0, (words, result.stdout, result.stderr)
     if len(there) < len(commands):
         pytest.skip(f"not installed: {', '.join(sorted({words[0] for words in commands if words not in there}))}")
@@ -160,6 +161,6 @@ def test_prometheus_accepts_the_dashboards_queries(tmp_path: Path) -> None:
     path = tmp_path / "board.yaml"
     path.write_text(yaml.safe_dump({"groups": [{"name": "board", "rules": rules}]}))
     result = subprocess.run(
-        ["promtool", "check", "rules", path], capture_output=True, text=True, timeout=60, check=False
+        ["promtool", "check", "rules", path], capture_output=True, text=True, timeout=PATIENCE_S, check=False
     )
     assert result.returncode == 0, result.stderr

@@ -4,10 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from click.testing import CliRunner
-
-from comity.nodes.cli import comity
 from comity.nodes.provisioning.rehearsal_network import policy_text
+from tests.commands import run_command
 from tests.simulation.evidence import kept
 from tests.simulation.simulation import Simulation, simulate
 
@@ -33,7 +31,7 @@ def accusers(simulation: Simulation, folder: Path) -> set[str]:
             file.write_bytes(node.disk.files[path])
             policy = folder / f"{node.name}.policy"
             policy.write_bytes(policy_text(simulation.corridor.genesis, node.authority).encode())
-            result = CliRunner().invoke(comity, ["verify", str(file), "--policy", str(policy)])
+            result = run_command("verify", str(file), "--policy", str(policy))
             assert result.exit_code == 0, result.output
             if f"{liar} signed both" in result.output:
                 found.add(node.name)

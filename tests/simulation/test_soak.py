@@ -12,9 +12,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from click.testing import CliRunner
 from click.testing import Result as Outcome
 
+from tests.commands import run_command
 from tests.simulation import soak
 from tests.simulation.__main__ import SOAK_BEGIN, SOAK_END, main
 from tests.simulation.simulation import Result
@@ -37,7 +37,7 @@ def pretend(monkeypatch: pytest.MonkeyPatch, *failing: int, ends: int | None = N
 
 
 def run(*arguments: str) -> Outcome:
-    return CliRunner().invoke(main, ["--first", "10", "--processes", "1", *arguments])
+    return run_command("--first", "10", "--processes", "1", *arguments, command=main)
 
 
 def test_a_failing_seed_is_tallied_and_the_run_continues(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -95,25 +95,25 @@ def test_tallies_accumulate_while_the_validator_code_is_unchanged(
     kept = tmp_path / "tally.json"
     nights = ["--processes", "1", "--seeds", "4", "--json", str(kept)]
     # Without one before it a night with --more is the first.
-    assert CliRunner().invoke(main, ["--more", *nights]).exit_code == 0
+    assert run_command("--more", *nights, command=main).exit_code == 0
     kept.unlink()
     assert run(*nights).exit_code == 1
-    done = CliRunner().invoke(main, ["--more", *nights])
+    done = run_command("--more", *nights, command=main)
     assert "seeds from 14" in done.output
     assert done.exit_code == 1, "what failed in a night before is not forgotten"
     tally = json.loads(kept.read_text())
     assert (tally["first"], tally["next"], tally["seeds"], tally["blocks"]) == (10, 18, 8, 14)
     assert tally["shapes"] == {"": 1, "kz-kgd:1 cn-gacc:1": 7}
     assert [each["seed"] for each in tally["failures"]] == [11, 13]
-    assert CliRunner().invoke(main, ["--more", "--first", "3", *nights]).exit_code == 2
-    assert "another season, link or length" in CliRunner().invoke(main, ["--more", "--short", *nights]).output
+    assert run_command("--more", "--first", "3", *nights, command=main).exit_code == 2
+    assert "another season, link or length" in run_command("--more", "--short", *nights, command=main).output
     pretend(monkeypatch)
-    mended = CliRunner().invoke(main, ["--more", *nights])
+    mended = run_command("--more", *nights, command=main)
     assert "seed 11 holds now: commit rule was the judge's mistake" in mended.output
     tally = json.loads(kept.read_text())
     assert [each["seed"] for each in tally["failures"]] == [13]
     changed.append(tally["commit"])
-    refused = CliRunner().invoke(main, ["--more", *nights])
+    refused = run_command("--more", *nights, command=main)
     assert refused.exit_code == 2
     assert "validators have changed" in refused.output
     assert json.loads(kept.read_text()) == tally

@@ -36,10 +36,10 @@ from tests.api.gateway.reference_tables_support import GOODS, LOCODES
 from tests.contracts.crossings import POLICY, RealLedger, corridor_registrar
 from tests.ledger.corridor import ORIGIN
 from tests.ledger.evidence.bundles import BUNDLES
+from tests.waiting import PATIENCE_S, until
 
 AUTHORITIES = ("kz-kgd", "cn-gacc")
 EVIDENCE = next(iter(BUNDLES.values()))
-SETTLING_S = 20.0
 ACCEPTED = "text/html, */*"
 
 
@@ -152,7 +152,7 @@ class InProcessProbe(GatewayProbe):
         async def send(message: Any) -> None:
             messages.append(message)
 
-        async with asyncio.timeout(SETTLING_S):
+        async with asyncio.timeout(PATIENCE_S):
             await self.app(scope, receive, send)  # type: ignore[arg-type]
         return Answer(messages[0]["status"], b"".join(each.get("body", b"") for each in messages[1:]))
 
@@ -219,9 +219,8 @@ async def both_gateways(story: Story[RealLedger], directory: Path) -> AsyncItera
             gateway.listing.tables = tables
             stack.push_async_callback(gateway.close)
             await pool.start()
-            async with asyncio.timeout(SETTLING_S):
+            async with asyncio.timeout(PATIENCE_S):
                 await pool.finality.beyond(story.book.size - 1)
-                while pool.best_status() is None or not all(lane.up for lane in pool.lanes):  # noqa: ASYNC110
-                    await asyncio.sleep(0.005)
+                await until(lambda pool=pool: pool.best_status() is not None and all(lane.up for lane in pool.lanes))
             gateways[authority] = InProcessProbe(gateway, now_ms)
         yield gateways

@@ -28,9 +28,10 @@ from tests.api import tales
 from tests.api.access.network import ACCEPTED, AUTHORITIES, EVIDENCE, Answer, GatewayProbe
 from tests.api.conftest import bearer
 from tests.api.gateway.reference_tables_support import GOODS, LOCODES
+from tests.commands import run_command
 from tests.contracts import corridor as c
-from tests.nodes.cli_support import run
-from tests.nodes.network import PATIENCE_S, Client, Processes, all_final, gateway_of, until
+from tests.nodes.network import Client, Processes, all_final, gateway_of, until
+from tests.waiting import PATIENCE_MS, PATIENCE_S
 
 SOON_MS = 5_000
 TOKEN_S = 240
@@ -45,7 +46,7 @@ def prepare(network: Network) -> None:
         (folder / "hs.csv").write_text(GOODS, encoding="utf-8")
         with gateway.config.open("a", encoding="utf-8") as config:
             # On a busy machine a time-out would look like a refusal.
-            config.write("\n[limits]\nrequest_timeout_ms = 120000\n")
+            config.write(f"\n[limits]\nrequest_timeout_ms = {PATIENCE_MS}\n")
             config.write('\n[reference]\nunlocode = ["locodes.csv"]\nhs = "hs.csv"\nunlisted = "refuse"\n')
     for validator in network.validators:
         evidence = validator.config.parent / "data" / "evidence"
@@ -55,7 +56,9 @@ def prepare(network: Network) -> None:
 
 
 def _collect_further_cosignatures(network: Network) -> None:
-    made = [run("validator", "ml-dsa-key", each.config).stdout.partition("\n")[0] for each in network.validators]
+    made = [
+        run_command("validator", "ml-dsa-key", each.config).stdout.partition("\n")[0] for each in network.validators
+    ]
     names = " ".join(line.split(" ")[1] for line in made)
     groups = f"group further all {names}\ngroup everybody all both further\nquorum everybody\n"
     for each in network.validators:

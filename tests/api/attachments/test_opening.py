@@ -6,7 +6,6 @@ import hashlib
 from types import SimpleNamespace
 
 import pytest
-from click.testing import CliRunner
 
 from comity.api.attachments._opening import open_sealed
 from comity.api.connect._content import ContentOpener
@@ -19,6 +18,7 @@ from comity.nodes.cli.declarations._export_draft import content_from_gateway
 from comity.nodes.cli.declarations._inbound_comparison import _LocalComparison
 from comity.nodes.cli.files.envelope import _open_locally, envelope_open
 from tests.api.tables.log_support import KEYS, SECRET_NAME, UCR, built, lodged, rows, sealed_for
+from tests.commands import run_command
 
 KEY = [KEYS["cn-gacc"]]
 OTHER_UCR = "6KZ010140000127-OTHER-01"
@@ -99,7 +99,7 @@ def test_the_command_opens_only_the_files_of_its_subject(items, subject, status,
     (tmp_path / "statement").write_bytes(gateway.signed.raw)
     arguments = [envelope, "--key", tmp_path / "key", "--statement", tmp_path / "statement"]
     arguments += [word for path in goods_list for word in ("--goods-list", path)]
-    result = CliRunner().invoke(envelope_open, list(map(str, arguments)))
+    result = run_command(*arguments, command=envelope_open)
     assert (result.exit_code, SECRET_NAME in result.output) == (status, subject == UCR)
 
 

@@ -17,6 +17,7 @@ from comity.api.client.grpc import DeviceClient
 from comity.api.problems import type_of
 from comity.api.proto import gateway_pb2 as wire
 from tests.api.fakes import signed_statement
+from tests.waiting import PATIENCE_S, until
 
 GATEWAY = "gateway.x.invalid:7007"
 
@@ -32,9 +33,7 @@ async def test_a_committed_statement_is_resent_until_it_is_final() -> None:
     client._handle_status(wire.StatementStatus(id=submission.id, state=wire.STATE_COMMITTED, index=5))
     client._queue.clear()
     client._handle_status(wire.StatementStatus(id=submission.id, state=wire.STATE_UNAVAILABLE, problem="overloaded"))
-    async with asyncio.timeout(60):
-        while not client._queue:  # noqa: ASYNC110
-            await asyncio.sleep(0.01)
+    await until(lambda: client._queue)
     assert list(client._queue) == [submission]
     client._handle_status(wire.StatementStatus(id=submission.id, state=wire.STATE_FINAL, index=5))
     assert (await submission.final()).final
@@ -52,7 +51,7 @@ async def test_the_same_statement_again_is_the_same_submission_until_it_is_final
     assert await client.submit(one.raw) is first
     async with client._room:
         client._room.notify_all()
-    async with asyncio.timeout(60):
+    async with asyncio.timeout(PATIENCE_S):
         second, again = await asyncio.gather(*waiting)
     assert second is again
     await client.close()
@@ -64,7 +63,7 @@ async def test_closing_the_client_fails_its_waiters() -> None:
     waiting = [asyncio.create_task(client.submit(signed_statement().raw)), asyncio.create_task(client.drain())]
     await asyncio.sleep(0)
     await client.close()
-    async with asyncio.timeout(10):
+    async with asyncio.timeout(PATIENCE_S):
         ended = await asyncio.gather(*waiting, return_exceptions=True)
     assert [type(each) for each in ended] == [Unreachable, Unreachable]
     assert client.unanswered == [first.raw]

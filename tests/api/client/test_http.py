@@ -55,6 +55,7 @@ from tests.contracts.corridor import MRN
 from tests.contracts.crossings import crossed
 from tests.contracts.proving import started
 from tests.ledger import corridor
+from tests.waiting import PATIENCE_S
 
 PROBLEM_TYPE = {"content-type": "application/problem+json"}
 RECEIPT = {
@@ -551,7 +552,7 @@ async def test_an_outage_only_delays_the_client(running: Running, client: AsyncC
     submitting = asyncio.create_task(client.submit(signed_statement().raw))
     await asyncio.sleep(0.2)
     running.ledger.missing = ()
-    assert (await asyncio.wait_for(submitting, 60)).index == 1
+    assert (await asyncio.wait_for(submitting, PATIENCE_S)).index == 1
     rejected = wire.Rejected(code=300, name="movement_unknown")
     running.ledger.decide = lambda raw: wire.Result(rejected=rejected)
     with pytest.raises(RejectedStatement) as caught:
@@ -571,7 +572,7 @@ async def test_the_event_iterator_resumes_without_gap_or_repetition_when_streams
             await asyncio.sleep(0.01)
 
     growing = asyncio.create_task(grow())
-    async with asyncio.timeout(20):
+    async with asyncio.timeout(PATIENCE_S):
         async for event in client.events():
             seen.append(event.raw)
             if len(seen) in (5, 15):

@@ -6,7 +6,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from comity.nodes.demo.processes import NodeProcess, NodeProcesses, Port, is_listening
-from tests.api.connect.world_support import free_port, until
+from tests.api.connect.world_support import free_port
+from tests.waiting import wait_until
 
 # Where .ci/run puts conda-forge's build, and where Debian has its own.
 _PLACES = (Path(__file__).parents[3] / "build/rabbitmq/lib/rabbitmq/sbin", Path("/usr/lib/rabbitmq/bin"))
@@ -49,12 +50,12 @@ class RabbitMq:
 
     def start(self):
         self.server.start()
-        until(lambda: not self.server.running or is_listening(Port("127.0.0.1", self.port)), "RabbitMQ")
+        wait_until(lambda: not self.server.running or is_listening(Port("127.0.0.1", self.port)), "RabbitMQ")
         assert self.server.running, self.server.log_tail()
 
     @contextmanager
     def prepared(self):
         with NodeProcesses([self.server, self._epmd]):
             self._epmd.start()
-            until(lambda: is_listening(self._epmd_port), "epmd")
+            wait_until(lambda: is_listening(self._epmd_port), "epmd")
             yield self

@@ -17,7 +17,6 @@ import pika
 import psycopg
 import pytest
 import standardwebhooks
-from click.testing import CliRunner
 from cloudevents.core.bindings import http as http_binding
 from cloudevents.core.bindings import rabbitmq as rabbitmq_binding
 from cloudevents.core.formats.json import JSONFormat
@@ -27,14 +26,15 @@ from prometheus_client.parser import text_string_to_metric_families
 from comity.api.client.http import Client
 from comity.api.connect._transports.folder_reader import FolderReader
 from comity.contracts.proofs.certificate_check import check_certificate
-from comity.nodes.cli import comity
 from comity.nodes.demo._national_systems import ChineseSystem, KazakhSystem
 from tests.api.connect import rabbitmq_support
 from tests.api.connect.forked_support import run_connector
 from tests.api.connect.receiver_support import SECRET, receiver
-from tests.api.connect.world_support import BASIS, CN, EXAMPLES, KZ, TRADER, World, free_port, responds, until
+from tests.api.connect.world_support import BASIS, CN, EXAMPLES, KZ, TRADER, World, free_port, responds
 from tests.api.tables.postgres_support import running_postgres
+from tests.commands import run_command
 from tests.contracts import corridor as c
+from tests.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.processes
 
@@ -90,7 +90,7 @@ def test_a_single_window_lodges_and_amends_and_the_partner_gets_each_version_ope
     window.drop("3.json", decision("accept_amendment", ucr, number=number))
     window.once()
     world.seen_everywhere(world.size() - 1)
-    until(lambda: not china.once()["events"]["waiting"], "the envelopes at the other gateway")
+    wait_until(lambda: not china.once()["events"]["waiting"], "the envelopes at the other gateway")
     bodies = china.take()
     events = cloud_events(bodies)
     assert [summary(event) for event in events] == [
@@ -140,7 +140,7 @@ def reconcile(world, china, tmp_path, lost):
         "--key",
         str(world.key(CN_SYSTEM)),
     ]
-    assert CliRunner().invoke(comity, [*export, "--policy", str(world.trust(CN))]).exit_code == 0
+    assert run_command(*export, "--policy", str(world.trust(CN))).exit_code == 0
     assert "6 messages out, 1 statements in: they agree" in china.command("reconcile", archive).stdout
     with closing(sqlite3.connect(china.folder / "data/connector.sqlite")) as database, database:
         database.execute("DELETE FROM delivered WHERE id = ?", (lost,))
@@ -210,7 +210,7 @@ def test_an_answer_that_has_waited_too_long_is_a_dead_letter(world, tmp_path):
     home = world.connector(tmp_path, KZ_SYSTEM, INBOX, settings="patience_hours = 0")
     home.drop("orphan.json", decision("register", "KZ-NEVER-LODGED"))
     with home.in_background():
-        reasons = until(lambda: home.dead_letters("system"), "the dead letter")
+        reasons = wait_until(lambda: home.dead_letters("system"), "the dead letter")
         assert "another connector is running" in home.command("run", "--once", status=3).stderr
     assert "declaration_unknown" in reasons["orphan.json"]
 
@@ -258,10 +258,14 @@ def test_webhooks_survive_a_receiver_that_is_down_and_messages_that_it_chokes_on
             "webhook-timestamp": str(int(when.timestamp())),
             "webhook-signature": signature,
         }
-        return httpx.post(f"http://127.0.0.1:{listen}/", content=body, headers=headers, trust_env=False).status_code
+        return httpx.post(
+            f"http://127.0.0.1:{listen}/", content=body, headers=headers, trust_env=False, timeout=PATIENCE_S
+        ).status_code
 
     def metric(name, **labels):
-        families = text_string_to_metric_families(httpx.get(f"http://127.0.0.1:{metrics}/", trust_env=False).text)
+        families = text_string_to_metric_families(
+            httpx.get(f"http://127.0.0.1:{metrics}/", trust_env=False, timeout=PATIENCE_S).text
+        )
         samples = (sample for family in families for sample in family.samples)
         return next(
             (
@@ -273,16 +277,18 @@ def test_webhooks_survive_a_receiver_that_is_down_and_messages_that_it_chokes_on
         )
 
     with home.in_background():
-        until(lambda: responds(f"http://127.0.0.1:{metrics}/") and metric("failing", part="out/hook"), "the failure")
+        wait_until(
+            lambda: responds(f"http://127.0.0.1:{metrics}/") and metric("failing", part="out/hook"), "the failure"
+        )
         forged = decision("reject", good, reasons=["forged"])
         assert (post(forged, secret="whsec_" + "A" * 32), post(forged, age_s=600)) == (401, 401)
         assert [post(decision("register", ucr)) for ucr in (choking, good, good)] == [202] * 3
-        until(lambda: metric("waiting_messages", channel="hook") == 5, "the queue")
+        wait_until(lambda: metric("waiting_messages", channel="hook") == 5, "the queue")
         assert metric("oldest_waiting_seconds", channel="hook") > 0
         with receiver(port, status_of) as taken:
-            until(lambda: len(taken) == 2 and refused in tried, "the good messages")
+            wait_until(lambda: len(taken) == 2 and refused in tried, "the good messages")
             del statuses[choking]
-            until(lambda: len(taken) == 4 and metric("dead_letters", channel="hook") == 1, "the rest")
+            wait_until(lambda: len(taken) == 4 and metric("dead_letters", channel="hook") == 1, "the rest")
             assert "NO" not in home.command("check").stdout
     events = [http_binding.from_http(http_binding.HTTPMessage(*each), JSONFormat()) for each in taken]
     assert [(event.get_subject(), summary(event)[0]) for event in events] == [
@@ -307,7 +313,7 @@ def test_queues_of_a_real_broker_that_is_down_at_first(world, tmp_path):
         home = world.connector(tmp_path, KZ_SYSTEM, tables)
         home.command("check", status=3)
         with home.in_background() as connector:
-            until(lambda: "the broker cannot be used" in connector.log_tail(), "the connector to miss the broker")
+            wait_until(lambda: "the broker cannot be used" in connector.log_tail(), "the connector to miss the broker")
             broker.start()
             connector.kill()
             connector.start()
@@ -331,12 +337,14 @@ def test_queues_of_a_real_broker_that_is_down_at_first(world, tmp_path):
                         received[properties.message_id] = rabbitmq_binding.from_rabbitmq(message, JSONFormat())
                     return method and body
 
-                until(lambda: receive("events") and len(received) == 3, "three events")
+                wait_until(lambda: receive("events") and len(received) == 3, "three events")
                 assert [summary(event)[0] for event in received.values()] == ["lodge", "register", "accept"]
                 # A message that no queue takes is kept, not dropped.
-                until(lambda: "no queue of the broker took" in home.command("status").stdout, "the unroutable draft")
+                wait_until(
+                    lambda: "no queue of the broker took" in home.command("status").stdout, "the unroutable draft"
+                )
                 channel.queue_bind("drafts", "amq.topic", "declaration.*")
-                assert b"<DecMessage" in until(lambda: receive("drafts"), "the draft")
+                assert b"<DecMessage" in wait_until(lambda: receive("drafts"), "the draft")
                 assert list(received.values())[-1].get_type() == "comity.declaration.in_force"
         assert len(home.dead_letters("system")) == 1
         assert world.kinds(ucr) == ["lodge", "register", "accept"]
@@ -470,15 +478,15 @@ def test_an_erasure_reaches_a_running_connector_and_the_other_copies_are_named(w
     window = world.connector(tmp_path, KZ_SYSTEM, f'{SINGLE_WINDOW}openings = "openings"\n{output}', keys=True)
     window.drop("wheat.xml", WHEAT.replace(b"INV-412", b"INV-415"))
     with window.in_background():
-        (event,) = cloud_events(until(window.take, "the lodging"))
+        (event,) = cloud_events(wait_until(window.take, "the lodging"))
         ucr, data = event.get_subject(), tmp_path / "data"
         assert event.get_data()["content"]["status"] == "opened"
         world.client(f"{KZ}/officer").delete_attachment(world.record(ucr)["content"]["envelope_sha256"])
-        until(lambda: "out.events: 1 done" in window.command("status").stdout, "the delivery to be recorded")
+        wait_until(lambda: "out.events: 1 done" in window.command("status").stdout, "the delivery to be recorded")
         window.command("replay", "events", "--from", first)
-        (again,) = cloud_events(until(window.take, "the replay"))
+        (again,) = cloud_events(wait_until(window.take, "the replay"))
         assert again.get_data()["content"]["status"] == "sealed"
-        until(lambda: not any(b"8745.00" in path.read_bytes() for path in data.glob("*.sqlite*")), "the scrub")
+        wait_until(lambda: not any(b"8745.00" in path.read_bytes() for path in data.glob("*.sqlite*")), "the scrub")
     copies = json.loads(window.command("copies", ucr, "--json", status=1).stdout)
     assert (copies[0]["channel"], copies[0]["kind"]) == ("out.events", "delivered")
     assert [each["where"] for each in copies[1:]] == [str(path) for path in (tmp_path / "openings").iterdir()]
@@ -545,7 +553,7 @@ def test_sealed_values_reach_postgresql_on_request_and_an_erasure_takes_them_out
         analyst.once()
         assert database.execute(query.format("comity.")).fetchall() == [(874500,)]
         officer = ["--gateway", world.urls[KZ], "--as", f"{KZ}/officer", "--key", str(world.key(f"{KZ}/officer"))]
-        erased = CliRunner().invoke(comity, ["erase", lodged.sub, "--yes", *officer])
+        erased = run_command("erase", lodged.sub, "--yes", *officer)
         assert erased.exit_code == 0, erased.output
         analyst.once()
         assert database.execute(query.format("comity.")).fetchall() == [(None,)]
@@ -592,14 +600,14 @@ def test_nothing_is_lost_or_doubled_when_connectors_are_killed_at_any_moment(wor
         before, progress = progress, lives().total()
         longest_s = 0.8 if progress > before else longest_s * 1.3
     for system in systems:
-        result = CliRunner().invoke(comity, ["connect", "run", str(system.config), "--once", "--json"])
+        result = run_command("connect", "run", str(system.config), "--once", "--json")
         assert [(each["waiting"], each["dead_letters"]) for each in json.loads(result.stdout)["channels"]] == [
             (0, 0)
         ] * 2
         system.work()
         assert list(system.received.values()) == [1] * exports
         assert not system.is_busy
-        assert CliRunner().invoke(comity, ["connect", "reconcile", str(system.config)]).exit_code == 0
+        assert run_command("connect", "reconcile", str(system.config)).exit_code == 0
     assert list(lives().values()) == [1] * (2 * exports * 7)
     assert kills >= 4
 
@@ -611,7 +619,7 @@ def test_a_carrier_hears_of_a_stop_and_a_deadline_and_gets_its_certificate(world
     customs = world.connector(tmp_path / "customs", CN_SYSTEM, tables)
     ended = world.trip(71, "unload")
     with carrier.in_background():
-        until(lambda: len(list((carrier.folder / "out").glob("[!.]*"))) >= 3, "the deadline")
+        wait_until(lambda: len(list((carrier.folder / "out").glob("[!.]*"))) >= 3, "the deadline")
     heard = sorted(cloud_events(carrier.take()), key=CloudEvent.get_type)
     assert [(event.get_type(), event.get_subject(), event.get_data()["state"]) for event in heard] == [
         ("comity.escort.certificate", ended, "discharged"),

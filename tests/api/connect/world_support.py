@@ -7,32 +7,23 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import httpx
-from click.testing import CliRunner
 
 from comity.api.client.http import Client, TokenSigner
 from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.keys.loader import private_key
 from comity.ledger.statement import sign_statement
-from comity.nodes.cli import comity
 from comity.nodes.demo.processes import NodeProcess, NodeProcesses, comity_command
 from comity.nodes.provisioning.rehearsal_network import contracts_of, document_statements, free_ports, init_network
 from tests.api.tales import key_of
+from tests.commands import run_command
 from tests.contracts import corridor as c
-from tests.nodes.network import AUTHORITIES, ORIGIN, PATIENCE_S
+from tests.nodes.network import AUTHORITIES, ORIGIN
+from tests.waiting import PATIENCE_S, wait_until
 
 KZ, CN = "kz-kgd", "cn-gacc"
 TRADER = "kz/declarant/agro"
 EXAMPLES = Path(__file__).parents[3] / "docs" / "examples"
 BASIS = 'legal_basis = { agreement = "Smart Customs pilot", article = "4", effective = 2025-07-01 }'
-
-
-def until(condition, what):
-    """Return the first true value of `condition`."""
-    deadline_s = time.monotonic() + PATIENCE_S
-    while not (found := condition()):
-        assert time.monotonic() < deadline_s, f"gave up waiting for {what}"
-        time.sleep(0.1)
-    return found
 
 
 # Not from the system's own range: any outgoing connection could take such a port before its server has started.
@@ -45,7 +36,7 @@ def free_port():
 
 def responds(url):
     try:
-        return httpx.get(url, trust_env=False).status_code == 200
+        return httpx.get(url, trust_env=False, timeout=PATIENCE_S).status_code == 200
     except httpx.TransportError:
         return False
 
@@ -80,7 +71,7 @@ class World:
         ]
         with NodeProcesses(started) as processes:
             processes.start()
-            until(lambda: all(responds(f"http://{each.http_address}/readyz") for _, each in nodes), "the network")
+            wait_until(lambda: all(responds(f"http://{each.http_address}/readyz") for _, each in nodes), "the network")
             if enrolled:
                 self._enrol()
             try:
@@ -138,7 +129,7 @@ class World:
         return int(self.client(f"{side}/system").checkpoint().split(b"\n")[1])
 
     def seen_everywhere(self, index):
-        until(lambda: all(self.size(side) > index for side in self.urls), f"entry {index} at both gateways")
+        wait_until(lambda: all(self.size(side) > index for side in self.urls), f"entry {index} at both gateways")
 
     def record(self, ucr):
         return self.client(f"{KZ}/system").declaration(ucr)["record"]
@@ -202,11 +193,7 @@ class ConnectorFolder:
         )
 
     def command(self, name, *arguments, status=0):
-        result = CliRunner().invoke(
-            comity, ["connect", name, str(self.config), *map(str, arguments)], catch_exceptions=False
-        )
-        assert status is None or result.exit_code == status, result.output
-        return result
+        return run_command("connect", name, str(self.config), *arguments, status=status)
 
     def once(self, status=0):
         """Run until idle, and return the status of each channel."""

@@ -10,7 +10,7 @@ from comity.api.formats._receipts import NationalReceipt
 from comity.api.formats.interface import InputFile, ReadOptions, _ReceiptForm
 from comity.api.gateway.routes._records.formats import _format_entries
 from comity.api.inbound.inputs import group_inputs, read_input
-from tests.nodes.cli_support import run
+from tests.commands import run_command
 
 
 def test_the_receipts_of_a_new_format_are_read_and_it_is_listed(monkeypatch):
@@ -28,5 +28,5 @@ def test_the_receipts_of_a_new_format_are_read_and_it_is_listed(monkeypatch):
 
 def test_each_example_number_is_identified_as_its_countrys():
     forms = registry._number_forms()
-    found = json.loads(run("identify", "--json", *(each.example for each in forms)).stdout)
+    found = json.loads(run_command("identify", "--json", *(each.example for each in forms)).stdout)
     assert [each["readings"][0]["kind"] for each in found] == ["cn_number", "kz_number", "ru_number"]

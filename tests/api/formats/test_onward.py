@@ -18,8 +18,8 @@ from comity.contracts.declaration.commitments import encode_openings
 from comity.contracts.declaration.private_fields import default_sealed_fields
 from comity.contracts.proofs._journey.check import check_journey
 from tests.api.formats.support import TRANSIT_SAMPLE
+from tests.commands import run_command
 from tests.contracts.proofs.journey_support import APPLES, BOX, CIRCUITS, CorridorLedger, T, citation, content
-from tests.nodes.cli_support import run
 
 KEYS = {name: EnvelopePrivateKey.generate().public for name in ("kz-customs", "az-customs")}
 PRICE = {"amount": 1_650_000, "currency": "USD"}
@@ -143,10 +143,10 @@ def test_a_check_that_was_asked_for_is_never_skipped(tmp_path):
     (tmp_path / "a.crossing").write_bytes(CorridorLedger("CN", "KZ").cross(content())[0])
     (tmp_path / "other.trust").write_bytes(CorridorLedger("KZ", "AZ").policy)
     options = ("--home", "kz-kgd", "--partner", "az-dgk", "--other-ledger", tmp_path / "other.trust")
-    wrong = run("import", tmp_path / "a.crossing", *options, "--out", tmp_path / "a")
+    wrong = run_command("import", tmp_path / "a.crossing", *options, "--out", tmp_path / "a")
     assert wrong.exit_code != 0
     assert "the trust files are of comity.example/kz-az" in wrong.stdout + wrong.stderr
-    uncited = run("import", TRANSIT_SAMPLE, *options, "--out", tmp_path / "b")
+    uncited = run_command("import", TRANSIT_SAMPLE, *options, "--out", tmp_path / "b")
     assert "cites no certificate" in uncited.stdout + uncited.stderr
 
 

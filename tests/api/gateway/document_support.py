@@ -27,6 +27,7 @@ from tests.api.conftest import bearer, settled
 from tests.api.fakes import ORIGIN, signed_statement
 from tests.api.people import UCR, declaration, enrol, enrol_people, participant, put_declaration
 from tests.contracts.declaration.v3.samples import wheat
+from tests.waiting import PATIENCE_S
 
 KZ, CN = "kz-kgd", "cn-gacc"
 DECLARANT, OTHER_DECLARANT, CARRIER = "kz/declarant/astyk", "kz/declarant/other", "kz/carrier/sary"
@@ -177,7 +178,7 @@ class Corridor:
         url = f"http://127.0.0.1:{listening.result().http_port}"
         try:
             await settled(made[0].pool)
-            async with httpx.AsyncClient(base_url=url, timeout=60, verify=False) as http:
+            async with httpx.AsyncClient(base_url=url, timeout=PATIENCE_S, verify=False) as http:
                 yield Side(self, made[0], url, http)
         finally:
             stop.set()

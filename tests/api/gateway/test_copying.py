@@ -20,7 +20,6 @@ from comity.api.gateway.files._partial_files import PartialFiles
 from comity.api.gateway.files.copying import RateLimiter
 from comity.api.problems import Problem
 from comity.ledger.algorithms import EDDSA, PrivateKey
-from tests.api.conftest import until
 from tests.api.gateway.document_support import (
     CN,
     CN_OFFICER,
@@ -36,6 +35,7 @@ from tests.api.gateway.document_support import (
     sha,
 )
 from tests.api.people import MRNS, OTHER_UCR, UCR
+from tests.waiting import until
 
 __all__ = ["corridor", "home"]  # fixtures
 COPIER, GATE = f"{CN}/gateway-1", "kz/terminal/gate-1"

@@ -9,8 +9,8 @@ from tests.api.formats.support import content_of
 from tests.api.formats.support import wheat as exported_wheat
 from tests.api.gateway.document_support import CARRIER, KZ, KZ_OFFICER, OTHER_DECLARANT, corridor, home, problem
 from tests.api.people import UCR
+from tests.commands import run_command
 from tests.contracts.declaration.v3.samples import wheat
-from tests.nodes.cli_support import run
 
 __all__ = ["corridor", "home"]  # fixtures
 DRAFT = f"/v1/declarations/{UCR}/draft?format=eaeu-r055"
@@ -51,7 +51,7 @@ async def test_the_command_has_the_gateway_open_if_it_has_no_envelope_key(corrid
     for who, opened in ((KZ_OFFICER, True), (CARRIER, False)):
         (tmp_path / "caller.pem").write_bytes(corridor.people[who].to_pem())
         caller = ("--gateway", home.url, "--as", who, "--key", tmp_path / "caller.pem")
-        result = await asyncio.to_thread(run, "export", "--format", "eaeu-r055", "--declaration", UCR, *caller)
+        result = await asyncio.to_thread(run_command, "export", "--format", "eaeu-r055", "--declaration", UCR, *caller)
         assert (result.exit_code, CONSIGNEE in result.stdout) == (0, opened), result.output
         assert ("give --envelope-key" in result.stderr) != opened
 
@@ -81,10 +81,10 @@ async def test_the_commands_make_a_profile_and_complete_a_draft(corridor, home, 
     (tmp_path / "filed.xml").write_bytes(chinese_import())
     source = ("--declaration", UCR, "--gateway", home.url, "--as", KZ_OFFICER, "--key", tmp_path / "caller.pem")
     profile = tmp_path / "flour.toml"
-    made = await asyncio.to_thread(run, "profile", tmp_path / "filed.xml", "--out", profile, *source)
+    made = await asyncio.to_thread(run_command, "profile", tmp_path / "filed.xml", "--out", profile, *source)
     assert (made.exit_code, made.stdout) == (0, f"{profile}: a profile for cn-decmessage; products: 1\n"), made.output
-    result = await asyncio.to_thread(run, "export", "--format", "cn-decmessage", "--profile", profile, *source)
+    result = await asyncio.to_thread(run_command, "export", "--format", "cn-decmessage", "--profile", profile, *source)
     assert "with 3 fields still to supply" in result.stderr
     assert "filled DecHead/TradeMode: 0110 (flour.toml, line 5, taken from filed.xml)" in result.stderr
-    wrong = await asyncio.to_thread(run, "export", "--format", "eaeu-r055", "--profile", profile, *source)
+    wrong = await asyncio.to_thread(run_command, "export", "--format", "eaeu-r055", "--profile", profile, *source)
     assert (wrong.exit_code, "expected a profile for eaeu-r055" in wrong.stderr) == (2, True)

@@ -25,9 +25,10 @@ from comity.api.problems import (
     type_of,
 )
 from comity.contracts.kernel.outcome import Outcome
-from tests.api.conftest import Running, until
+from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN, signed_statement
 from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
+from tests.waiting import until
 
 
 @pytest.fixture

@@ -7,6 +7,7 @@ from comity.api.gateway._access.viewers import Principal
 from comity.api.gateway._work_queues import WorkQueue
 from comity.api.gateway.routes._records import formats
 from tests.api.formats.support import wheat
+from tests.waiting import PATIENCE_S
 
 
 def principal(name, role="declarant"):
@@ -25,7 +26,7 @@ async def test_passes_customs_and_documents_go_on_while_imports_are_stuck(runnin
     def stuck(file, options):
         if options.home == "stuck":
             started.release()
-            release.wait(60)
+            release.wait(PATIENCE_S)
         return import_file(file, options)
 
     def post(who, home):
@@ -35,7 +36,7 @@ async def test_passes_customs_and_documents_go_on_while_imports_are_stuck(runnin
     monkeypatch.setattr(formats, "import_file", stuck)
     imports = [asyncio.create_task(post("kz/declarant/other", "stuck")) for _ in range(2)]
     try:
-        assert await asyncio.to_thread(started.acquire, timeout=20)
+        assert await asyncio.to_thread(started.acquire, timeout=PATIENCE_S)
         assert (await post("kz-kgd/officer", "kz-kgd")).status_code == 200
         for queue in (running.gateway.work.pass_codes, running.gateway.work.documents):
             assert await queue.run(principal("kz/carrier/sary", "carrier"), str, 1) == "1"

@@ -11,16 +11,16 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner
 from cryptography.hazmat.primitives import serialization as s
 
 from comity.api.runtime._credentials import CredentialError, read_key_pair, read_password
 from comity.api.runtime._redaction import redact
-from comity.nodes.cli import comity
 from comity.nodes.config import ConfigError, load_validator_config
 from comity.nodes.membership.identity import load_identity
 from comity.nodes.transport.certificates import certificate_der, create_authority, issue
+from tests.commands import run_command
 from tests.nodes.network import make_network
+from tests.waiting import PATIENCE_S
 
 NOW = datetime.datetime.now(datetime.UTC)
 CA = create_authority("kz-kgd", "KZ", NOW)
@@ -88,7 +88,7 @@ def test_validators_and_gateways_name_the_file_and_exit_with_2(tmp_path: Path) -
         with pytest.raises(ConfigError, match=f"{validator.parent}/certificate.{suffix}: .*{words}"):
             load_identity(load_validator_config(validator))
         write_pair(public, certificate, key)
-        result = CliRunner().invoke(comity, ["gateway", "run", "--config", os.fspath(gateway)])
+        result = run_command("gateway", "run", "--config", os.fspath(gateway))
         assert result.exit_code == 2
         assert f"{public}/certificate.{suffix}: " in result.stderr
         assert words in result.stderr
@@ -104,7 +104,7 @@ def test_a_validator_process_exits_with_2(tmp_path: Path, key: bytes, words: str
     config = make_network(tmp_path / "net").network.validators[0].config
     write_pair(config.parent, CERTIFICATE, key)
     command = [sys.executable, "-m", "comity.nodes.cli", "validator", "run", "--config", os.fspath(config)]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
     assert (done.returncode, words in done.stderr) == (2, True)
 
 

@@ -21,6 +21,7 @@ import structlog
 from comity.api.runtime import logs
 from comity.api.runtime.log_output import LogOutput
 from comity.api.runtime.logs import capture_python_logs, configure_logs
+from tests.waiting import PATIENCE_S
 
 
 @pytest.fixture
@@ -69,7 +70,7 @@ def test_a_hanging_reader_blocks_nothing_and_later_gets_complete_lines(pipe: tup
     output.put("end")
     assert output.flush(30)
     os.write(write, b"!")
-    reader.join(30)
+    reader.join(PATIENCE_S)
     *lines, last = b"".join(taken).decode().splitlines()
     assert last == "end"
     events = [json.loads(each) for each in lines]
@@ -178,7 +179,7 @@ def test_a_process_with_an_unread_log_works_and_stops_on_request(reader: str, pi
         assert process.stdout is not None
         assert process.stdout.readline() == b"still here\n"
         process.send_signal(signal.SIGTERM)
-        assert process.wait(60) == 0
+        assert process.wait(PATIENCE_S) == 0
     finally:
         process.kill()
         process.communicate()

@@ -19,6 +19,7 @@ from comity.api.runtime.proxies import is_loopback, open_url
 from comity.nodes.transport._grpc_calls import _CHANNEL_OPTIONS
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement
+from tests.waiting import PATIENCE_S
 
 FORBIDDEN = b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
 
@@ -51,14 +52,14 @@ def proxied(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
     yield asked
     listener.shutdown(socket.SHUT_RDWR)
     listener.close()
-    thread.join(10)
+    thread.join(PATIENCE_S)
 
 
 async def test_connections_to_nodes_and_loopback_bypass_the_proxy(running: Running, proxied: list[str]) -> None:
     validator = running.validators[0]
     endpoint = ValidatorEndpoint(validator.name, "127.0.0.1", validator.port)
     async with channel_to(endpoint, None) as channel:
-        await service.ValidatorStub(channel).GetStatus(wire.StatusQuery(), timeout=10)
+        await service.ValidatorStub(channel).GetStatus(wire.StatusQuery(), timeout=PATIENCE_S)
     async with AsyncClient(running.url) as client:
         assert (await client.status())["authority"] == "kz-kgd"
     async with DeviceClient([running.grpc_target]) as device:

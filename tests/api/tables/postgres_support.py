@@ -10,7 +10,8 @@ from pathlib import Path
 import pytest
 
 from comity.nodes.demo.processes import Port, is_listening
-from tests.api.connect.world_support import free_port, until
+from tests.api.connect.world_support import free_port
+from tests.waiting import PATIENCE_S, wait_until
 
 
 class Postgres:
@@ -26,7 +27,7 @@ class Postgres:
 
     def _run(self, program, *arguments):
         command = [self._programs / program, f"--pgdata={self._data}", *arguments]
-        subprocess.run(command, user=self.user, cwd="/", check=True, stdout=subprocess.DEVNULL, timeout=120)
+        subprocess.run(command, user=self.user, cwd="/", check=True, stdout=subprocess.DEVNULL, timeout=PATIENCE_S)
 
     def start(self):
         options = f"-p {self.port} -c listen_addresses=127.0.0.1 -c unix_socket_directories= -c fsync=off"
@@ -58,7 +59,7 @@ def running_pgbouncer(server):
     command = [program, "--quiet", folder / "pgbouncer.ini"]
     with subprocess.Popen(command, user=server.user, cwd="/") as process:
         try:
-            until(lambda: process.poll() is not None or is_listening(Port("127.0.0.1", port)), "PgBouncer")
+            wait_until(lambda: process.poll() is not None or is_listening(Port("127.0.0.1", port)), "PgBouncer")
             yield f"postgresql://comity@127.0.0.1:{port}/postgres"
         finally:
             process.kill()

@@ -11,6 +11,7 @@ from comity.ledger.audit.processes import MAX_PENDING_BUNDLES_PER_JOB, _in_pool
 from comity.ledger.audit.run import audit_archive
 from comity.ledger.merkle import TILE_WIDTH
 from tests.ledger.toy import World
+from tests.waiting import PATIENCE_S
 
 
 def test_the_work_of_a_killed_process_is_still_done(tmp_path: Path) -> None:
@@ -24,7 +25,7 @@ def test_the_work_of_a_killed_process_is_still_done(tmp_path: Path) -> None:
         if not killed:
             killed.append(next(each for each in multiprocessing.active_children() if each not in others))
             killed[0].kill()
-            killed[0].join(60)
+            killed[0].join(PATIENCE_S)
 
     report = audit_archive(archive, world.policy(), world.replay, 2, kill)
     assert killed

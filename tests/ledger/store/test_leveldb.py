@@ -20,6 +20,7 @@ from comity.ledger.store.leveldb import LevelDBStore, plyvel
 from comity.ledger.store.leveldb_log import BLOCK_BYTES, find_torn_tail
 from tests.ledger.store.leveldb_support import newest_log
 from tests.ledger.toy import World
+from tests.waiting import PATIENCE_S
 
 
 def two_batches(directory: Path, first: bytes = b"1" * 3000, second: bytes = b"2" * 3000) -> tuple[bytes, int]:
@@ -244,7 +245,11 @@ except UnknownDurableState:
 
 def test_a_partial_write_fails_the_store_and_reopening_shows_the_outcome(tmp_path: Path) -> None:
     done = subprocess.run(
-        [sys.executable, "-c", FAILING_WRITE, str(tmp_path)], capture_output=True, text=True, timeout=60, check=False
+        [sys.executable, "-c", FAILING_WRITE, str(tmp_path)],
+        capture_output=True,
+        text=True,
+        timeout=PATIENCE_S,
+        check=False,
     )
     assert (done.returncode, done.stdout.split()) == (0, ["unknown"] * 3), done.stderr
     store = LevelDBStore(tmp_path)
@@ -352,7 +357,11 @@ print(len(store.get(b"010000")), store.get(b"a"))
 
 def test_without_a_file_descriptor_nothing_is_written_or_lost_and_the_store_resumes_later(tmp_path: Path) -> None:
     done = subprocess.run(
-        [sys.executable, "-c", FEW_DESCRIPTORS, str(tmp_path)], capture_output=True, text=True, timeout=60, check=False
+        [sys.executable, "-c", FEW_DESCRIPTORS, str(tmp_path)],
+        capture_output=True,
+        text=True,
+        timeout=PATIENCE_S,
+        check=False,
     )
     assert (done.returncode, done.stdout.split()) == (0, ["True", "True", "True", "100", "b'1'"]), done.stderr
 

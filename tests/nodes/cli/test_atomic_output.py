@@ -13,9 +13,9 @@ from comity.ledger import cbor
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.exit_status import EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.api.formats.wco.documents import lodged
+from tests.commands import run_command
 from tests.contracts import large
 from tests.ledger import corridor
-from tests.nodes.cli_support import run
 
 SIGN = ("--key", "key", "--as", "kz/declarant/astyk")
 
@@ -48,16 +48,16 @@ SEALED = ("--envelope", "lodge.envelope", "--openings", "openings")
 def test_if_one_file_exists_none_is_written(folder: Path, arguments: tuple[str, ...], last: str) -> None:
     Path(last).write_text("of yesterday")
     before = sorted(folder.iterdir())
-    refused = run(*arguments, last)
+    refused = run_command(*arguments, last)
     assert (refused.exit_code, f"{last}: already exists" in refused.output) == (EXIT_USAGE, True), refused.output
     assert sorted(folder.iterdir()) == before
     Path(last).unlink()
-    assert run(*arguments, last).exit_code == EXIT_OK
+    assert run_command(*arguments, last).exit_code == EXIT_OK
 
 
 def test_one_name_for_two_files_is_a_usage_error_and_loses_neither(folder: Path) -> None:
     before = sorted(folder.iterdir())
-    assert run(*SPLIT, "./list").exit_code == EXIT_USAGE
+    assert run_command(*SPLIT, "./list").exit_code == EXIT_USAGE
     assert sorted(folder.iterdir()) == before
 
 
@@ -66,13 +66,13 @@ def test_a_proof_is_written_with_its_statement_or_not_at_all(folder: Path, monke
     monkeypatch.setattr("comity.nodes.cli.participant.open_client", lambda *_: nullcontext(client))
     prove = ("proof", "ab" * 32, "--gateway", "http://gateway.x.invalid", "--out")
     Path("a.cose").write_text("another statement")
-    refused = run(*prove, "a.tlog-proof")
+    refused = run_command(*prove, "a.tlog-proof")
     assert (refused.exit_code, "a.cose: already exists" in refused.output) == (EXIT_USAGE, True), refused.output
-    named = run(*prove, "b.cose")
+    named = run_command(*prove, "b.cose")
     assert (named.exit_code, "b.cose" in named.output, "another extension" in named.output) == (EXIT_USAGE, True, True)
     assert not any(Path(name).exists() for name in ("a.tlog-proof", "b.cose"))
     Path("a.cose").write_bytes(corridor.STATEMENT.raw)
-    assert run(*prove, "a.tlog-proof").exit_code == EXIT_OK
+    assert run_command(*prove, "a.tlog-proof").exit_code == EXIT_OK
 
 
 def test_declarations_are_all_signed_before_any_is_written(folder: Path) -> None:
@@ -83,17 +83,17 @@ def test_declarations_are_all_signed_before_any_is_written(folder: Path) -> None
     together = ("import", "a.xml", "b.xml", *sides, *SIGN, "--open", "--out", "out")
     Path("out").mkdir()
     Path("out/b.cose").write_text("of yesterday")
-    assert run(*together).exit_code == EXIT_USAGE
+    assert run_command(*together).exit_code == EXIT_USAGE
     assert [path.name for path in Path("out").iterdir()] == ["b.cose"]
     Path("out/b.cose").unlink()
-    assert run(*together).exit_code == EXIT_OK
+    assert run_command(*together).exit_code == EXIT_OK
 
 
 def test_a_failed_submit_reports_where_the_signed_statements_are(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity.api.client.exchange.RETRY_MAX_S", 0.0)
     Path("a.xml").write_bytes(lodged())
     sides = ("--home", "kz-kgd", "--partner", "cn-gacc")
-    away = run("import", "a.xml", *sides, *SIGN, "--open", "--out", "out", "--submit", "http://127.0.0.1:1")
+    away = run_command("import", "a.xml", *sides, *SIGN, "--open", "--out", "out", "--submit", "http://127.0.0.1:1")
     assert away.exit_code == EXIT_UNAVAILABLE
     assert "the signed statements are in out" in away.output
     assert "comity submit" in away.output

@@ -5,16 +5,16 @@ import pkgutil
 import re
 
 import click
-from click.testing import CliRunner
 
 from comity.nodes import cli
 from comity.nodes.docgen.commands import render
+from tests.commands import run_command
 
 ROLES = ["Participant", "Auditor", "Operator", "Registrar", "Demo"]
 
 
 def groups_in_help():
-    output = CliRunner().invoke(cli.comity, ["--help"]).output
+    output = run_command("--help").output
     sections = re.findall(r"^(\w+) commands:\n((?:  .*\n)+)", output, re.MULTILINE)
     return {role: re.findall(r"^  (\S+)", lines, re.MULTILINE) for role, lines in sections}
 

@@ -4,12 +4,11 @@ from contextlib import nullcontext
 from types import SimpleNamespace
 
 import pytest
-from click.testing import CliRunner
 
 from comity.api.client.http import RejectedStatement
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.statement import parse_statement
-from comity.nodes.cli import comity
+from tests.commands import run_command
 from tests.contracts.escort.v4.post_support import KZ, KZ_SYSTEM, WHY, bolt
 from tests.contracts.escort.v5.border_support import Border
 
@@ -45,20 +44,21 @@ def client(tmp_path, monkeypatch):
     found = BorderClient()
     monkeypatch.setattr("comity.nodes.cli.official_documents._session.open_client", lambda *_: nullcontext(found))
     monkeypatch.chdir(tmp_path)
-    CliRunner().invoke(comity, ["keys", "new", "key"])
+    run_command("keys", "new", "key")
     return found
 
 
 def issue(client, load, result=("--method", "scan", "--result", "conforms")):
     connection = ["--gateway", "http://127.0.0.1:1", "--as", KZ_SYSTEM, "--key", "key"]
     arguments = ["inspection", "A", "--mrn", client.mrn, *result, "--load", str(load)]
-    return CliRunner().invoke(comity, ["document", "issue", *arguments, *connection])
+    return run_command("document", "issue", *arguments, *connection)
 
 
 def test_an_inspection_is_issued_only_for_the_load_that_it_names(client):
     inspected = client.post.view(client.mrn)["load_number"]
     client.post.do("amend", KZ, client.mrn, {"seals": [bolt("S2")], **WHY})
-    assert "inspected_load_differs" in str(issue(client, inspected).exception)
+    with pytest.raises(RejectedStatement, match="inspected_load_differs"):
+        issue(client, inspected)
     assert issue(client, inspected + 1).exit_code == 0
     assert [each["inspection"]["load"] for each in client.payloads] == [inspected + 1]
 

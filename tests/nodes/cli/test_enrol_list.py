@@ -5,10 +5,10 @@ from types import SimpleNamespace
 
 import click
 import pytest
-from click.testing import CliRunner
 
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli import _enrol_list
+from tests.commands import run_command
 
 
 @pytest.mark.parametrize(
@@ -29,7 +29,7 @@ def test_a_registrar_among_trucks_gets_a_warning_and_at_a_terminal_a_question(
     monkeypatch.setattr(_enrol_list, "_is_interactive", lambda: is_interactive)
     results = []
     command = click.Command("enrol", callback=lambda: results.extend(_enrol_list.enrol_list("", "", "", sheet, (), {})))
-    warnings = CliRunner().invoke(command, input=answer, catch_exceptions=False).stderr
+    warnings = run_command(command=command, input=answer).stderr
     assert [each["state"] for each in results] == states
     assert (warnings.count("WARNING"), "row 3 enrols kz/b as customs.registrar" in warnings) == (1, True)
     assert f"{int.from_bytes(hidden.kid[:10]):025}" in warnings.replace(" ", "")

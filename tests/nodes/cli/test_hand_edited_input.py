@@ -7,13 +7,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from click.testing import CliRunner
 
 from comity.ledger import cbor
 from comity.ledger.statement import parse_statement
-from comity.nodes.cli import comity
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
-from tests.nodes.cli_support import run
+from tests.commands import run_command
 
 UCR = "KZ-AGRO-2026/77"
 CONTENT: dict[str, Any] = {
@@ -31,13 +29,13 @@ WRITTEN = json.dumps(PAYLOAD, indent=1, ensure_ascii=False)
 
 @pytest.fixture
 def key(tmp_path: Path) -> Path:
-    assert run("keys", "new", tmp_path / "k").exit_code == EXIT_OK
+    assert run_command("keys", "new", tmp_path / "k").exit_code == EXIT_OK
     return tmp_path / "k"
 
 
 def sign(key: Path, name: str, data: bytes) -> Any:
     (key.parent / name).write_bytes(data)
-    return run(
+    return run_command(
         *("sign", "--key", key, "--as", "kz/declarant/astyk", "--kind", "declaration.lodge", "--about", UCR),
         *("--payload", key.parent / name, "--out", key.parent / "s.cose"),
     )
@@ -80,11 +78,11 @@ def test_a_payload_error_names_its_line_and_nothing_is_signed(key: Path, old: st
 
 
 def test_the_kind_of_a_key_file_is_detected_from_its_content(key: Path) -> None:
-    shown = run("keys", "show", key).output
+    shown = run_command("keys", "show", key).output
     (key.parent / "K.PUB").write_bytes(Path(f"{key}.pub").read_bytes())
     (key.parent / "piped.pub").write_bytes(key.read_text().replace("\n", "\r\n").encode("utf-16"))
     for name in ("K.PUB", "piped.pub"):
-        assert run("keys", "show", key.parent / name).output == shown
+        assert run_command("keys", "show", key.parent / name).output == shown
 
 
 @pytest.mark.parametrize(
@@ -92,7 +90,7 @@ def test_the_kind_of_a_key_file_is_detected_from_its_content(key: Path) -> None:
     [b"CSQU3054383\r\nMSKU0000006\r\n", b"\xef\xbb\xbfCSQU3054383\n\n  MSKU0000006", "CSQU3054383\nMSKU0000006\n"],
 )
 def test_a_list_of_containers_is_the_same_with_any_line_ends(listed: bytes | str) -> None:
-    result = CliRunner().invoke(comity, ["identify", "--kind", "container", "-"], input=listed)
+    result = run_command("identify", "--kind", "container", "-", input=listed)
     assert result.exit_code == EXIT_OK, result.output
     assert result.output.count("is a container") == 2
 
@@ -108,23 +106,23 @@ def test_a_list_of_containers_is_the_same_with_any_line_ends(listed: bytes | str
     ],
 )
 def test_an_identifier_is_accepted_as_people_write_it(kind: str, typed: str, spelled: str) -> None:
-    result = CliRunner().invoke(comity, ["identify", "--kind", kind, "-"], input=typed)
+    result = run_command("identify", "--kind", kind, "-", input=typed)
     assert result.exit_code == EXIT_OK, result.output
     assert f", written {spelled}" in result.output
     assert "is no" not in result.output
     assert "would be" not in result.output
-    (found,) = json.loads(CliRunner().invoke(comity, ["identify", "--json", "--kind", kind, typed]).output)
+    (found,) = json.loads(run_command("identify", "--json", "--kind", kind, typed).output)
     assert (found["readings"][0]["canonical"], found["errors"]) == (spelled, [])
 
 
 def test_no_line_of_a_long_list_is_left_out(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity.nodes.cli.declarations.identify.MAX_PIPED_BYTES", 12)
-    result = CliRunner().invoke(comity, ["identify", "-"], input="CSQU3054383\nnone\n")
+    result = run_command("identify", "-", input="CSQU3054383\nnone\n")
     assert (result.exit_code, "expected at most 12 bytes" in result.output) == (EXIT_USAGE, True)
 
 
 def test_cyrillic_letters_in_a_container_number_are_diagnosed() -> None:
-    result = CliRunner().invoke(comity, ["identify", "--kind", "container", "-"], input="СSQU3054383\n")
+    result = run_command("identify", "--kind", "container", "-", input="СSQU3054383\n")
     assert result.exit_code == EXIT_FAILED
     assert "got 'С' (cyrillic capital letter es)" in result.output
     assert "would be a container, ISO 6346, written CSQU3054383" in result.output
@@ -136,7 +134,9 @@ FIX = '{"at_ms": %d, "latitude_udeg": 46650000, "longitude_udeg": 82700000}'
 @pytest.mark.parametrize(("at", "unit"), [(1_795_312_801, "seconds"), (1_795_312_801_000_000, "microseconds")])
 def test_timestamps_in_the_wrong_unit_are_refused(tmp_path: Path, at: int, unit: str) -> None:
     (tmp_path / "fixes.jsonl").write_text(FIX % at)
-    result = run("telemetry", "new", tmp_path / "fixes.jsonl", "--out", tmp_path / "b", "--payload", tmp_path / "p")
+    result = run_command(
+        "telemetry", "new", tmp_path / "fixes.jsonl", "--out", tmp_path / "b", "--payload", tmp_path / "p"
+    )
     assert (result.exit_code, f"line 1: at_ms: expected milliseconds since 1970, got {at}" in result.output) == (
         2,
         True,
@@ -147,16 +147,16 @@ def test_timestamps_in_the_wrong_unit_are_refused(tmp_path: Path, at: int, unit:
 def test_empty_lines_among_fixes_are_skipped_and_errors_name_their_line(tmp_path: Path) -> None:
     (tmp_path / "fixes.jsonl").write_bytes(f"{FIX % 1}\r\n\r\n{FIX % 2}\r\n\r\n".encode("utf-8-sig"))
     made = ("--out", tmp_path / "batch", "--payload", tmp_path / "payload")
-    result = run("telemetry", "new", tmp_path / "fixes.jsonl", *made, "--json")
+    result = run_command("telemetry", "new", tmp_path / "fixes.jsonl", *made, "--json")
     assert (result.exit_code, json.loads(result.output)["fixes"]) == (EXIT_OK, 2)
     (tmp_path / "fixes.jsonl").write_text(f'{FIX % 1}\n\n{{"at_ms": 2, "lat": 46.65}}\n')
-    result = run("telemetry", "new", tmp_path / "fixes.jsonl", *made)
+    result = run_command("telemetry", "new", tmp_path / "fixes.jsonl", *made)
     assert (result.exit_code, "line 3: lat: expected a whole number, got 46.65" in result.output) == (EXIT_USAGE, True)
     (tmp_path / "fixes.jsonl").write_text((FIX % 1).replace("46650000", '"46650000"'))
-    result = run("telemetry", "new", tmp_path / "fixes.jsonl", *made)
+    result = run_command("telemetry", "new", tmp_path / "fixes.jsonl", *made)
     assert "line 1: latitude_udeg: expected a whole number, got '46650000'" in result.output
     (tmp_path / "fixes.jsonl").write_text('{"at_ms": 2, "lat": 46650000}\n')
     assert (
         "line 1: expected at_ms, latitude_udeg, longitude_udeg"
-        in run("telemetry", "new", tmp_path / "fixes.jsonl", *made).output
+        in run_command("telemetry", "new", tmp_path / "fixes.jsonl", *made).output
     )

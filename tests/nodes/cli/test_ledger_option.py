@@ -8,8 +8,8 @@ from comity.ledger.statement import parse_statement
 from comity.ledger.tlog.trust import TrustFile
 from comity.nodes.cli.registrar._require_binding import extended_roles
 from comity.nodes.provisioning.rehearsal_network import policy_text
+from tests.commands import run_command
 from tests.contracts.governing import parameter
-from tests.nodes.cli_support import run
 from tests.nodes.two_ledgers import signed
 from tests.nodes.world import World
 
@@ -25,7 +25,7 @@ def _ids(value):
 @pytest.fixture
 def sign(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    run("keys", "new", "own.key")
+    run_command("keys", "new", "own.key")
     (tmp_path / "genesis.cbor").write_bytes(GENESIS.encode())
     (tmp_path / "cut.cbor").write_bytes(GENESIS.encode()[:-9])
     (tmp_path / "plain.policy").write_text(policy_text(GENESIS, "kz-kgd"))
@@ -35,7 +35,7 @@ def sign(tmp_path, monkeypatch):
     (tmp_path / "empty").touch()
     (tmp_path / "p.json").write_text('{"proposal": {"hex": "%s"}}' % ("00" * 32))
     words = ("--key", "own.key", "--as", "kz-kgd/registrar", "--kind", "governance.approve", "--about", "kz-kgd/1")
-    return lambda *more: run("sign", *words, "--payload", "p.json", "--out", "out.cose", *more)
+    return lambda *more: run_command("sign", *words, "--payload", "p.json", "--out", "out.cose", *more)
 
 
 @pytest.mark.parametrize("value", ["kz.trust", "genesis.cbor", LEDGER.hex(), LEDGER.hex().upper()], ids=_ids)
@@ -72,7 +72,9 @@ def test_a_proposal_for_another_ledger_is_not_approved_ahead(sign, tmp_path, led
     payload = {"title": "t", "changes": [parameter("corridor_m", 3000)]}
     (tmp_path / "proposal.cose").write_bytes(signed(key, ledger, "governance.propose", "kz-kgd/1", payload).raw)
     who = ("--key", "own.key", "--as", "cn-gacc/registrar", "--signed-by", "own.key.pub")
-    result = run("governance", "approve-ahead", "proposal.cose", *who, "--ledger", "genesis.cbor", "--out", "out.cose")
+    result = run_command(
+        "governance", "approve-ahead", "proposal.cose", *who, "--ledger", "genesis.cbor", "--out", "out.cose"
+    )
     assert (result.exit_code, (tmp_path / "out.cose").exists()) == (status, not status), result.output
 
 

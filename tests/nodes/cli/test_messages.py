@@ -19,13 +19,13 @@ from comity.api.gateway._models.examples import EXAMPLE_STATUS
 from comity.contracts.kernel.outcome import Outcome
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.transport.certificates import create_authority, issue
+from tests.commands import run_command
 from tests.ledger import corridor
-from tests.nodes.cli_support import run
 
 
 def test_suggested_commands_are_quoted_for_any_folder_name(tmp_path: Path) -> None:
     folder = tmp_path / "Граница 边境 'n $HOME"
-    shown = run("network", "init", folder, "--validators", "1").output
+    shown = run_command("network", "init", folder, "--validators", "1").output
     commands = [shlex.split(line, comments=True) for line in shown.splitlines() if line.startswith("  comity ")]
     assert [each[:4] for each in commands] == [
         *[["comity", "validator", "run", "--config"]] * 2,
@@ -44,7 +44,7 @@ def test_a_resent_statement_is_reported_as_a_duplicate(
     client = SimpleNamespace(submit=lambda *_, **__: receipt)
     monkeypatch.setattr("comity.nodes.cli.participant.open_client", lambda *_: nullcontext(client))
     (tmp_path / "a.cose").write_bytes(corridor.STATEMENT.raw)
-    shown = run("submit", tmp_path / "a.cose", "--gateway", "http://gateway.x.invalid")
+    shown = run_command("submit", tmp_path / "a.cose", "--gateway", "http://gateway.x.invalid")
     assert shown.output == f"{corridor.STATEMENT.id_hex} {end}\n"
 
 
@@ -52,7 +52,7 @@ def test_an_invalid_statement_among_several_is_named_before_any_is_sent(tmp_path
     good = corridor.STATEMENT.raw
     bad = b"\xd2\x84\x41\x00\xa0\x41\x00\x41\x00"
     (tmp_path / "a.cose").write_bytes(good + bad + good)
-    shown = run("submit", tmp_path / "a.cose", "--gateway", "http://127.0.0.1:1")
+    shown = run_command("submit", tmp_path / "a.cose", "--gateway", "http://127.0.0.1:1")
     assert (shown.exit_code, "a.cose: statement 2: " in shown.output) == (EXIT_USAGE, True), shown.output
 
 
@@ -71,7 +71,7 @@ def test_an_invalid_statement_among_several_is_named_before_any_is_sent(tmp_path
 def test_a_date_in_another_format_gets_an_error_with_the_expected_one(
     command: tuple[str, ...], day: str, says: str
 ) -> None:
-    shown = run(*command, "--from", day, "--to", day)
+    shown = run_command(*command, "--from", day, "--to", day)
     assert (shown.exit_code, says in shown.output) == (EXIT_USAGE, True), shown.output
 
 
@@ -101,7 +101,7 @@ def test_the_status_shows_which_validator_has_a_problem(
     document = EXAMPLE_STATUS | {"state": states[0] or "ready", "ready": True, "validators": validators}
     client = SimpleNamespace(status=lambda: document)
     monkeypatch.setattr("comity.nodes.cli.participant.open_client", lambda *_: nullcontext(client))
-    lines = run("status", "--gateway", "http://gateway.x.invalid").output.splitlines()
+    lines = run_command("status", "--gateway", "http://gateway.x.invalid").output.splitlines()
     assert [line for line in lines if line.startswith("    ") and "round trip" not in line] == told[1:]
     if told:
         assert lines[lines.index(told[0]) + 1] == told[1]
@@ -120,7 +120,7 @@ def test_an_overloaded_gateway_is_not_reported_as_a_refusal(
     client = SimpleNamespace(submit=submit)
     monkeypatch.setattr("comity.nodes.cli.participant.open_client", lambda *_: nullcontext(client))
     (tmp_path / "a.cose").write_bytes(corridor.STATEMENT.raw)
-    assert run("submit", tmp_path / "a.cose", "--gateway", "http://gateway.x.invalid").exit_code == status
+    assert run_command("submit", tmp_path / "a.cose", "--gateway", "http://gateway.x.invalid").exit_code == status
 
 
 def test_a_rejection_has_the_outcomes_name_and_number(monkeypatch, tmp_path):
@@ -130,7 +130,7 @@ def test_a_rejection_has_the_outcomes_name_and_number(monkeypatch, tmp_path):
     client = SimpleNamespace(submit=submit)
     monkeypatch.setattr("comity.nodes.cli.participant.open_client", lambda *_: nullcontext(client))
     (tmp_path / "a.cose").write_bytes(corridor.STATEMENT.raw)
-    shown = run("submit", tmp_path / "a.cose", "--gateway", "http://127.0.0.1:1")
+    shown = run_command("submit", tmp_path / "a.cose", "--gateway", "http://127.0.0.1:1")
     assert (shown.exit_code, f"{Outcome.POST_NOT_ALLOWED.fact} 313" in shown.output) == (EXIT_FAILED, True)
 
 
@@ -171,7 +171,7 @@ def test_a_proxy_that_cannot_reach_the_gateway_is_not_reported_as_a_refusal(
     monkeypatch.setattr("comity.api.client.exchange.RETRY_FIRST_S", 0.0)
     (tmp_path / "a.cose").write_bytes(corridor.STATEMENT.raw * statements)
     with answering(status) as port:
-        shown = run("submit", tmp_path / "a.cose", "--gateway", f"http://127.0.0.1:{port}")
+        shown = run_command("submit", tmp_path / "a.cose", "--gateway", f"http://127.0.0.1:{port}")
     assert shown.exit_code == EXIT_UNAVAILABLE, shown.output
 
 
@@ -181,7 +181,7 @@ def test_a_proxys_response_is_not_taken_for_a_gateways(
 ) -> None:
     monkeypatch.setattr("comity.api.client.exchange.RETRY_MAX_S", 0.0)
     with answering(status) as port:
-        shown = run("status", "--gateway", f"http://127.0.0.1:{port}")
+        shown = run_command("status", "--gateway", f"http://127.0.0.1:{port}")
     assert (shown.exit_code, f"http status {status} (from a proxy before" in shown.output) == (exit_code, True)
 
 
@@ -198,17 +198,17 @@ def test_a_certificate_from_a_private_ca_gets_advice_on_trusting_it(
     context.load_cert_chain(tmp_path / "gateway.pem", tmp_path / "gateway.key")
     with answering(403, context) as port:
         url = f"https://127.0.0.1:{port}"
-        unknown = run("status", "--gateway", url)
+        unknown = run_command("status", "--gateway", url)
         assert (unknown.exit_code, "SSL_CERT_FILE=ca.pem" in unknown.output) == (EXIT_UNAVAILABLE, True)
         monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "ca.pem"))
-        assert "http status 403" in run("status", "--gateway", url).output
+        assert "http status 403" in run_command("status", "--gateway", url).output
 
 
 def test_the_status_gives_no_figures_when_no_validator_responds(monkeypatch: pytest.MonkeyPatch) -> None:
     document = EXAMPLE_STATUS | {"ready": False, "authorities": [], "validators": [], "size": 0, "final_lag_ms": 0}
     client = SimpleNamespace(status=lambda: document)
     monkeypatch.setattr("comity.nodes.cli.participant.open_client", lambda *_: nullcontext(client))
-    shown = run("status", "--gateway", "http://gateway.x.invalid")
+    shown = run_command("status", "--gateway", "http://gateway.x.invalid")
     assert shown.exit_code == EXIT_UNAVAILABLE
     assert "unknown, because no validator responds" in shown.output
     assert "0 entries" not in shown.output

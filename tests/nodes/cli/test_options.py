@@ -16,7 +16,7 @@ from comity.nodes.cli.registrar import governance as governance_commands
 from comity.nodes.config import Address, load_validator_config
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 from tests.api.formats.wco.documents import lodged
-from tests.nodes.cli_support import run
+from tests.commands import run_command
 
 GATEWAY = "http://127.0.0.1:1"
 
@@ -80,7 +80,7 @@ def test_the_validity_period_of_a_key_is_signed_with_its_enrolment(
         (window[2:], {"valid_until_ms": 1_800_000_000_000}),
         ([], {}),
     ):
-        result = run(*enrol, *options)
+        result = run_command(*enrol, *options)
         assert result.exit_code == EXIT_OK, result.output
         payload = gateway.taken[-1].payload
         assert {name: value for name, value in payload.items() if str(name).startswith("valid_")} == expected
@@ -88,16 +88,16 @@ def test_the_validity_period_of_a_key_is_signed_with_its_enrolment(
 
 def test_the_height_of_a_proposal_is_signed_with_it(gateway: Taking, registrar: list[str]) -> None:
     propose = ["governance", "propose", "kz-kgd/1", *registrar, "--title", "t", "--parameter", "offer_lapse_s=60"]
-    assert run(*propose).exit_code == EXIT_OK
+    assert run_command(*propose).exit_code == EXIT_OK
     assert "height" not in gateway.taken[-1].payload
-    assert run(*propose, "--height", "4711").exit_code == EXIT_OK
+    assert run_command(*propose, "--height", "4711").exit_code == EXIT_OK
     assert gateway.taken[-1].payload["height"] == 4711
-    assert run(*propose, "--height", "0").exit_code == EXIT_USAGE
+    assert run_command(*propose, "--height", "0").exit_code == EXIT_USAGE
 
 
 def test_an_overlap_without_a_replaced_key_is_a_usage_error(gateway: Taking, registrar: list[str]) -> None:
     propose = ["governance", "propose", "kz-kgd/1", *registrar, "--title", "t", "--parameter", "offer_lapse_s=60"]
-    result = run(*propose, "--overlap", "60")
+    result = run_command(*propose, "--overlap", "60")
     assert (result.exit_code, "expected --registrar-key, --log-key or --ca" in result.output) == (EXIT_USAGE, True)
     assert gateway.taken == []
 
@@ -105,7 +105,7 @@ def test_an_overlap_without_a_replaced_key_is_a_usage_error(gateway: Taking, reg
 def test_a_new_ca_without_an_overlap_is_a_usage_error(gateway: Taking, registrar: list[str], tmp_path: Path) -> None:
     propose = ["governance", "propose", "kz-kgd/1", *registrar, "--title", "t", "--ca", f"kz-kgd={tmp_path}/ca.pem"]
     for options in ((), ("--overlap", "0")):
-        result = run(*propose, *options)
+        result = run_command(*propose, *options)
         assert (result.exit_code, "expected --overlap with it" in result.output) == (EXIT_USAGE, True)
     assert gateway.taken == []
 
@@ -114,16 +114,16 @@ def test_the_carrier_of_an_imported_declaration_is_in_its_payload(tmp_path: Path
     (tmp_path / "wheat.xml").write_bytes(lodged())
     sides = ("--home", "kz-kgd", "--partner", "cn-gacc")
     for options, carrier in (((), None), (("--carrier", "kz/carrier/nomad"), "kz/carrier/nomad")):
-        result = run("import", tmp_path / "wheat.xml", *sides, *options, "--json")
+        result = run_command("import", tmp_path / "wheat.xml", *sides, *options, "--json")
         assert result.exit_code == EXIT_OK, result.output
         (report,) = json.loads(result.stdout)["documents"]
         assert report["payload"].get("carrier") == carrier
-    wrong = run("import", tmp_path / "wheat.xml", *sides, "--carrier", "NO/PARTICIPANT ID")
+    wrong = run_command("import", tmp_path / "wheat.xml", *sides, "--carrier", "NO/PARTICIPANT ID")
     assert wrong.exit_code == EXIT_FAILED
 
 
 def test_nodes_have_separate_listen_and_public_addresses(tmp_path: Path) -> None:
-    made = run(
+    made = run_command(
         "network", "init", tmp_path / "net", "--host", "127.0.0.2", "--listen-host", "127.0.0.3", "--validators", "1"
     )
     assert made.exit_code == EXIT_OK, made.output
@@ -135,7 +135,8 @@ def test_nodes_have_separate_listen_and_public_addresses(tmp_path: Path) -> None
 
 def test_a_new_validator_uses_the_given_listen_address_and_like_address(tmp_path: Path) -> None:
     assert (
-        run("network", "init", tmp_path / "net", "--listen-host", "0.0.0.0", "--validators", "1").exit_code == EXIT_OK
+        run_command("network", "init", tmp_path / "net", "--listen-host", "0.0.0.0", "--validators", "1").exit_code
+        == EXIT_OK
     )
     like = tmp_path / "net" / "validators" / "kz-kgd-1" / "validator.toml"
     options: list[str | Path] = [
@@ -147,13 +148,15 @@ def test_a_new_validator_uses_the_given_listen_address_and_like_address(tmp_path
         tmp_path / "net" / "authorities" / "kz-kgd",
     ]
     # The existing validator listens on all addresses, so its configuration does not show where to reach it.
-    unsaid = run("validator", "init", tmp_path / "a", *options)
+    unsaid = run_command("validator", "init", tmp_path / "a", *options)
     assert (unsaid.exit_code, "expected the address" in unsaid.output) == (EXIT_USAGE, True)
     where = ["--like-address", "127.0.0.9:7000", "--host", "127.0.0.8", "--listen-host", "127.0.0.7"]
-    made = run("validator", "init", tmp_path / "b", *options, *where)
+    made = run_command("validator", "init", tmp_path / "b", *options, *where)
     assert made.exit_code == EXIT_OK, made.output
     config = load_validator_config(tmp_path / "b" / "validator.toml")
     assert config.peer_address.host == "127.0.0.7"
     assert {peer.name: peer.address for peer in config.peers}["kz-kgd-1"] == Address("127.0.0.9", 7000)
     assert "127.0.0.8:" in (tmp_path / "b" / "member").read_text()
-    assert run("validator", "init", tmp_path / "c", *options, "--like-address", "nowhere").exit_code == EXIT_USAGE
+    assert (
+        run_command("validator", "init", tmp_path / "c", *options, "--like-address", "nowhere").exit_code == EXIT_USAGE
+    )

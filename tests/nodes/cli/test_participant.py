@@ -13,7 +13,7 @@ from comity.contracts.payloads import validate_payload
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli import connection, participant
 from comity.nodes.exit_status import EXIT_OK, EXIT_USAGE
-from tests.nodes.cli_support import run
+from tests.commands import run_command
 
 POST = "KZ/BAKHTY@46660000,82750000"
 
@@ -34,10 +34,10 @@ class Gateway:
 @pytest.mark.parametrize("option", ["--valid-from-ms", "--valid-until-ms"])
 def test_a_time_in_seconds_is_refused(tmp_path: Path, option: str) -> None:
     for name in ("registrar", "gate"):
-        assert run("keys", "new", tmp_path / name).exit_code == EXIT_OK
+        assert run_command("keys", "new", tmp_path / name).exit_code == EXIT_OK
     who = ("--as", "kz-kgd/registrar", "--participant", "kz/terminal/bakhty-2", "--role", "terminal")
     keys = ("--key", tmp_path / "registrar", "--public-key", tmp_path / "gate.pub")
-    result = run("enrol", "--gateway", "http://127.0.0.1:1", *who, *keys, option, "1800000000")
+    result = run_command("enrol", "--gateway", "http://127.0.0.1:1", *who, *keys, option, "1800000000")
     assert result.exit_code == EXIT_USAGE
     assert f"{option}: expected milliseconds since 1970, got 1800000000, which looks like seconds" in result.output
 
@@ -56,10 +56,10 @@ def test_the_post_of_a_terminal_is_in_what_the_registrar_signs(
     monkeypatch.setattr(participant, "open_client", opened)
     monkeypatch.setattr(participant, "show_receipt", lambda *_: None)
     for name in ("registrar", "gate"):
-        assert run("keys", "new", tmp_path / name).exit_code == EXIT_OK
+        assert run_command("keys", "new", tmp_path / name).exit_code == EXIT_OK
     who = ("--as", "kz-kgd/registrar", "--participant", "kz/terminal/bakhty-2", "--role", "terminal")
     keys = ("--key", tmp_path / "registrar", "--public-key", tmp_path / "gate.pub")
-    result = run("enrol", "--gateway", "http://gateway.invalid", *who, *keys, *options)
+    result = run_command("enrol", "--gateway", "http://gateway.invalid", *who, *keys, *options)
     assert result.exit_code == EXIT_OK, result.output
     (raw,) = gateway.sent
     payload = parse_statement(raw).payload

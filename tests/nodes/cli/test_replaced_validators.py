@@ -12,10 +12,10 @@ from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity.ledger.tlog.policy_succession import succeeding_policies
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
+from tests.commands import run_command
 from tests.ledger.exchanged import Exchanged
 from tests.ledger.toy import ORIGIN, Replay
 from tests.nodes.cli.archives.mirror_support import Gateway, answering
-from tests.nodes.cli_support import run
 
 
 class Border:
@@ -68,27 +68,27 @@ def asking(border: Border, gateway: Gateway) -> Iterator[tuple[str | Path, ...]]
 
 
 def test_an_audit_with_the_old_policy_follows_the_replacement_from_the_genesis_record(border: Border) -> None:
-    told = run("audit", border.after, *border.options, "--jobs", 1)
+    told = run_command("audit", border.after, *border.options, "--jobs", 1)
     assert told.exit_code == EXIT_FAILED
     assert "comity trust update" in told.output
-    followed = run("audit", border.after, *border.options, "--genesis", border.genesis, "--jobs", 1)
+    followed = run_command("audit", border.after, *border.options, "--genesis", border.genesis, "--jobs", 1)
     assert followed.exit_code == EXIT_OK, followed.output
     assert "cosigned by kz-kgd-3" in followed.output
 
 
 def test_an_audit_resumes_from_one_before_the_replacement(border: Border, tmp_path: Path) -> None:
     state = tmp_path / "audit.state"
-    assert run("audit", border.before, *border.options, "--save", state, "--jobs", 1).exit_code == EXIT_OK
+    assert run_command("audit", border.before, *border.options, "--save", state, "--jobs", 1).exit_code == EXIT_OK
     since = ("--since", state, "--save", state, "--genesis", border.genesis, "--jobs", 1)
     for _ in range(2):  # the second run resumes from the file saved under the updated policy
-        found = run("audit", border.after, *border.options, *since)
+        found = run_command("audit", border.after, *border.options, *since)
         assert found.exit_code == EXIT_OK, found.output
         assert "were audited before" in found.output
 
 
 def test_an_audit_does_not_follow_changes_that_one_side_did_not_sign(border: Border) -> None:
     (border.after / MEMBERSHIP).write_bytes(b"".join(border.changes.splitlines(keepends=True)[:-1]))
-    found = run("audit", border.after, *border.options, "--genesis", border.genesis, "--jobs", 1)
+    found = run_command("audit", border.after, *border.options, "--genesis", border.genesis, "--jobs", 1)
     assert found.exit_code == EXIT_FAILED
     assert "signature_missing" in found.output
 
@@ -102,14 +102,14 @@ def test_an_archive_is_kept_up_to_date_across_the_replacement(
 ) -> None:
     mine = tmp_path / "mine"
     once = ("--once",) if command == "mirror" else ()
-    assert run(command, mine, *asking, *once).exit_code == EXIT_OK
+    assert run_command(command, mine, *asking, *once).exit_code == EXIT_OK
     gateway.folder = border.after
-    told = run(command, mine, *asking, *once)
+    told = run_command(command, mine, *asking, *once)
     assert told.exit_code == EXIT_FAILED
     assert "comity trust update" in told.output
     assert (mine / "checkpoint").read_bytes() == (border.before / "checkpoint").read_bytes()
     for _ in range(2):
-        followed = run(command, mine, *asking, *once, "--genesis", border.genesis)
+        followed = run_command(command, mine, *asking, *once, "--genesis", border.genesis)
         assert followed.exit_code == EXIT_OK, followed.output
     assert (mine / "checkpoint").read_bytes() == (border.after / "checkpoint").read_bytes()
     assert (mine / POLICY).read_bytes() == border.present
@@ -124,7 +124,7 @@ def test_a_mirror_reloads_a_new_policy_file(
         return None
 
     gateway.folder, gateway.before = border.after, put_in_place
-    found = run("mirror", tmp_path / "mine", *asking, "--once")
+    found = run_command("mirror", tmp_path / "mine", *asking, "--once")
     assert found.exit_code == EXIT_OK, found.output
     assert "has changed: using the new file" in found.output
 
@@ -135,17 +135,17 @@ def test_a_mirror_reloads_a_new_policy_file(
 def test_an_old_policy_file_is_updated_to_accept_the_new_validators(border: Border, tmp_path: Path) -> None:
     out = tmp_path / "new.policy"
     options = ("--genesis", border.genesis, "--changes", border.notes, "--out", out)
-    result = run("membership", "policy", *border.options, *options)
+    result = run_command("membership", "policy", *border.options, *options)
     assert result.exit_code == EXIT_OK, result.output
     chain = border.exchanged.world.chain
     checkpoint = verify_checkpoint(border.exchanged.note(), parse_policy(out.read_bytes()))
     assert checkpoint == Checkpoint(ORIGIN, chain.size, chain.root)
     for wrong in (("--authority", "kz-kgd"), ("--majority",)):
-        assert run("membership", "policy", *border.options, *wrong, *options).exit_code == EXIT_USAGE
-    assert run("membership", "policy", *options).exit_code == EXIT_USAGE
+        assert run_command("membership", "policy", *border.options, *wrong, *options).exit_code == EXIT_USAGE
+    assert run_command("membership", "policy", *options).exit_code == EXIT_USAGE
 
 
 def test_reading_an_archive_with_an_old_policy_file_explains_how_to_update_it(border: Border) -> None:
-    found = run("dwell", border.after, *border.options)
+    found = run_command("dwell", border.after, *border.options)
     assert found.exit_code == EXIT_FAILED
     assert found.output.count("comity trust update") == 1

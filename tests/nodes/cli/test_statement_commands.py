@@ -21,11 +21,11 @@ from comity.nodes.cli import participant
 from comity.nodes.cli._enrol_request import key_digits
 from comity.nodes.cli._statements.commands import declaration, movement
 from comity.nodes.cli.official_documents import _session
+from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.contracts.corridors_support import PILOT, pilot_with
 from tests.contracts.escort.v4.post_support import CN, GATE, KZ, SILK, STEPPE
 from tests.contracts.escort.v5.border_support import Border, under
-from tests.nodes.cli_support import run
 
 PARTIES = f"--vehicle kz/123abc02 --manned --no-containers --carrier {STEPPE} --receiver {SILK}"
 BASIS = "--legal-basis '\"Pilot, second phase\",4,2025-07-01' --reason-code checked"
@@ -70,7 +70,7 @@ class Gateway:
         return self.requests
 
     def run(self, who, line):
-        return run(
+        return run_command(
             *shlex.split(line), "--gateway=http://gateway", "--as", who, "--key", self.key, "--ledger", "ab" * 32
         )
 

@@ -18,9 +18,10 @@ from comity.nodes.cli import main
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 from comity.nodes.terminal import EscapingStream, escaping_streams, unfiltered
 from tests.browser.cases import POLICY, spoilt
+from tests.commands import run_command
 from tests.contracts.crossings import crossed
 from tests.ledger import corridor
-from tests.nodes.cli_support import run, run_light
+from tests.nodes.cli_support import run_light
 
 RAW = ("\x1b", "\u202e", "\r", "\x9b")
 
@@ -62,7 +63,7 @@ def test_text_direction_marks_in_a_policy_name_are_escaped(tmp_path: Path) -> No
     )
     file = tmp_path / "a.crossing"
     file.write_bytes(crossed().certificate())
-    shown = run("verify", file, "--policy", policy)
+    shown = run_command("verify", file, "--policy", policy)
     assert shown.exit_code == 0, shown.output
     assert "\u202e" not in shown.output
     assert r"quorum b\u202eth" in shown.output
@@ -70,7 +71,7 @@ def test_text_direction_marks_in_a_policy_name_are_escaped(tmp_path: Path) -> No
 
 
 def test_errors_are_escaped_too(tmp_path: Path, policy: Path) -> None:
-    shown = run("verify", tmp_path / "no\x1b[2J\u202efile", "--policy", policy)
+    shown = run_command("verify", tmp_path / "no\x1b[2J\u202efile", "--policy", policy)
     assert shown.exit_code == 3
     assert not any(each in shown.output for each in RAW)
 
@@ -172,7 +173,7 @@ def test_an_interrupt_does_not_exit_as_invalid(monkeypatch: pytest.MonkeyPatch, 
 
     monkeypatch.setattr("comity.contracts.proofs.file_verifier.verify_file", interrupted)
     (tmp_path / "a.pass").write_bytes(b"")
-    result = run("verify", tmp_path / "a.pass", "--policy", policy)
+    result = run_command("verify", tmp_path / "a.pass", "--policy", policy)
     assert result.exit_code == EXIT_UNAVAILABLE
     assert "says nothing about what was checked" in result.output
 

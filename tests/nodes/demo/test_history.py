@@ -27,6 +27,7 @@ from comity.nodes.demo.authoring.custom_stories import recognition_of
 from comity.nodes.demo.processes import comity_command
 from comity.nodes.demo.traffic import TrafficTiming, Trip
 from comity.nodes.demo.up import demonstration
+from tests.waiting import PATIENCE_S, until
 
 pytestmark = [pytest.mark.processes, pytest.mark.asyncio(loop_scope="module")]
 KZ, DAY_MS = "kz-kgd", 86_400_000
@@ -42,7 +43,7 @@ async def border(tmp_path_factory):
 async def ask(border, who, path, method="GET", **request):
     origin = border.running.network.origin
     token = sign_token(border.keys[who], issuer=who, origin=origin, now_s=int(time.time()), authority=KZ)
-    async with httpx.AsyncClient(base_url=border.running.url(KZ), trust_env=False, timeout=120) as http:
+    async with httpx.AsyncClient(base_url=border.running.url(KZ), trust_env=False, timeout=PATIENCE_S) as http:
         return await http.request(method, path, headers={"authorization": f"Bearer {token}"}, **request)
 
 
@@ -257,17 +258,16 @@ async def test_the_demos_customs_release_a_visitors_goods_and_drive_the_requeste
     payload["content"]["containers"] = ["CSQU3054383"]
     terms = {"departure": KZ, "declarations": ["VISITOR-1"], "containers": ["CSQU3054383"]}
 
-    async def until(condition):
-        async with asyncio.timeout(120):
-            while not condition(await traffic.record(KZ, "declarations", "VISITOR-1")):  # noqa: ASYNC110
-                await asyncio.sleep(0.2)
+    async def is_recognised():
+        record = await traffic.record(KZ, "declarations", "VISITOR-1")
+        return record["status"] == "released" and record["recognition"]["in_force"]
 
     await traffic.say(DECLARANT, KZ, "declaration.lodge", "VISITOR-1", payload)
     clerks = asyncio.create_task(_clerks.Clerks(traffic, border.clients).run())
     try:
-        await until(lambda record: record["status"] == "released" and record["recognition"]["in_force"])
+        await until(is_recognised)
         await traffic.say(CARRIER, KZ, "trip.request", "R-1", terms | {"vehicle": truck.vehicle, "truck": truck.id})
-        await until(lambda _: truck.id in traffic._adopted)
+        await until(lambda: truck.id in traffic._adopted)
     finally:
         clerks.cancel()
     await traffic._adopted[truck.id].go_on()

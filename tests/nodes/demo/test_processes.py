@@ -12,6 +12,7 @@ import pytest
 from comity.nodes.demo import processes as processes_module
 from comity.nodes.demo.processes import NodeProcess, NodeProcesses, Port, is_alive, is_listening
 from comity.nodes.demo.steps import CheckFailed
+from tests.waiting import PATIENCE_S, wait_until
 
 WAITS = "import time; print('started', flush=True); time.sleep(60)"
 DEAF = (
@@ -35,9 +36,7 @@ def _process(tmp_path: Path, code: str, name: str = "node", ports: tuple[Port, .
 
 def _started(process: NodeProcess) -> None:
     process.start()
-    deadline_s = time.monotonic() + 10
-    while not process.log_tail() and time.monotonic() < deadline_s:
-        time.sleep(0.02)
+    wait_until(process.log_tail)
     assert process.log_tail()
 
 
@@ -73,9 +72,7 @@ def test_workers_of_a_node_die_with_it(tmp_path: Path) -> None:
         child = int(process.log_tail())
         assert is_alive(child)
         process.kill()
-        deadline_s = time.monotonic() + 5
-        while _runs(child) and time.monotonic() < deadline_s:
-            time.sleep(0.02)
+        wait_until(lambda: not _runs(child))
         assert not _runs(child)
 
 
@@ -91,7 +88,7 @@ def test_a_crashed_node_is_reported_with_its_status_and_log_tail(tmp_path: Path)
     process = _process(tmp_path, CRASHES, "kz-kgd-1")
     with NodeProcesses([process]) as nodes:
         _started(process)
-        process.wait(time.monotonic() + 5)
+        process.wait(time.monotonic() + PATIENCE_S)
         with pytest.raises(CheckFailed, match=r"kz-kgd-1 exited unexpectedly with status 3(.|\n)*something is wrong"):
             nodes.check_running()
 

@@ -7,7 +7,6 @@ import json
 import os
 import signal
 import subprocess
-import time
 from pathlib import Path
 
 import pytest
@@ -17,6 +16,7 @@ from comity.nodes.demo import run as run_module
 from comity.nodes.demo.display import LiveDisplay, PlainDisplay, SilentDisplay, choose_display
 from comity.nodes.demo.processes import comity_command, is_alive
 from comity.nodes.demo.steps import CheckFailed, Step, StepFailed, StepRecorder, require
+from tests.waiting import PATIENCE_S, wait_until
 
 
 def test_a_directory_that_is_not_empty_is_never_written_to(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -163,12 +163,10 @@ def test_a_terminated_run_stops_every_process_and_says_where_the_logs_are(tmp_pa
         env={**os.environ, "TMPDIR": str(tmp_path)},
     )
     try:
-        deadline_s = time.monotonic() + 60
-        while time.monotonic() < deadline_s and len(list(out.glob("logs/*.log"))) < 6:
-            time.sleep(0.1)
+        wait_until(lambda: len(list(out.glob("logs/*.log"))) >= 6)
         nodes = _children(demo.pid)
         demo.send_signal(signal.SIGTERM)
-        _, errors = demo.communicate(timeout=30)
+        _, errors = demo.communicate(timeout=PATIENCE_S)
     finally:
         demo.kill()
     assert len(nodes) == 6

@@ -20,6 +20,7 @@ from comity.nodes.demo.authoring.script import Script, write_script
 from comity.nodes.demo.steps import CheckFailed
 from tests.nodes.demo.stage_support import AT_ONCE
 from tests.nodes.memory_ledger import MemoryLedger, make_stage
+from tests.waiting import until
 
 
 @pytest.fixture(scope="module")
@@ -125,10 +126,7 @@ async def test_trucks_keep_signing_during_an_outage_and_survive_a_power_cut(ship
     await stage.enrol(keys)
     await stage.play_declarations()
     crossings = asyncio.create_task(stage.play_crossings())
-    for _ in range(1000):
-        if stage.trucks_driving() >= 2:
-            break
-        await asyncio.sleep(0.01)
+    await until(lambda: stage.trucks_driving() >= 2)
     ledger.missing = ("cn-gacc",)
     size, signed = len(ledger.accepted), stage.records.signed
     await asyncio.sleep(0.5)

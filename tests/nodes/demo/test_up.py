@@ -8,15 +8,15 @@ from types import SimpleNamespace
 from typing import cast
 
 import pytest
-from click.testing import CliRunner
 
 from comity.ledger.algorithms import EDDSA, PrivateKey
-from comity.nodes.cli import comity
 from comity.nodes.demo import up
 from comity.nodes.demo.authoring.scenario import shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
 from comity.nodes.demo.traffic import TrafficGenerator
 from comity.nodes.demo.up import _enrol_visitors
+from tests.commands import run_command
+from tests.waiting import PATIENCE_S
 
 NOBODY = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\n{}"
 
@@ -41,8 +41,8 @@ async def test_the_registrar_bypasses_the_proxy(monkeypatch: pytest.MonkeyPatch)
     traffic = cast(TrafficGenerator, SimpleNamespace(genesis_sha256=None))  # nobody visits
     enrolling = asyncio.create_task(_enrol_visitors(url, "comity.example/x", "kz-kgd", keys, traffic))
     try:
-        assert await asyncio.wait_for(asked.get(), 60) == "/v1/participants"
-        assert await asyncio.wait_for(asked.get(), 60) == "/v1/enrolments"
+        assert await asyncio.wait_for(asked.get(), PATIENCE_S) == "/v1/participants"
+        assert await asyncio.wait_for(asked.get(), PATIENCE_S) == "/v1/enrolments"
     finally:
         enrolling.cancel()
         await asyncio.gather(enrolling, return_exceptions=True)
@@ -69,7 +69,7 @@ def test_the_clerks_can_be_left_out_and_the_traffic_goes_on(monkeypatch, options
 
     monkeypatch.setattr(up, "demonstration", demonstration)
     monkeypatch.setattr(up, "Clerks", lambda *_: task("clerks"))
-    result = CliRunner().invoke(comity, ["up", *options], catch_exceptions=False)
+    result = run_command("up", *options)
     assert (result.exit_code, started) == (0, expected), result.output
 
 

@@ -12,6 +12,7 @@ import pytest
 
 from comity.ledger.store.interface import StoreUnavailable
 from comity.nodes.execution.apply_loop import ApplyLoop
+from tests.waiting import PATIENCE_S
 
 
 async def test_disk_trouble_clears_when_a_delayed_signature_is_written() -> None:
@@ -71,7 +72,7 @@ async def test_waiting_blocks_have_priority_over_an_index_unless_halted(what, ha
         ordering = SimpleNamespace(waiting=waiting)
         applying = ApplyLoop(ordering, execution, None, index, thread=thread, halted=lambda: halted, **unused)
         task = asyncio.create_task(applying.keep_index() if what == "index" else applying.keep_lists(index))
-        assert await asyncio.wait_for(made_after, 30) == (0 if halted else 25)
+        assert await asyncio.wait_for(made_after, PATIENCE_S) == (0 if halted else 25)
         task.cancel()
 
 
@@ -80,7 +81,7 @@ async def test_no_block_is_executed_during_listing_even_if_the_requester_disconn
 
     def list_waiting():
         begun.set()
-        go_on.wait(30)
+        go_on.wait(PATIENCE_S)
         more = next(slices, None)
         if more is None:
             raise StoreUnavailable("disk is full")
@@ -96,9 +97,9 @@ async def test_no_block_is_executed_during_listing_even_if_the_requester_disconn
         await asyncio.wait([impatient])
         assert (applying.executing.locked(), patient.done()) == (True, False)
         go_on.set()
-        await asyncio.wait_for(patient, 30)
+        await asyncio.wait_for(patient, PATIENCE_S)
         assert list(slices) == []
         # A disk that refuses keeps nobody waiting, and ends nothing.
-        await asyncio.wait_for(applying.list_waiting(), 30)
+        await asyncio.wait_for(applying.list_waiting(), PATIENCE_S)
         assert not listing.done()
         listing.cancel()

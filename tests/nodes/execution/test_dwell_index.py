@@ -7,7 +7,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from click.testing import CliRunner
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -18,11 +17,11 @@ from comity.ledger.statement import parse_statement
 from comity.ledger.store.interface import MemoryStore
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body
 from comity.ledger.tlog.note import Note, format_note
-from comity.nodes.cli import comity
 from comity.nodes.execution import dwell_index as dwell_rows
 from comity.nodes.execution.dwell_index import TooManyIntervals, complete_blocks, measured_in
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.provisioning.rehearsal_network import policy_text
+from tests.commands import run_command
 from tests.nodes.execution.log_index_support import MRNS, WORLD, Ledger, plan
 
 OTHER_POST = {"exit_post": "KZ/DOSTYK@45250000,82480000"}
@@ -213,27 +212,23 @@ def archive(tmp_path: Path) -> tuple[Ledger, Path, Path]:
     return ledger, tmp_path / "archive", tmp_path / "policy"
 
 
-def run(*arguments: object) -> Any:
-    return CliRunner().invoke(comity, [str(argument) for argument in arguments])
-
-
 def test_the_command_gives_the_bytes_that_a_validator_gives(archive: tuple[Ledger, Path, Path]) -> None:
     ledger, directory, policy = archive
     for size in (ledger.chain.size, ledger.chain.size - 4):
-        result = run("dwell", directory, "--policy", policy, "--json", "--size", size)
+        result = run_command("dwell", directory, "--policy", policy, "--json", "--size", size)
         assert result.exit_code == EXIT_OK
         assert result.stdout_bytes == kept(ledger, size).replace(b'"o"', b'"comity.example/test"') + b"\n"
-    result = run("dwell", directory, "--policy", policy, "--json", "--utc-offset-min", 300)
+    result = run_command("dwell", directory, "--policy", policy, "--json", "--utc-offset-min", 300)
     assert (
         result.stdout_bytes
         == kept(ledger, ledger.chain.size, "", 300).replace(b'"o"', b'"comity.example/test"') + b"\n"
     )
-    assert "(UTC+5:00 days)" in run("dwell", directory, "--policy", policy, "--utc-offset-min", 300).stdout
-    shown = run("dwell", directory, "--policy", policy, "--post", "CNBKT")
+    assert "(UTC+5:00 days)" in run_command("dwell", directory, "--policy", policy, "--utc-offset-min", 300).stdout
+    shown = run_command("dwell", directory, "--policy", policy, "--post", "CNBKT")
     assert "CNBKT                destination  answer     all" in shown.stdout
     assert "1.000 s" in shown.stdout
     assert "KZ/" not in shown.stdout
-    empty = run("dwell", directory, "--policy", policy, "--from", "2020-01-01", "--to", "2020-01-31")
+    empty = run_command("dwell", directory, "--policy", policy, "--from", "2020-01-01", "--to", "2020-01-31")
     assert "no interval ended on these days" in empty.stdout
 
 
@@ -252,7 +247,7 @@ def test_the_command_explains_usage_errors(
     archive: tuple[Ledger, Path, Path], arguments: list[str], status: int, says: str
 ) -> None:
     _, directory, policy = archive
-    result = run("dwell", directory, "--policy", policy, *arguments)
+    result = run_command("dwell", directory, "--policy", policy, *arguments)
     assert (result.exit_code, says in result.output) == (status, True), result.output
 
 
@@ -260,16 +255,16 @@ def test_nothing_is_shown_for_an_archive_that_differs_from_what_was_cosigned(
     archive: tuple[Ledger, Path, Path],
 ) -> None:
     _, directory, policy = archive
-    assert run("dwell", directory / "none", "--policy", policy).exit_code == EXIT_UNAVAILABLE
+    assert run_command("dwell", directory / "none", "--policy", policy).exit_code == EXIT_UNAVAILABLE
     (bundle,) = (directory / "tile/entries").rglob("000.p/*")
     data = bundle.read_bytes()
     at = data.index(b"CNBKT")
     bundle.write_bytes(data[:at] + b"CNTCS" + data[at + 5 :])
-    result = run("dwell", directory, "--policy", policy)
+    result = run_command("dwell", directory, "--policy", policy)
     assert (result.exit_code, result.stdout) == (EXIT_FAILED, "")
     assert "the entries hash to" in result.output
     (directory / "checkpoint").write_bytes(b"not one")
-    assert run("dwell", directory, "--policy", policy).exit_code == EXIT_FAILED
+    assert run_command("dwell", directory, "--policy", policy).exit_code == EXIT_FAILED
 
 
 def test_the_metrics_have_each_interval_when_it_ends() -> None:

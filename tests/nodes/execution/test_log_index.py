@@ -20,6 +20,7 @@ from comity.nodes.execution import log_index
 from comity.nodes.execution.log_index import AT, MENTION, PREFIX, IndexIncomplete, LogIndex, build_index
 from comity.nodes.ordering.blocks import encode_block
 from tests.nodes.execution.log_index_support import MRNS, OTHER_UCR, UCR, WORLD, Ledger, plan
+from tests.waiting import until
 
 BOX, OTHER_BOX = "CSQU3054383", "CBHU3202732"
 
@@ -387,9 +388,7 @@ async def test_a_running_validator_builds_its_index_between_blocks_and_then_exec
         return loop.run_in_executor(None, catch_up)
 
     task = asyncio.create_task(build_index(index, executing, in_thread))
-    async with asyncio.timeout(10):
-        while not index.complete:  # noqa: ASYNC110
-            await asyncio.sleep(0.005)
+    await until(lambda: index.complete)
     assert not task.done()
     assert slices > 5
     assert ledger.rows() == live

@@ -31,6 +31,7 @@ from comity.nodes.execution.signature_process import (
 )
 from comity.nodes.metrics import Metrics
 from tests.nodes.world import World
+from tests.waiting import PATIENCE_S
 
 WORLD = World()
 KEY = WORLD.registrars["kz-kgd"].public
@@ -51,7 +52,7 @@ def done(checked: CheckedStatement) -> CheckedStatement:
     look.
     """
     if checked.future is not None:
-        checked.future.result(120)
+        checked.future.result(PATIENCE_S)
     return checked
 
 
@@ -204,7 +205,7 @@ def test_the_helper_exits_when_its_input_ends(process: SignatureCheckProcess) ->
     assert other is not None
     assert other.stdin is not None
     other.stdin.close()
-    assert other.wait(timeout=30) == 0
+    assert other.wait(timeout=PATIENCE_S) == 0
 
 
 def test_a_stopped_helper_is_not_restarted() -> None:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
-
 import pytest
 
 from comity.contracts.declaration.record import declaration_key, decode_declaration
@@ -21,6 +19,7 @@ from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.contracts import corridor as c
 from tests.contracts import stages
 from tests.nodes.attesters import NAMES, Network
+from tests.waiting import until
 
 
 @pytest.fixture(autouse=True)
@@ -158,12 +157,12 @@ async def asked(network: Network, query: peer_pb2.AttestationQuery, times: int =
     for number in range(times):
         query.number = number
         network.nodes["cn-gacc-1"].attesting.take("kz-kgd-1", peer_pb2.Envelope(attestation_query=query))
-    for _ in range(100):
-        answers = [envelope for _, to, envelope in network.sent if to == "kz-kgd-1"]
-        if len(answers) == times:
-            return answers[-1].attestation_answer
-        await asyncio.sleep(0.01)
-    raise AssertionError("no answer")
+
+    def answers():
+        return [envelope for _, to, envelope in network.sent if to == "kz-kgd-1"]
+
+    await until(lambda: len(answers()) == times)
+    return answers()[-1].attestation_answer
 
 
 async def test_a_root_is_not_signed_unless_it_is_final_ours_and_ends_a_block() -> None:

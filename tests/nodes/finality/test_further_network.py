@@ -13,13 +13,11 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner
 
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.tlog.agreed_cosigners import parse_agreed, with_agreed
 from comity.ledger.tlog.note import NoteSignature, parse_note, parse_vkey
 from comity.ledger.tlog.policy import parse_policy
-from comity.nodes.cli import comity
 from comity.nodes.config import ConfigError, load_validator_config
 from comity.nodes.exit_status import EXIT_USAGE
 from comity.nodes.finality.extra_cosignature_exchange import ExtraCosignatureExchange
@@ -29,8 +27,10 @@ from comity.nodes.membership.identity import ValidatorIdentity, load_identity
 from comity.nodes.proto import peer_pb2
 from comity.nodes.provisioning.rehearsal_network import init_network
 from comity.nodes.transport import codec as wire
+from tests.commands import run_command
 from tests.ledger.toy import World
 from tests.nodes.finality.extra_cosignatures_support import URL, HonestWitness, finalise, further_policy, keys_of
+from tests.waiting import PATIENCE_S
 
 NAMES = ("kz-kgd-1", "kz-kgd-2", "cn-gacc-1")
 
@@ -54,7 +54,7 @@ def prepared(
 ) -> ValidatorIdentity:
     """Follow what the command says, and start as the validator does."""
     config = folder / "validator.toml"
-    made = CliRunner().invoke(comity, ["validator", "ml-dsa-key", str(config), "--json"])
+    made = run_command("validator", "ml-dsa-key", str(config), "--json")
     assert made.exit_code == 0, made.output
     vkey = json.loads(made.stdout)["vkey"]
     assert parse_vkey(vkey).name == "kz-kgd-1"
@@ -93,7 +93,7 @@ def test_a_key_made_by_the_command_is_read_and_guarded(folder: Path) -> None:
 def test_a_national_key_can_be_added_next_to_the_first(folder: Path, alg: str, name: str) -> None:
     prepared(folder)
     config = folder / "validator.toml"
-    made = CliRunner().invoke(comity, ["validator", "further-key", str(config), "--alg", alg])
+    made = run_command("validator", "further-key", str(config), "--alg", alg)
     assert made.exit_code == 0, made.output
     config.write_text(config.read_text().replace("[keys]", f'[keys]\n{alg} = "{alg}.key"'))
     with pytest.raises(ConfigError, match=f"with the vkey of .*{alg}.key"):
@@ -129,7 +129,7 @@ async def test_a_peer_that_sends_invalid_lines_is_reported(world: World) -> None
 def test_an_existing_key_is_never_overwritten(folder: Path) -> None:
     prepared(folder)
     before = (folder / "ml-dsa.key").read_bytes()
-    again = CliRunner().invoke(comity, ["validator", "ml-dsa-key", str(folder / "validator.toml")])
+    again = run_command("validator", "ml-dsa-key", str(folder / "validator.toml"))
     assert again.exit_code == EXIT_USAGE
     assert "exists already" in again.output
     assert (folder / "ml-dsa.key").read_bytes() == before
@@ -366,7 +366,7 @@ async def test_a_witness_that_never_finishes_its_response_delays_no_round_and_is
 
     def never(draft: CosignatureDraft) -> tuple[NoteSignature, ...]:
         asked.append(draft.checkpoint.size)
-        ends.wait(30)
+        ends.wait(PATIENCE_S)
         raise WitnessRequestFailed("ended")
 
     def begin(*moment: float) -> CosignatureDraft | None:
@@ -380,7 +380,7 @@ async def test_a_witness_that_never_finishes_its_response_delays_no_round_and_is
     monkeypatch.setattr("comity.nodes.finality.extra_cosignature_exchange.POLL_S", 0.01)
     running = asyncio.create_task(exchange.run())
     try:
-        await asyncio.wait_for(three.wait(), 20)
+        await asyncio.wait_for(three.wait(), PATIENCE_S)
         assert len(asked) == 1
         asking = list(exchange._requests.values())
         running.cancel()
@@ -425,7 +425,7 @@ def test_a_complete_response_is_read_from_a_witness_that_leaves_the_connection_o
             connection.recv(65_536)
             connection.sendall(b"HTTP/1.1 409 Conflict\r\nContent-Type: text/x.tlog.size\r\nContent-Length: 3\r\n\r\n1")
             connection.sendall(b"2\n")
-            stopped.wait(30)
+            stopped.wait(PATIENCE_S)
 
     with socket.create_server(("127.0.0.1", 0)) as server:
         witness = threading.Thread(target=answer, args=(server,))

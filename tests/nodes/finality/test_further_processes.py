@@ -29,12 +29,14 @@ from comity.ledger.tlog.note import COSIGNATURE_V1, Note, format_note, format_vk
 from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.config import load_validator_config
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
+from tests.commands import run_command
 from tests.docs.documented_commands_support import documented_commands
 from tests.interop import go
 from tests.interop.witness_support import HERE, VKEY, signer_key
-from tests.nodes.cli_support import run, run_light
+from tests.nodes.cli_support import run_light
 from tests.nodes.finality.extra_cosignatures_support import THIRD, URL, HonestWitness
 from tests.nodes.network import Processes, Signer, all_final, gateway_of, make_network, until, wait_ready
+from tests.waiting import PATIENCE_S
 
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
 
@@ -153,7 +155,7 @@ def blocks_of_the_page() -> tuple[str, str]:
 
 
 def done(*arguments: str | Path, status: int = 0) -> Result:
-    result = run(*arguments)
+    result = run_command(*arguments)
     assert result.exit_code == status, (arguments, result.output)
     return result
 
@@ -295,12 +297,12 @@ async def test_what_both_sides_their_ml_dsa_keys_and_a_witness_signed_verifies_a
         whole = proof.read_bytes()
         for what, note in tampered(border, note_of(whole)).items():
             proof.write_bytes(whole.replace(note_of(whole), note))
-            refused = run("verify", proof, "--policy", border.policies["cn-gacc"])
+            refused = run_command("verify", proof, "--policy", border.policies["cn-gacc"])
             assert refused.exit_code == EXIT_FAILED, (what, refused.output)
-            plain = run("verify", proof, "--policy", border.network.authorities[1].policy)
+            plain = run_command("verify", proof, "--policy", border.network.authorities[1].policy)
             assert plain.exit_code == EXIT_OK, "who does not know the keys ignores their lines"
         plain_proof = border.prove(first, gateways["kz-kgd"])
-        assert run("verify", plain_proof, "--policy", border.policies["kz-kgd"]).exit_code == EXIT_FAILED
+        assert run_command("verify", plain_proof, "--policy", border.policies["kz-kgd"]).exit_code == EXIT_FAILED
         _archives(border, gateways)
         await _without_the_witness(border, gateways)
 
@@ -335,7 +337,7 @@ def _archives(border: Border, gateways: dict[str, str]) -> None:
     note = (archive / "checkpoint").read_bytes()
     for what, changed in tampered(border, note).items():
         (archive / "checkpoint").write_bytes(changed)
-        refused = run("audit", archive, "--policy", policy, "--jobs", "1")
+        refused = run_command("audit", archive, "--policy", policy, "--jobs", "1")
         assert refused.exit_code == EXIT_FAILED, (what, refused.output)
 
 
@@ -356,7 +358,7 @@ async def _without_the_witness(border: Border, gateways: dict[str, str]) -> None
     border.prove(second, url, "--further", status=EXIT_UNAVAILABLE)
 
     async def shown() -> bool:
-        said = run("status", "--gateway", url).stdout
+        said = run_command("status", "--gateway", url).stdout
         return f"w1: has cosigned {found['w1']['size']} of {size}: cannot be reached" in said
 
     await until(shown, what="the status says it in words")
@@ -367,7 +369,7 @@ async def _without_the_witness(border: Border, gateways: dict[str, str]) -> None
     assert metrics["comity_further_lag_seconds"] > 0
     assert [metrics[f'comity_further_trouble{{cosigner="{name}"}}'] for name in (*BY.values(), "w1")] == [0, 0, 1]
     plain = border.prove(second, url)
-    assert run("verify", plain, "--policy", border.network.authorities[0].policy).exit_code == EXIT_OK
+    assert run_command("verify", plain, "--policy", border.network.authorities[0].policy).exit_code == EXIT_OK
     border.witness.start(border.log_vkey())
     for authority, gateway in gateways.items():
         proof = border.prove(second, gateway, "--further", "--wait", "60")
@@ -378,7 +380,7 @@ async def _without_the_witness(border: Border, gateways: dict[str, str]) -> None
     assert metrics["comity_further_lag_seconds"] == 0
 
     async def quiet() -> bool:
-        said = run("status", "--gateway", url).stdout
+        said = run_command("status", "--gateway", url).stdout
         return "has cosigned" not in said and "extra cosignatures: " in said
 
     await until(quiet, what="nobody is behind")
@@ -387,7 +389,7 @@ async def _without_the_witness(border: Border, gateways: dict[str, str]) -> None
 async def metrics_of(border: Border) -> dict[str, float]:
     """What the Kazakh validator tells Prometheus, by name and labels."""
     address = load_validator_config(border.processes.validator(KZ).config).http_address
-    async with httpx.AsyncClient() as http:
+    async with httpx.AsyncClient(timeout=PATIENCE_S) as http:
         text = (await http.get(f"http://{address}/metrics")).text
     lines = (line.rpartition(" ") for line in text.splitlines() if not line.startswith("#"))
     return {name: float(value) for name, _, value in lines}
@@ -395,6 +397,6 @@ async def metrics_of(border: Border) -> dict[str, float]:
 
 async def cosigners(url: str) -> dict[str, dict[str, Any]]:
     """What the gateway says of each further cosigner, by its name in the policy."""
-    async with httpx.AsyncClient(base_url=url) as http:
+    async with httpx.AsyncClient(base_url=url, timeout=PATIENCE_S) as http:
         document = (await http.get("/v1/further")).json()
     return {each["name"]: each for each in document["cosigners"]}

@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from click.testing import CliRunner
 
 from comity.api.client.http import AsyncClient, ProblemError, Retry, TokenSigner
 from comity.contracts.proofs.crossing_pass import parse_pass
@@ -18,7 +17,7 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement, sign_statement
 from comity.ledger.tlog.proof_check import Verdict
 from comity.ledger.tlog.receipt import parse_receipt
-from comity.nodes.cli import comity as command_line
+from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.docs.documented_commands_support import documented_commands
 from tests.nodes.network import Client, Processes, all_final, gateway_of, running
@@ -151,7 +150,7 @@ def _follow_the_page(directory: Path, cast: Cast, url: str, statements: list[Sta
     assert len(commands) == 7
     for words in commands:
         arguments = [here.get(word, str(directory / word) if "." in word else word) for word in words[1:]]
-        result = CliRunner().invoke(command_line, arguments)
+        result = run_command(*arguments)
         assert result.exit_code == 0, (arguments, result.output)
     assert (directory / "truck.svg").read_bytes().startswith(b"<?xml")
 

@@ -14,6 +14,7 @@ from comity.nodes.intake.pending import TemporaryRefusal
 from comity.nodes.intake.rejection_limits import RejectionLimits
 from comity.nodes.intake.submissions import SubmissionHandler
 from comity.nodes.metrics import Metrics
+from tests.waiting import PATIENCE_S
 
 
 class Asked:
@@ -44,7 +45,7 @@ async def answers_of(
     async def requests() -> AsyncIterator[validator_pb2.SubmitRequest]:
         yield validator_pb2.SubmitRequest(items=items)
 
-    async with asyncio.timeout(60):
+    async with asyncio.timeout(PATIENCE_S):
         stream = submissions.stream(requests())
         results: list[validator_pb2.Result] = []
         while (reply := await stream.next()) is not None:

@@ -14,6 +14,7 @@ from comity.nodes.intake.rejection_limits import REJECTIONS_MAX, RejectionLimits
 from tests.contracts import corridor as c
 from tests.nodes.network import Signer, gateway_of, make_network, wait_ready
 from tests.nodes.world import HandClock
+from tests.waiting import PATIENCE_S
 
 DECLARANT, TRUCK, SYSTEM = "kz/declarant/agro", "kz/truck/t-001", "kz-kgd/system"
 
@@ -87,7 +88,7 @@ async def test_a_network_answers_429_once_the_budget_is_spent_whatever_others_fo
     processes.start()
     try:
         await wait_ready(processes.network, [each.name for each in processes.network.validators])
-        async with gateway_of(processes, "kz-kgd") as url, httpx.AsyncClient(base_url=url, timeout=60) as http:
+        async with gateway_of(processes, "kz-kgd") as url, httpx.AsyncClient(base_url=url, timeout=PATIENCE_S) as http:
 
             async def post(signed):
                 headers = {"content-type": "application/cose"}

@@ -17,10 +17,15 @@ from comity.nodes.ordering.blocks import Block, decode_block
 from comity.nodes.ordering.raft_ordering import NotLeading
 from comity.nodes.proto import peer_pb2
 from tests.nodes.world import HandClock
+from tests.waiting import PATIENCE_MS
 
 NOW_MS = 1_800_000_000_000
 QUICK = Tuning(
-    block_interval_ms=1, block_interval_max_ms=1, order_timeout_ms=60_000, block_max_statements=5, blocks_in_flight=2
+    block_interval_ms=1,
+    block_interval_max_ms=1,
+    order_timeout_ms=PATIENCE_MS,
+    block_max_statements=5,
+    blocks_in_flight=2,
 )
 # Only where a test waits for the time-out: elsewhere a busy machine would bring it about.
 IMPATIENT = dataclasses.replace(QUICK, order_timeout_ms=100)

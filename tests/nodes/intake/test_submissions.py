@@ -19,6 +19,7 @@ from comity.nodes.intake.submissions import SubmissionHandler
 from comity.nodes.ordering.read_index import ReadNotConfirmed
 from tests.nodes.intake.submissions_support import Asked, answers_of
 from tests.nodes.world import HandClock, World
+from tests.waiting import PATIENCE_S
 
 
 def position(key: PrivateKey, truck: str = "kz/truck/t-1") -> Statement:
@@ -77,7 +78,7 @@ async def test_a_stopping_validator_cancels_its_retries(monkeypatch: pytest.Monk
     faults: list[dict[str, Any]] = []
     loop.set_exception_handler(lambda _, context: faults.append(context))
     stream = submissions.stream(requests())
-    async with asyncio.timeout(60):
+    async with asyncio.timeout(PATIENCE_S):
         await looked.wait()
     await asyncio.sleep(0.02)
     submissions.close()
@@ -106,7 +107,7 @@ async def test_only_an_internal_fault_is_logged_as_an_error(request_: Any, said:
                 raise request_
             yield request_
 
-        async with asyncio.timeout(60):
+        async with asyncio.timeout(PATIENCE_S):
             stream = submissions.stream(requests())
             assert await stream.next() is None
     checks.close()

@@ -14,7 +14,8 @@ from comity.ledger.tlog.signed_changes import sign_change
 from comity.nodes.config import load_validator_config
 from comity.nodes.provisioning.new_validator import NewValidator, ValidatorAddresses, make_new_validator
 from comity.nodes.provisioning.rehearsal_network import NetworkValidator, free_ports
-from tests.nodes.network import PATIENCE_S, Client, Processes, until
+from tests.nodes.network import Client, Processes, until
+from tests.waiting import PATIENCE_S
 
 
 def three_ports() -> tuple[int, int, int]:
@@ -66,7 +67,9 @@ class Operators:
 
     async def submit(self, name: str, note: bytes) -> Any:
         async with Client(self.processes.network, name) as client:
-            return await client.stub.ChangeMembership(validator_pb2.MembershipSubmission(change=note), timeout=15)
+            return await client.stub.ChangeMembership(
+                validator_pb2.MembershipSubmission(change=note), timeout=PATIENCE_S
+            )
 
     async def change(self, name: str, *steps: Step, timeout_s: float = PATIENCE_S) -> None:
         """Hand a change in until it is committed, as the command does."""
@@ -89,7 +92,7 @@ class Operators:
 
     async def membership(self, name: str) -> Any:
         async with Client(self.processes.network, name) as client:
-            return await client.stub.GetMembership(validator_pb2.MembershipQuery(), timeout=5)
+            return await client.stub.GetMembership(validator_pb2.MembershipQuery(), timeout=PATIENCE_S)
 
 
 def promote(name: str) -> Step:

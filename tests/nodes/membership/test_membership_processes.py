@@ -17,6 +17,7 @@ from comity.ledger.tlog.proof_check import check_proof
 from comity.nodes.validator import EXIT_REMOVED
 from tests.nodes.membership.operators import Operators, promote, remove
 from tests.nodes.network import Client, Processes, Signer, all_final, gateway_of, running, until, wait_ready
+from tests.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 
@@ -25,11 +26,11 @@ async def check_that_it_serves(processes: Processes, name: str, *, final: Statem
     """Proofs that hold, and reads that have all that was committed."""
     policy = next(path for path in sorted((processes.network.directory / "policy").iterdir()))
     async with Client(processes.network, name) as client:
-        proof = await client.stub.GetProof(validator_pb2.StatementQuery(id=final.id), timeout=5)
+        proof = await client.stub.GetProof(validator_pb2.StatementQuery(id=final.id), timeout=PATIENCE_S)
         assert proof.statement == final.raw
         assert check_proof(policy.read_bytes(), proof.proof, final.raw).holds
         query = validator_pb2.StatementQuery(id=committed.id, linearizable=True)
-        assert (await client.stub.GetStatement(query, timeout=10)).found
+        assert (await client.stub.GetStatement(query, timeout=PATIENCE_S)).found
 
 
 async def test_a_newcomer_observes_then_votes_then_exits_with_a_message(tmp_path: Path) -> None:
@@ -65,7 +66,7 @@ async def test_a_newcomer_observes_then_votes_then_exits_with_a_message(tmp_path
         processes.start("kz-kgd-1")
         await wait_ready(processes.network, ["kz-kgd-1"])
         await operators.change("kz-kgd-1", remove("kz-kgd-3"))
-        assert processes.running.pop("kz-kgd-3").wait(15) == EXIT_REMOVED
+        assert processes.running.pop("kz-kgd-3").wait(PATIENCE_S) == EXIT_REMOVED
         assert any("was removed by membership change 3" in str(event) for event in processes.events("kz-kgd-3"))
 
 
@@ -130,7 +131,7 @@ async def test_a_linearizable_read_over_http_has_what_was_just_acknowledged_else
             authority = next(each for each in network.authorities if each.name == "cn-gacc")
             key = PrivateKey.from_pem(authority.key("registrar").read_bytes())
             token = TokenSigner(key, participant="cn-gacc/registrar", origin=network.origin)
-            async with httpx.AsyncClient(base_url=url, timeout=20) as http:
+            async with httpx.AsyncClient(base_url=url, timeout=PATIENCE_S) as http:
 
                 async def read(path: str, consistency: str) -> httpx.Response:
                     headers = {"authorization": f"Bearer {token.token()}"}

@@ -25,6 +25,7 @@ from comity.ledger.tlog.membership import Role
 from comity.nodes.validator import EXIT_REMOVED
 from tests.nodes.membership.operators import Operators, demote, promote, remove
 from tests.nodes.network import Client, Processes, Signer, all_final, gateway_of, running, until, wait_ready
+from tests.waiting import PATIENCE_S, scaled
 
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
 
@@ -48,7 +49,7 @@ class Load:
     async def _taken(self, statement: Statement, number: int) -> bool:
         name = self.names[(number + len(self.accepted)) % len(self.names)]
         try:
-            async with Client(self.processes.network, name) as client, asyncio.timeout(10):
+            async with Client(self.processes.network, name) as client, asyncio.timeout(scaled(10)):
                 return bool((await client.submit([statement.raw]))[0].HasField("accepted"))
         except (grpc.aio.AioRpcError, TimeoutError):
             return False
@@ -104,7 +105,7 @@ async def check_everybody(operators: Operators, names: Iterable[str], statements
 
 
 def exit_status(processes: Processes, name: str) -> int:
-    return processes.running.pop(name).wait(20)
+    return processes.running.pop(name).wait(PATIENCE_S)
 
 
 async def join(operators: Operators, name: str, like: str, through: str) -> None:
@@ -117,7 +118,7 @@ async def join(operators: Operators, name: str, like: str, through: str) -> None
 
 def comity(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
     command = [sys.executable, "-m", "comity.nodes.cli", *map(str, arguments)]
-    return subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+    return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
 
 
 async def check_archive(operators: Operators, directory: Path, altered: str) -> None:

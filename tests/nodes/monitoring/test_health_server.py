@@ -8,6 +8,7 @@ import pytest
 
 from comity.nodes.config import Address
 from comity.nodes.monitoring.health_server import HealthServer
+from tests.waiting import PATIENCE_S
 
 
 @pytest.fixture
@@ -25,7 +26,7 @@ async def port(unused_tcp_port: int) -> int:
 async def ask(port: int, request: bytes) -> bytes:
     reader, writer = await asyncio.open_connection("127.0.0.1", port)
     writer.write(request)
-    answer = await asyncio.wait_for(reader.read(), 5)
+    answer = await asyncio.wait_for(reader.read(), PATIENCE_S)
     writer.close()
     return answer
 

@@ -25,6 +25,7 @@ from comity.nodes.membership.identity import load_identity
 from comity.nodes.provisioning.rehearsal_network import init_network
 from comity.nodes.validator import Validator
 from tests.nodes.network import AUTHORITIES, ORIGIN, Signer, until
+from tests.waiting import PATIENCE_S
 
 ROOT = Path(__file__).resolve().parents[3]
 
@@ -141,9 +142,9 @@ def test_the_page_has_a_collector_that_shows_each_span_at_its_endpoint() -> None
     thread.start()
     url = f"http://127.0.0.1:{server.server_port}/v1/traces"
     request = urllib.request.Request(url, sent.SerializeToString(), method="POST")
-    with urllib.request.urlopen(request, timeout=60) as answer:
+    with urllib.request.urlopen(request, timeout=PATIENCE_S) as answer:
         assert answer.status == 200
-    thread.join(60)
+    thread.join(PATIENCE_S)
     server.server_close()
     assert shown == ["000102030405060708090a0b0c0d0e0f       2.5 ms  kz-kgd-1: ordered"]
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator, Callable, Iterator, Mapping
+from collections.abc import AsyncIterator, Iterator, Mapping
 from functools import partial
 
 from comity.consensus import (
@@ -17,16 +17,9 @@ from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.proto import peer_pb2
 from tests.nodes.world import HandClock
+from tests.waiting import PATIENCE_S, until
 
 CLOCK = HandClock(1_795_000_000_000)
-
-
-async def until(condition: Callable[[], object]) -> None:
-    for _ in range(1000):
-        if condition():
-            return
-        await asyncio.sleep(0.005)
-    raise TimeoutError
 
 
 class Disk(MemoryStore):
@@ -92,7 +85,7 @@ async def group(membership: Membership, disks: dict[str, Disk], applied: int = 0
 async def taken(node: RaftOrdering, count: int, after: int = 0) -> list[bytes]:
     """Return the next payloads, skipping the entries that open a term."""
     payloads: list[bytes] = []
-    async with asyncio.timeout(60):
+    async with asyncio.timeout(PATIENCE_S):
         while len(payloads) < count:
             for index, payload in await node.take(after):
                 assert index == after + 1

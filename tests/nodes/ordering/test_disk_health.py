@@ -18,6 +18,7 @@ from comity.nodes.metrics import Metrics
 from comity.nodes.ordering.disk_health import SLOW_SYNC_S, STUCK_S, TRANSFER_INTERVAL_S, DiskHealth
 from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.ordering.raft_store import RaftStore
+from tests.waiting import PATIENCE_S
 
 
 class HandClock(SystemClock):
@@ -85,7 +86,7 @@ class SlowDisk(MemoryStore):
 
     def write(self, batch: Mapping[bytes, bytes | None], sync: bool = True) -> None:
         if not self.gate.is_set() and threading.current_thread() is not threading.main_thread():
-            self.gate.wait(20)
+            self.gate.wait(PATIENCE_S)
         super().write(batch, sync)
         self.syncs += sync
         self.entries += sum(key.startswith(b"e") for key in batch)
@@ -108,7 +109,7 @@ async def ordering_over(disk: SlowDisk) -> RaftOrdering:
 
 
 async def committed(ordering: RaftOrdering, index: int) -> None:
-    async with asyncio.timeout(20):
+    async with asyncio.timeout(PATIENCE_S):
         after = 0
         while after < index:
             after = (await ordering.take(after))[-1][0]

@@ -33,7 +33,8 @@ from comity.nodes.ordering.blocks import block_proposer, block_time_ms, encode_b
 from comity.nodes.ordering.raft_ordering import NotLeading, RaftOrdering
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.proto import peer_pb2
-from tests.nodes.ordering.raft_ordering_support import CLOCK, Disk, Group, group, taken, until
+from tests.nodes.ordering.raft_ordering_support import CLOCK, Disk, Group, group, taken
+from tests.waiting import PATIENCE_S, until
 
 ALONE = Membership(Configuration({"a-1": "a"}))
 PAIR = Membership(Configuration({"a-1": "a", "b-1": "b"}))
@@ -155,7 +156,7 @@ async def test_the_ready_loop_exits_if_its_ticker_fails(monkeypatch: pytest.Monk
     run = asyncio.create_task(Group(ALONE, {"a-1": Disk()}).nodes["a-1"].run())
     monkeypatch.setattr(RawNode, "tick", tick)
     with pytest.raises(UnknownDurableState):
-        async with asyncio.timeout(10):
+        async with asyncio.timeout(PATIENCE_S):
             await run
 
 

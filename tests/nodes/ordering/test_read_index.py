@@ -15,7 +15,8 @@ from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.ordering.read_index import ReadBarrier, ReadNotConfirmed, read_consistently
 from comity.nodes.proto import peer_pb2
 from comity.nodes.transport import codec as wire
-from tests.nodes.ordering.raft_ordering_support import CLOCK, Disk, Group, group, taken, until
+from tests.nodes.ordering.raft_ordering_support import CLOCK, Disk, Group, group, taken
+from tests.waiting import PATIENCE_S, until
 
 FOUR = Membership(Configuration({"a-1": "a", "a-2": "a", "b-1": "b", "b-2": "b"}))
 
@@ -69,7 +70,7 @@ async def test_a_partitioned_leader_returns_no_stale_state_while_another_commits
                     return await reads_of(old).confirm()
                 await asyncio.sleep(0.01)
 
-        async with asyncio.timeout(20):
+        async with asyncio.timeout(PATIENCE_S):
             assert await confirmed() >= index
 
 
@@ -94,7 +95,7 @@ async def test_a_node_waiting_for_its_disk_drops_reads_instead_of_queueing_them(
                     await reads_of(node).confirm()
         assert not any(each.type is MessageType.READ_INDEX for each in node._node._raft.outbox)
         stores[name].full = False
-        async with asyncio.timeout(20):
+        async with asyncio.timeout(PATIENCE_S):
             await reads_of(node).settle()
 
 
@@ -132,7 +133,7 @@ async def test_a_restarted_validator_reports_missed_blocks_until_it_has_caught_u
         assert not settling.done()
         executed[0] = 1 << 60
         reads.advanced()
-        async with asyncio.timeout(60):
+        async with asyncio.timeout(PATIENCE_S):
             await settling
         assert not reads.missed
 

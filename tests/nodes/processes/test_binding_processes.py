@@ -6,7 +6,6 @@ from dataclasses import replace
 
 import httpx
 import pytest
-from click.testing import CliRunner
 
 from comity.api.client.http import Client
 from comity.api.tokens import sign_token
@@ -14,15 +13,14 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.trust import TrustFile
-from comity.nodes.cli import comity
+from tests.commands import run_command
 from tests.nodes.network import ORIGIN, gateway_of, running
 from tests.nodes.two_ledgers import KINDS, REGISTRAR, signed
+from tests.waiting import PATIENCE_S
 
 
 def run(*words, exits=0):
-    result = CliRunner().invoke(comity, [str(word) for word in words], catch_exceptions=False)
-    assert result.exit_code == exits, (words, result.output)
-    return result
+    return run_command(*words, status=exits)
 
 
 def replay(url, network, folder):
@@ -39,7 +37,9 @@ def replay(url, network, folder):
             return {each.code for each in client.submit_many([signed(key, ledger, kind).raw for kind in KINDS])}
 
     def read(token):
-        return httpx.get(f"{url}/v1/participants/{REGISTRAR}", headers={"authorization": f"Bearer {token}"})
+        return httpx.get(
+            f"{url}/v1/participants/{REGISTRAR}", headers={"authorization": f"Bearer {token}"}, timeout=PATIENCE_S
+        )
 
     def token(ledger, now_s):
         return sign_token(key, issuer=REGISTRAR, origin=ORIGIN, now_s=now_s, genesis_sha256=ledger)

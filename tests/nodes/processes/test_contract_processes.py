@@ -7,7 +7,6 @@ import time
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner
 
 from comity.api.client.http import NotFound, RejectedStatement
 from comity.api.problems import problem_from_rejection
@@ -15,10 +14,10 @@ from comity.contracts.replay import ContractReplay
 from comity.ledger.archive.export import export_archive
 from comity.ledger.audit.run import audit_archive
 from comity.ledger.tlog.entry import Genesis
-from comity.nodes.cli import comity
 from comity.nodes.cli.connection import rejection_advice
 from comity.nodes.config import ConfigError
 from comity.nodes.provisioning.rehearsal_network import Network, contracts_of, newest_contracts
+from tests.commands import run_command
 from tests.docs.documented_commands_support import ROOT, documented_commands
 from tests.nodes.network import gateway_of, running
 from tests.nodes.people_support import DECLARANT, People
@@ -83,11 +82,11 @@ def test_the_command_of_the_page_makes_a_network_that_has_the_contract(
     monkeypatch.chdir(tmp_path)
     commands = documented_commands(ROOT / "docs" / "writing-a-contract.md")
     assert [command[:3] for command in commands] == [["comity", "network", "init"]]
-    done = CliRunner().invoke(comity, commands[0][1:])
+    done = run_command(*commands[0][1:])
     assert done.exit_code == 0, done.output
     genesis = Genesis.decode((tmp_path / "border" / "genesis.cbor").read_bytes())
     assert genesis.contracts == {**newest_contracts(), "phytosanitary": 1}
-    refused = CliRunner().invoke(comity, ["network", "init", "other", "--contract", "weather"])
+    refused = run_command("network", "init", "other", "--contract", "weather")
     assert refused.exit_code == 2
     assert "expected one of registry:1" in refused.output
 

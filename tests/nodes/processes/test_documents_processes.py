@@ -5,18 +5,17 @@ from __future__ import annotations
 import asyncio
 import json
 import random
-import time
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner
 
 from comity.api.client.http import Client, TokenSigner
 from comity.ledger.algorithms import PrivateKey
-from comity.nodes.cli import comity
 from comity.nodes.cli.files.envelope import json_view
+from tests.commands import run_command
 from tests.contracts.declaration.v3.samples import wheat
 from tests.nodes.network import gateway_of, running
+from tests.waiting import wait_until
 
 UCR = "KZ26/000412"
 PDF = b"%PDF-1.7\n" + random.Random(1).randbytes(700_000) + b"\n%%EOF\n"
@@ -25,8 +24,7 @@ POLICY = ("--policy", "border/policy/kz-kgd.policy")
 
 
 def run(*arguments, status=0):
-    result = CliRunner().invoke(comity, list(arguments))
-    assert result.exit_code == status, (arguments, result.output, result.exception)
+    result = run_command(*arguments, status=status)
     return result.stdout if status == 0 else result.output
 
 
@@ -48,10 +46,7 @@ def set_up(url, authority, origin):
     private = PrivateKey.from_pem(Path(f"{folder}/registrar.key").read_bytes())
     token = TokenSigner(private, participant=registrar, origin=origin, authority=authority)
     with Client(url, signer=token) as client:
-        deadline_s = time.monotonic() + 60
-        while not (asked := client._run(client._driver.document("/v1/enrolments", authenticated=True))["asked"]):
-            assert time.monotonic() < deadline_s
-            time.sleep(0.2)
+        asked = wait_until(lambda: client._run(client._driver.document("/v1/enrolments", authenticated=True))["asked"])
     assert [(each["participant"], each["roles"]) for each in asked] == [(f"{authority}/gateway-1", ["auditor"])]
     enrol(url, authority, asked[0]["participant"], f"border/gateways/{authority}-gateway-1/copier.key.pub", "auditor")
 
@@ -94,10 +89,7 @@ def lodge(kz):
 def read_on_the_other_side(kz, cn):
     officer = ("--gateway", cn, *customs("cn-gacc", "officer"))
     # Nothing is asked for before it has arrived, so the gateway has copied it by itself.
-    deadline_s = time.monotonic() + 60
-    while "absent" in run("erase", UCR, "--list", *officer, status=1):
-        assert time.monotonic() < deadline_s
-        time.sleep(0.2)
+    wait_until(lambda: "absent" not in run("erase", UCR, "--list", *officer, status=1))
     run("document", "get", UCR, *officer, "--out", "inbox", "--wait", "60")
     assert {path.name: path.read_bytes() for path in Path("inbox").iterdir()} == {
         "счёт 412.pdf": PDF,

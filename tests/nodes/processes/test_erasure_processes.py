@@ -22,8 +22,9 @@ import pytest
 
 from comity.ledger.store.leveldb import plyvel
 from comity.ledger.store.leveldb_log import BLOCK_BYTES, HEADER_BYTES
+from tests.commands import run_command
 from tests.contracts import large
-from tests.docs.privacy_page_support import CONTENT, enrol, must, run
+from tests.docs.privacy_page_support import CONTENT, enrol, must
 from tests.nodes.network import gateway_of, running
 
 PERSON = "Айгүл Серікбаева"
@@ -169,13 +170,13 @@ def hold_it_for_a_court(kz: str) -> None:
     """On the declarant: nothing about its declaration goes, by whichever way somebody tries."""
     declarant, at_kz = "kz/declarant/agro", ("--gateway", kz, *registrar("kz-kgd"))
     must("hold", declarant, "--reason", "order 12", *at_kz)
-    found = run("erase", UCR, "--list", "--json", *at_kz)
+    found = run_command("erase", UCR, "--list", "--json", *at_kz)
     kept = {each["sha256"] for each in json.loads(found.output)["attachments"] if each["state"] == "kept"}
     assert len(kept) == 8
     for words in (("erase", declarant, "--yes"), ("erase", UCR, "--yes"), ("attachment", "delete", min(kept))):
-        refused = run(*words, *at_kz)
+        refused = run_command(*words, *at_kz)
         assert (refused.exit_code, "order 12" in refused.output) == (1, True), refused.output
-    assert run("erase", UCR, "--list", "--json", *at_kz).output == found.output
+    assert run_command("erase", UCR, "--list", "--json", *at_kz).output == found.output
     must("hold", declarant, "--lift", "--reason", "closed", "--yes", *at_kz)
     assert "2 found, 0 in force" in must("hold", "--list", "--gateway", kz, *registrar("cn-gacc"))
 
@@ -184,7 +185,7 @@ def erase_it(kz: str, cn: str) -> None:
     erased = json.loads(must("erase", UCR, "--yes", "--json", "--gateway", kz, "--ask", cn, *registrar("kz-kgd")))
     assert sorted(each["kind"] for each in erased["attachments"]) == ["envelope"] * 4 + ["goods"] * 4
     assert erased["asked"] == "cn-gacc"
-    asked = run("erase", "--requests", "--gateway", cn, *registrar("cn-gacc"))
+    asked = run_command("erase", "--requests", "--gateway", cn, *registrar("cn-gacc"))
     assert (asked.exit_code, f"asked, open  {UCR}  by kz-kgd/registrar" in asked.output) == (1, True), asked.output
     must("erase", UCR, "--yes", "--gateway", cn, *registrar("cn-gacc"))
     for gateway, who in ((kz, "cn-gacc"), (cn, "kz-kgd")):  # each sees what the other has done

@@ -27,6 +27,7 @@ from comity.nodes.demo.authoring.toml_reader import ScenarioError
 from comity.nodes.demo.processes import comity_command
 from comity.nodes.demo.transition_coverage import COUNTED, TransitionCoverage, reachable_transitions
 from tests.nodes.everything_support import STEP_MS, Playing
+from tests.waiting import scaled
 
 
 @pytest.fixture(scope="module")
@@ -92,7 +93,7 @@ def test_custom_stories_are_not_copied() -> None:
 @pytest.mark.soak
 def test_a_run_with_real_processes_covers_every_row_and_passes(tmp_path: Path) -> None:
     command = comity_command("demo", "--scenario", "everything", "--json", "--out", str(tmp_path / "out"))
-    done = subprocess.run(command, capture_output=True, timeout=400, check=False)
+    done = subprocess.run(command, capture_output=True, timeout=scaled(400), check=False)
     assert done.returncode == 0, done.stderr.decode()
     report = json.loads(done.stdout)
     assert all(step["ok"] for step in report["steps"])

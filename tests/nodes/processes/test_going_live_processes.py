@@ -13,6 +13,7 @@ import pytest
 
 from comity.nodes.cli.connection import connect
 from comity.nodes.provisioning.rehearsal_network import init_network
+from tests.commands import run_command
 from tests.docs.documented_commands_support import (
     free_base_port,
     processes,
@@ -21,8 +22,8 @@ from tests.docs.documented_commands_support import (
     wait_until_ready,
 )
 from tests.installed import ROOT
-from tests.nodes.cli_support import run
 from tests.nodes.slow_link_support import SlowLink
+from tests.waiting import PATIENCE_S, scaled
 
 __all__ = ["processes"]  # a fixture
 pytestmark = pytest.mark.processes
@@ -54,7 +55,7 @@ def doctor(node, wait_s):
 
 def findings(process):
     """Return the findings by check. Those about this machine's disk and limits are left out."""
-    report = json.loads(process.communicate(timeout=200)[0])
+    report = json.loads(process.communicate(timeout=scaled(200))[0])
     found = [each for each in report["findings"] if not each["check"].startswith(("disk", "open files"))]
     assert [each for each in found if each["verdict"] == "failed" and each["check"] != "round trip"] == []
     return {each["check"]: each for each in found}
@@ -96,24 +97,27 @@ def test_a_running_network_is_checked_backed_up_and_restored(network, processes,
     officer = ["--as", "kz-kgd/officer", "--key", home / "officer.key"]
     registrar = ["--gateway", url, "--as", "kz-kgd/registrar", "--key", home / "registrar.key"]
     enrolment = ["--participant", "kz-kgd/officer", "--public-key", home / "officer.key.pub"]
-    assert run("enrol", *registrar, *enrolment, "--role", "customs.officer").exit_code == 0
+    assert run_command("enrol", *registrar, *enrolment, "--role", "customs.officer").exit_code == 0
     with connect(url, "kz-kgd/officer", home / "officer.key") as client:
         client.put_attachment("image/jpeg", PHOTO)
     backups = tmp_path / "backups"
     for done in (
-        run(*unit_command("archive", network, backups), *officer),
-        run(*unit_command("attachments", network, backups)),
+        run_command(*unit_command("archive", network, backups), *officer),
+        run_command(*unit_command("attachments", network, backups)),
     ):
         assert done.exit_code == 0, done.output
-    with urllib.request.urlopen(f"http://127.0.0.1:{metrics_port}/metrics", timeout=60) as page:
+    with urllib.request.urlopen(f"http://127.0.0.1:{metrics_port}/metrics", timeout=PATIENCE_S) as page:
         times = re.findall(r"(?m)^comity_gateway_backup_last_success_seconds\S+ (\S+)$", page.read().decode())
     assert [float(each) > 0 for each in times] == [True, True]
 
     running = processes[len(network.validators)]
     running.terminate()
-    running.wait(60)
+    running.wait(PATIENCE_S)
     shutil.rmtree(gateway.config.with_name("attachments"))
-    assert run("backup", "restore", backups / f"{gateway.name}-attachments", "--config", gateway.config).exit_code == 0
+    assert (
+        run_command("backup", "restore", backups / f"{gateway.name}-attachments", "--config", gateway.config).exit_code
+        == 0
+    )
     processes.append(start_node("gateway", gateway.config))
     wait_until_ready(str(gateway.http_address), tmp_path)
     with connect(url, "kz-kgd/officer", home / "officer.key") as client:
@@ -121,12 +125,12 @@ def test_a_running_network_is_checked_backed_up_and_restored(network, processes,
 
     new, trust = tmp_path / "kz-kgd-9", network.directory / "policy/kz-kgd.trust"
     assert (
-        run(
+        run_command(
             "validator", "init", new, "--name", new.name, "--like", network.validators[0].config, "--ca", home
         ).exit_code
         == 0
     )
-    restored = run(
+    restored = run_command(
         "restore", backups / f"{gateway.name}-archive", "--config", new / "validator.toml", "--policy", trust
     )
     assert restored.exit_code == 0, restored.output
@@ -140,5 +144,5 @@ def test_nginx_accepts_the_relay_of_the_page(tmp_path):
     example = re.sub(r"listen \S+;", f"listen 127.0.0.1:{free_base_port()};", example)
     (tmp_path / "nginx.conf").write_text(f"load_module {module};\npid pid;\nevents {{}}\n{example}")
     command = ["nginx", "-t", "-p", tmp_path, "-e", "stderr", "-c", tmp_path / "nginx.conf"]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
     assert done.returncode == 0, done.stderr

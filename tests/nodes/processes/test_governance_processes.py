@@ -11,10 +11,10 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner, Result
+from click.testing import Result
 
-from comity.nodes.cli import comity as command_line
 from comity.nodes.provisioning.rehearsal_network import load_network
+from tests.commands import run_command
 from tests.docs.documented_commands_support import (
     documented_commands,
     free_base_port,
@@ -32,7 +32,7 @@ DOCUMENTED_GATEWAYS = ("127.0.0.1:7003", "127.0.0.1:7008")
 
 
 def comity(arguments: list[str]) -> Result:
-    return CliRunner().invoke(command_line, arguments)
+    return run_command(*arguments)
 
 
 @pytest.mark.processes

@@ -17,11 +17,12 @@ from comity.ledger.keys.token_uri import MODULE_VARIABLE
 from comity.ledger.tlog.note import NoteSigner
 from comity.nodes.config import ConfigError, load_validator_config
 from comity.nodes.membership.identity import load_identity
+from tests.commands import run_command
 from tests.contracts.corridor import MRN
 from tests.nodes.attesters import Network as Attesters
-from tests.nodes.cli_support import run
 from tests.nodes.network import Client, Processes, Signer, accepted, all_final, make_network, until, wait_ready
 from tests.tokens import PIN, SoftToken, forget_tokens, soft_token
+from tests.waiting import PATIENCE_S
 
 __all__ = ["soft_token"]
 
@@ -29,7 +30,7 @@ NAME = "kz-kgd-1"
 
 
 def must(*arguments: str | Path) -> str:
-    result = run(*arguments)
+    result = run_command(*arguments)
     assert result.exit_code == 0, (arguments, result.output)
     return result.stdout
 
@@ -57,7 +58,7 @@ def into_token(token: SoftToken, config: Path) -> None:
 def readiness(processes: Processes) -> str:
     address = processes.validator(NAME).http_address
     try:
-        with urllib.request.urlopen(f"http://{address}/readyz", timeout=5) as answer:
+        with urllib.request.urlopen(f"http://{address}/readyz", timeout=PATIENCE_S) as answer:
             return f"{answer.status} {answer.read().decode()}"
     except urllib.error.HTTPError as error:
         return f"{error.code} {error.read().decode()}"

@@ -32,6 +32,7 @@ from comity.nodes.storage.checksummed_stores import open_checksummed
 from comity.nodes.transport import certificates
 from tests.nodes.network import Client, Processes, Signer, accepted, all_final, make_network, until, wait_ready
 from tests.nodes.statesync.catch_up_processes_support import TAIL_ENTRIES, keep_a_short_order, said
+from tests.waiting import PATIENCE_S
 
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
 
@@ -125,7 +126,7 @@ class Border:
 
     async def proof(self, statement: Statement) -> bytes:
         async with Client(self.network, KZ) as client:
-            reply = await client.stub.GetProof(validator_pb2.StatementQuery(id=statement.id), timeout=10)
+            reply = await client.stub.GetProof(validator_pb2.StatementQuery(id=statement.id), timeout=PATIENCE_S)
             return bytes(reply.proof)
 
     def audit(self, directory: Path, policy: bytes, name: str = CN) -> AuditReport:
@@ -263,7 +264,7 @@ async def test_a_validator_offline_for_the_whole_overlap_recovers_by_a_snapshot_
             await accepted(client, after)
         await all_final(network, away, [before.id, after.id])
         async with Client(network, away) as client:
-            reply = await client.stub.GetProof(validator_pb2.StatementQuery(id=after.id), timeout=10)
+            reply = await client.stub.GetProof(validator_pb2.StatementQuery(id=after.id), timeout=PATIENCE_S)
             assert "log key" not in (await client.status()).state
         proof = bytes(reply.proof)
         assert log_lines(proof, border.genesis.origin) == 2

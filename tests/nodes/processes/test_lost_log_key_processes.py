@@ -10,10 +10,9 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner, Result
 
-from comity.nodes.cli import comity as command_line
 from comity.nodes.provisioning.rehearsal_network import load_network
+from tests.commands import run_command
 from tests.docs.documented_commands_support import (
     LOST_LOG_KEY,
     PAGES,
@@ -24,6 +23,7 @@ from tests.docs.documented_commands_support import (
     start_nodes,
     wait_until_ready,
 )
+from tests.waiting import PATIENCE_S
 
 __all__ = ["processes"]
 
@@ -32,9 +32,7 @@ GATEWAYS = (7006, 7014)
 
 
 def comity(*arguments: str) -> str:
-    result: Result = CliRunner().invoke(command_line, list(arguments))
-    assert result.exit_code == 0, (arguments, result.output)
-    return result.stdout
+    return run_command(*arguments, status=0).stdout
 
 
 @pytest.mark.soak
@@ -78,7 +76,7 @@ def _put_in_place(directory: Path, printed: str, processes: list[subprocess.Pope
         if node.authority != "kz-kgd":
             continue
         processes[position].terminate()
-        assert processes[position].wait(60) == 0
+        assert processes[position].wait(PATIENCE_S) == 0
         node.config.with_name("log.key").write_bytes(new)
         policy = node.config.with_name("network.policy")
         policy.write_text(re.sub(r"(?m)^log .*$", line, policy.read_text()))

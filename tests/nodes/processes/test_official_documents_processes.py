@@ -3,21 +3,20 @@
 import asyncio
 import datetime
 import json
-import time
 from importlib.resources import files
 
 import httpx
 import pytest
-from click.testing import CliRunner
 
 from comity.api.client.http import Client, TokenSigner
 from comity.api.formats.sps.reader import read_certificate
 from comity.ledger.algorithms import EDDSA, PrivateKey
-from comity.nodes.cli import comity
 from comity.nodes.provisioning.rehearsal_network import contracts_of, document_statements
+from tests.commands import run_command
 from tests.docs import documented_commands_support as manual
 from tests.nodes.network import ORIGIN, gateway_of, running
 from tests.nodes.people_support import People
+from tests.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.processes
 
@@ -41,14 +40,6 @@ CONTENT = {
     "goods": [{"hs": "100199", "description": "wheat", "mass_g": 24_000_000}],
     "containers": [],
 }
-
-
-def until(ask):
-    deadline = time.monotonic() + 60
-    while not (answer := ask()):
-        assert time.monotonic() < deadline
-        time.sleep(0.2)
-    return answer
 
 
 class Desk:
@@ -81,10 +72,10 @@ class Desk:
 
     def run(self, line, status=0):
         words = line.split() if isinstance(line, str) else line
-        done = CliRunner().invoke(comity, [each for word in words for each in self.options.get(word, [word])])
+        done = run_command(*[each for word in words for each in self.options.get(word, [word])])
         assert status is None or done.exit_code == status, f"{words}: {done.output}"
         with Client(self.urls["kz"]) as kz, Client(self.urls["cn"]) as cn:  # one gateway may be a block behind
-            until(lambda: kz.status()["final_size"] == cn.status()["final_size"])
+            wait_until(lambda: kz.status()["final_size"] == cn.status()["final_size"])
         return done.output
 
     def follow(self, section):
@@ -103,7 +94,7 @@ def follow_the_manual(desk, folder):
     assert (exported.fields["number"], exported.fields["mass_g"]) == ("0702/4711", 75_000_000)
     assert "takes 24000 kg" in desk.follow("Find out what is lacking")
     assert "has the status in force" in desk.follow("Prove the status")
-    until(lambda: "ephyto.xml" in desk.run(f"document original {CERTIFICATE} --out china $CN_OFFICER", None))
+    wait_until(lambda: "ephyto.xml" in desk.run(f"document original {CERTIFICATE} --out china $CN_OFFICER", None))
     assert (folder / "china" / "ephyto.xml").read_bytes() == (folder / "ephyto.xml").read_bytes()
 
 
@@ -112,7 +103,9 @@ def check_before_lodging(desk):
         signer = TokenSigner(desk.people.keys[name], participant=name, origin=ORIGIN)
         draft = {"home": "kz-kgd", "partner": "cn-gacc", "declarant": "kz/agro", "content": {**CONTENT, **content}}
         headers = {"authorization": f"Bearer {signer.token()}"}
-        return httpx.post(f"{desk.urls['kz']}/v1/document-checks", json=draft, headers=headers, trust_env=False)
+        return httpx.post(
+            f"{desk.urls['kz']}/v1/document-checks", json=draft, headers=headers, trust_env=False, timeout=PATIENCE_S
+        )
 
     cited = [{"kind": "phytosanitary", "number": str(number)} for number in (*range(500), "0702 / 4711")]
     assert not ask("kz/agro").json()["complete"]
@@ -146,11 +139,13 @@ def add_a_kind(desk):
     desk.run("document authorise kz/plants phytosanitary halal --reason agreed $KZ_REGISTRAR")
     desk.run("document issue halal HL-2026-0815 --holder kz/agro --mass 20t --goods 02 $AGENCY")
     with desk.client("cn-gacc/officer") as officer:
-        (item,) = until(lambda: [each for each in officer.work() if each["key"] == "document/halal/KZ/HL-2026-0815"])
+        (item,) = wait_until(
+            lambda: [each for each in officer.work() if each["key"] == "document/halal/KZ/HL-2026-0815"]
+        )
         assert "document.recognise" in {each["kind"] for each in item["possible"] if each["refused"] is None}
         desk.run("document recognise halal/KZ/HL-2026-0815 $CN_OFFICER")
         assert officer.record("document", "halal/KZ/HL-2026-0815")["record"]["status"] == "in_force"
-        until(lambda: item["key"] not in [each["key"] for each in officer.work()])
+        wait_until(lambda: item["key"] not in [each["key"] for each in officer.work()])
         assert item["key"] in [each["key"] for each in officer.find("hl 2026 0815")]
 
 

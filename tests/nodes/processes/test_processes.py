@@ -19,18 +19,9 @@ from comity.ledger.statement import Statement
 from comity.ledger.tlog.policy import parse_policy
 from comity.ledger.tlog.proof import parse_proof, verify_proof
 from comity.nodes.execution.state_lists import SLICE_RECORDS
-from tests.nodes.network import (
-    PATIENCE_S,
-    Client,
-    Processes,
-    Signer,
-    all_final,
-    make_network,
-    running,
-    until,
-    wait_ready,
-)
+from tests.nodes.network import Client, Processes, Signer, all_final, make_network, running, until, wait_ready
 from tests.nodes.processes_support import submit_until_accepted
+from tests.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 
@@ -38,7 +29,7 @@ pytestmark = pytest.mark.processes
 def http(processes: Processes, name: str, path: str) -> tuple[int, str]:
     address = processes.validator(name).http_address
     try:
-        with urllib.request.urlopen(f"http://{address}{path}", timeout=5) as reply:
+        with urllib.request.urlopen(f"http://{address}{path}", timeout=PATIENCE_S) as reply:
             return reply.status, reply.read().decode()
     except urllib.error.HTTPError as error:
         return error.code, error.read().decode()

@@ -8,11 +8,11 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner, Result
+from click.testing import Result
 
-from comity.nodes.cli import comity as command_line
 from comity.nodes.provisioning.rehearsal_network import load_network
 from comity.nodes.validator import EXIT_REMOVED
+from tests.commands import run_command
 from tests.docs.documented_commands_support import (
     RECOVERY,
     ROOT,
@@ -24,6 +24,7 @@ from tests.docs.documented_commands_support import (
     wait_until_ready,
     wait_until_started,
 )
+from tests.waiting import PATIENCE_S
 
 __all__ = ["processes"]
 
@@ -32,7 +33,7 @@ DOCUMENTED_GATEWAY = "127.0.0.1:7014"
 
 
 def comity(arguments: list[str]) -> Result:
-    return CliRunner().invoke(command_line, arguments)
+    return run_command(*arguments)
 
 
 @pytest.mark.soak
@@ -57,7 +58,7 @@ def test_the_page_restores_the_complete_ledger(
     lost = [at for at, node in enumerate(network.validators) if node.name.startswith("kz-kgd")]
     for at in lost:
         processes[at].kill()
-        processes[at].wait(30)
+        processes[at].wait(PATIENCE_S)
     kept = [network.validators[at].config.parent for at in lost]
     for number, folder in enumerate(kept):
         # What somebody finds in a drawer years later; everybody else has only the folder without its data.
@@ -87,4 +88,4 @@ def test_the_page_restores_the_complete_ledger(
     shutil.move(tmp_path / "found-0", kept[0] / "data")
     back = start_node("validator", kept[0] / "validator.toml")
     processes.append(back)
-    assert back.wait(60) == EXIT_REMOVED
+    assert back.wait(PATIENCE_S) == EXIT_REMOVED

@@ -31,6 +31,7 @@ from tests.benchmarks.line import Ledger
 from tests.contracts import large
 from tests.nodes.network import ORIGIN, Client, Processes, Signer, accepted, all_final, gateway_of, make_network, until
 from tests.nodes.slow_link_support import SlowLink
+from tests.waiting import PATIENCE_S
 
 KZ, CN = "kz-kgd", "cn-gacc"
 
@@ -112,7 +113,7 @@ async def large_declarations_cross_both_ways(processes, urls):
 
 async def check_what_operators_see(processes: Processes, url: str) -> None:
     address = load_validator_config(processes.validator(f"{KZ}-1").config).http_address
-    async with httpx.AsyncClient(base_url=f"http://{address}") as http:
+    async with httpx.AsyncClient(base_url=f"http://{address}", timeout=PATIENCE_S) as http:
         peers = {peer["validator"]: peer for peer in (await http.get("/peers")).json()}
         metrics = (await http.get("/metrics")).text
     assert (peers[f"{CN}-1"]["direction"], peers[f"{KZ}-2"]["direction"]) == ("outgoing", "both")

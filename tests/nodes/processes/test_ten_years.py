@@ -10,12 +10,10 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import suppress
 from pathlib import Path
 
 import httpx
 import pytest
-from click.testing import CliRunner
 
 from comity.api.client.http import Client, TokenSigner
 from comity.ledger.algorithms import PrivateKey
@@ -23,17 +21,17 @@ from comity.ledger.statement import sign_statement
 from comity.ledger.tlog.membership import parse_step
 from comity.ledger.tlog.note import format_vkey
 from comity.ledger.tlog.signed_changes import signer_key
-from comity.nodes.cli import comity as command_line
 from tests.api import tales
+from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.nodes.membership.operators import Operators, promote, remove
 from tests.nodes.network import make_network, start_gateway, wait_ready
+from tests.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.processes
 
 KZ, CN = "kz-kgd", "cn-gacc"
 OFFICER = "kz-kgd/officer"
-PATIENCE_S = 90
 # The auditor's install has none of these.
 LIGHT = (
     "import sys; sys.modules.update(dict.fromkeys(['grpc', 'fastapi', 'httpx', 'plyvel', 'jwt'])); "
@@ -42,9 +40,7 @@ LIGHT = (
 
 
 def comity(*arguments: object, status: int = 0) -> str:
-    result = CliRunner().invoke(command_line, list(map(str, arguments)))
-    assert result.exit_code == status, (arguments, result.output, result.exception)
-    return result.output
+    return run_command(*arguments, status=status).output
 
 
 def light(*arguments: object) -> dict:
@@ -90,13 +86,11 @@ class Corridor:
         asyncio.run(wait_ready(self.processes.network, list(self.validators.values())))
         if self.gateway_process is None:
             self.gateway_process = start_gateway(self.gateway.config)
-        until_s = time.monotonic() + PATIENCE_S
-        while time.monotonic() < until_s:
-            with suppress(httpx.TransportError):
-                if httpx.get(f"{self.url}/readyz").status_code == 200:
-                    return
-            time.sleep(0.1)
-        raise AssertionError("the gateway is not ready")
+        wait_until(
+            lambda: httpx.get(f"{self.url}/readyz", timeout=PATIENCE_S).is_success,
+            "the gateway",
+            retry_on=httpx.TransportError,
+        )
 
     def stop_gateway(self) -> None:
         if self.gateway_process is not None:
@@ -302,7 +296,7 @@ def check_gateway_and_archive(corridor: Corridor, first_day: Path, trust: Path) 
     """Gateway and export follow the changes by themselves, and an archive updates a trust file as a gateway does."""
     headers = {"Accept": "application/pdf", "Authorization": f"Bearer {corridor.signer().token()}"}
     assert (
-        httpx.get(f"{corridor.url}/v1/movements/{c.MRN}/certificate", headers=headers, timeout=60).content[:4]
+        httpx.get(f"{corridor.url}/v1/movements/{c.MRN}/certificate", headers=headers, timeout=PATIENCE_S).content[:4]
         == b"%PDF"
     )
     archive, second = corridor.directory / "archive", corridor.directory / "second.trust"

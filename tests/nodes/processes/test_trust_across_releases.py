@@ -11,14 +11,14 @@ from pathlib import Path
 
 import httpx
 import pytest
-from click.testing import CliRunner
 
 from comity.contracts.kernel.parameters import PARAMETERS
 from comity.ledger.algorithms import PrivateKey
-from comity.nodes.cli import comity
+from tests.commands import run_command
 from tests.nodes.membership.operators import Operators, demote, promote
 from tests.nodes.network import Processes, gateway_of, sources_in, until, wait_ready
 from tests.nodes.releases_support import network_made_by, sources
+from tests.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 
@@ -43,7 +43,7 @@ class Border:
         self.count = 0
 
     async def new(self, *arguments: object, status: int = 0) -> str:
-        result = await asyncio.to_thread(CliRunner().invoke, comity, list(map(str, arguments)))
+        result = await asyncio.to_thread(run_command, *arguments)
         assert result.exit_code == status, (arguments, result.output, result.exception)
         return result.output
 
@@ -129,7 +129,7 @@ async def retire_a_registrar_key(border: Border) -> None:
         "truck",
     )
     await until(border.is_pending, what="the second step shown as pending")
-    async with httpx.AsyncClient() as http:
+    async with httpx.AsyncClient(timeout=PATIENCE_S) as http:
         validator = f"http://{border.processes.validator('kz-kgd-1').http_address}"
         assert "the membership still trusts it" in (await http.get(f"{validator}/readyz")).text
         metrics = (await http.get(f"{validator}/metrics")).text.splitlines()

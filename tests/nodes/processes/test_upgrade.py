@@ -27,19 +27,10 @@ from comity.nodes.proto import peer_pb2
 from comity.nodes.protocol_versions import SUPPORTED_VERSIONS, ProtocolFeature, VersionRange
 from comity.nodes.provisioning.rehearsal_network import Network, init_network
 from comity.nodes.validator import Validator
-from tests.nodes.network import (
-    AUTHORITIES,
-    ORIGIN,
-    PATIENCE_S,
-    Client,
-    Processes,
-    Signer,
-    sources_in,
-    until,
-    wait_ready,
-)
+from tests.nodes.network import AUTHORITIES, ORIGIN, Client, Processes, Signer, sources_in, until, wait_ready
 from tests.nodes.releases_support import install_old_names, network_made_by, sources
 from tests.nodes.slow_link_support import SlowLink
+from tests.waiting import PATIENCE_S, scaled
 
 ROOT = Path(__file__).resolve().parents[3]
 # So many statements a device sends in one go.
@@ -125,7 +116,7 @@ class Load:
                 while left:
                     turn += 1
                     try:
-                        async with asyncio.timeout(5):
+                        async with asyncio.timeout(scaled(5)):
                             results = await clients[turn % 2].submit([statement.raw for statement in left])
                     except Exception:  # that one is down, or going down: the other takes it
                         await asyncio.sleep(0.05)

@@ -15,7 +15,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from click.testing import CliRunner
 
 from comity.api.client.http import AsyncClient, TokenSigner
 from comity.contracts.catalogue import CONTRACTS
@@ -25,9 +24,9 @@ from comity.contracts.replay import ContractReplay
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.audit.run import audit_archive
 from comity.ledger.statement import sign_statement
-from comity.nodes.cli import comity
 from comity.nodes.provisioning.rehearsal_network import Network, policy_text
 from tests.api import tales
+from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.contracts import large
 from tests.contracts.crossings import registrar_of
@@ -121,9 +120,7 @@ class People:
 
 
 def command(*arguments: str) -> str:
-    done = CliRunner().invoke(comity, list(arguments))
-    assert done.exit_code == 0, (arguments, done.output)
-    return done.stdout
+    return run_command(*arguments, status=0).stdout
 
 
 def agree(network: Network, url: str) -> None:

@@ -13,8 +13,8 @@ from comity.ledger.algorithms import ES256, PrivateKey
 from comity.nodes.config import load_gateway_config
 from comity.nodes.exit_status import EXIT_OK, EXIT_USAGE
 from comity.nodes.transport.certificates import PeerDirectory
+from tests.commands import run_command
 from tests.docs.documented_commands_support import documented_commands
-from tests.nodes.cli_support import run
 
 PAGE = Path(__file__).resolve().parents[3] / "docs" / "gateways.md"
 
@@ -22,13 +22,13 @@ PAGE = Path(__file__).resolve().parents[3] / "docs" / "gateways.md"
 @pytest.fixture
 def border(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.chdir(tmp_path)
-    assert run("network", "init", "border", "--validators", "1").exit_code == EXIT_OK
+    assert run_command("network", "init", "border", "--validators", "1").exit_code == EXIT_OK
     return tmp_path / "border"
 
 
 def test_the_documented_command_creates_a_gateway_that_validators_accept(border: Path) -> None:
     (words,) = documented_commands(PAGE)
-    made = run(*words[1:])
+    made = run_command(*words[1:])
     assert made.exit_code == EXIT_OK, made.output
     assert 'add "kz-kgd-gateway-2" to `gateways` in validator.toml of kz-kgd-1' in made.output
     first, second = (load_gateway_config(border / f"gateways/kz-kgd-gateway-{each}/gateway.toml") for each in (1, 2))
@@ -50,7 +50,7 @@ def test_the_documented_command_creates_a_gateway_that_validators_accept(border:
     (asked,) = EnrolmentQueue(notices=NoticeStore(second.attachments.directory, "kz-kgd")).waiting()
     assert asked.key == person
     # Once more, nothing is written over it.
-    assert run(*words[1:]).exit_code == EXIT_USAGE
+    assert run_command(*words[1:]).exit_code == EXIT_USAGE
 
 
 def test_it_gets_the_limits_and_reference_tables_of_the_existing_gateway(border: Path) -> None:
@@ -68,7 +68,7 @@ def test_it_gets_the_limits_and_reference_tables_of_the_existing_gateway(border:
         f"[attachments]\ntelemetry_days = 30\n{rest}"
     )
     options = ("--name", "g2", "--like", like, "--ca", border / "authorities/kz-kgd")
-    made = run("gateway", "init", border / "elsewhere/g2", *options)
+    made = run_command("gateway", "init", border / "elsewhere/g2", *options)
     assert made.exit_code == EXIT_OK, made.output
     first, second = (load_gateway_config(each) for each in (like, border / "elsewhere/g2/gateway.toml"))
     assert (second.console, second.cors_origins, second.limits) == (False, ("https://a.example",), first.limits)
@@ -85,7 +85,7 @@ def test_it_gets_the_limits_and_reference_tables_of_the_existing_gateway(border:
 def test_a_ca_that_its_validators_do_not_trust_is_refused(border: Path) -> None:
     like = border / "gateways/kz-kgd-gateway-1/gateway.toml"
     options = ("--name", "g2", "--like", like, "--ca", border / "authorities/cn-gacc")
-    refused = run("gateway", "init", border / "g2", *options)
+    refused = run_command("gateway", "init", border / "g2", *options)
     assert (refused.exit_code, "is not the CA of kz-kgd" in refused.output) == (EXIT_USAGE, True)
     assert not (border / "g2").exists()
 
@@ -106,7 +106,7 @@ def test_it_gets_the_shared_storage_with_secrets_that_only_its_user_can_read(bor
         'region = "kz-1"\naccess_key = "a"\nsecret_key_file = "secret"\nca_certificate = "ca.pem"\n'
     )
     options = ("--name", "g2", "--like", like, "--ca", border / "authorities/kz-kgd")
-    assert run("gateway", "init", made.parent, *options).exit_code == EXIT_OK
+    assert run_command("gateway", "init", made.parent, *options).exit_code == EXIT_OK
     first, second = (load_gateway_config(each).attachments.shared for each in (like, made))
     assert second.database.partition("sslrootcert")[0] == first.database.partition("sslrootcert")[0]
     assert second.database.endswith("g2%2Fdatabase-ca.pem")

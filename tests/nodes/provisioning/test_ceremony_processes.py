@@ -16,9 +16,10 @@ from comity.ledger.tlog.policy import parse_policy
 from comity.ledger.tlog.proof import parse_proof, verify_proof
 from comity.nodes.exit_status import EXIT_OK
 from comity.nodes.provisioning.rehearsal_network import load_network
+from tests.commands import run_command
 from tests.docs.documented_commands_support import CEREMONY, PAGES, documented_commands, free_base_port
-from tests.nodes.cli_support import run
 from tests.nodes.network import Client, Processes, Signer, all_final, gateway_of, until, wait_ready
+from tests.waiting import PATIENCE_S
 
 SIDES = ("kz-kgd", "cn-gacc")
 PORTS = {"--validator": 3, "--gateway": 2}  # that each takes
@@ -45,7 +46,7 @@ def follow_the_page(root: Path, monkeypatch: pytest.MonkeyPatch) -> int:
                 port += PORTS[before]
             arguments.append(read_out[other] if before == "--fingerprint" else addresses.get(word, word))
         monkeypatch.chdir(root / side)
-        result = run(*arguments[1:])
+        result = run_command(*arguments[1:])
         assert result.exit_code == EXIT_OK, (arguments, result.output)
         if words[2] == "part":
             shutil.copy(root / side / side / f"{side}.part", root / other)
@@ -83,7 +84,7 @@ async def test_two_folders_that_never_shared_a_key_become_one_network(
             proof = parse_proof(reply.proof)
             for policy in (network.directory / "policy").glob("*.policy"):
                 verify_proof(proof, leaf_hash(statement.raw), parse_policy(policy.read_bytes()))
-        async with gateway_of(sides[1], "cn-gacc") as url, httpx.AsyncClient(base_url=url) as http:
+        async with gateway_of(sides[1], "cn-gacc") as url, httpx.AsyncClient(base_url=url, timeout=PATIENCE_S) as http:
             assert (await http.get("/v1/status")).json()["origin"] == kz.origin
     finally:
         for processes in sides:

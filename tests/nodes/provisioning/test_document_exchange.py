@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import pytest
-from click.testing import CliRunner
 
-from comity.nodes.cli import comity
 from comity.nodes.config import Address, ConfigError, load_gateway_config
 from comity.nodes.provisioning.additional_gateway import make_gateway
 from comity.nodes.provisioning.rehearsal_network import document_statements, init_network
+from tests.commands import run_command
 
 SOURCE = "cn-gacc=https://gateway.example:8443"
 
@@ -18,10 +17,6 @@ def network(tmp_path, **options):
     return init_network(
         tmp_path / "net", origin="comity.example/test", authorities=authorities, validators_per_authority=1, **options
     )
-
-
-def run(*arguments):
-    return CliRunner().invoke(comity, [str(each) for each in arguments])
 
 
 def files_in(folder):
@@ -71,12 +66,12 @@ def test_an_additional_gateway_opens_and_copies_like_the_first_under_its_own_key
 
 def test_one_command_makes_an_existing_gateway_copy(tmp_path):
     path = network(tmp_path).gateways[0].config
-    done = run("attachment", "copy-from", SOURCE, "--config", path)
+    done = run_command("attachment", "copy-from", SOURCE, "--config", path)
     copying = load_gateway_config(path).copying
     assert copying.sources == (("cn-gacc", "https://gateway.example:8443", None, False),)
     assert (done.exit_code, copying.key.public.kid.hex() in done.output) == (0, True)
     before = files_in(path.parent)
-    again = run("attachment", "copy-from", SOURCE, "--config", path)
+    again = run_command("attachment", "copy-from", SOURCE, "--config", path)
     assert (again.exit_code, "copies already" in again.output, files_in(path.parent)) == (2, True, before)
 
 
@@ -84,7 +79,7 @@ def test_one_command_makes_an_existing_gateway_copy(tmp_path):
 def test_a_wrong_source_changes_nothing(tmp_path, source):
     path = network(tmp_path).gateways[0].config
     before = files_in(path.parent)
-    done = run("attachment", "copy-from", source, "--config", path)
+    done = run_command("attachment", "copy-from", source, "--config", path)
     assert (done.exit_code, "expected AUTHORITY=URL" in done.output, files_in(path.parent)) == (2, True, before)
 
 

@@ -28,6 +28,7 @@ from comity.nodes.storage.install_snapshot import LEDGER, ORDER_BASE, STAGING, R
 from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 from tests.ledger.snapshots import make_builder
 from tests.ledger.toy import World
+from tests.waiting import until
 
 NETWORK = bytes(32)
 AUTHORITY_OF = {"kz-kgd-2": "kz-kgd", "cn-gacc-1": "cn-gacc", "cn-gacc-2": "cn-gacc"}
@@ -137,8 +138,7 @@ async def trouble_of(catching_up: SnapshotFetcher, needed: int = 1) -> str:
     """Return the first problem that the catch-up reports."""
     catching_up.need(needed, "cn-gacc-1")
     task = asyncio.create_task(catching_up.run())
-    while catching_up.trouble is None and not catching_up.done.is_set():  # noqa: ASYNC110
-        await asyncio.sleep(0.001)
+    await until(lambda: catching_up.trouble is not None or catching_up.done.is_set())
     assert not catching_up.done.is_set()
     task.cancel()
     with suppress(asyncio.CancelledError):

@@ -16,6 +16,7 @@ from tests.ledger.toy import World
 from tests.nodes.network import make_network
 from tests.nodes.statesync.fetch_support import Peers, check, impatient, make_catch_up, run, trouble_of, world
 from tests.nodes.validator_support import made
+from tests.waiting import PATIENCE_S, until
 
 __all__ = ["impatient", "world"]
 GIB = 1024 * MIB
@@ -80,13 +81,11 @@ async def test_a_snapshot_of_unknown_size_that_filled_the_disk_is_retried_only_w
     catching_up = make_catch_up(tmp_path, world, peers, files=disk, open_store=Full)
     catching_up.need(1)
     task = asyncio.create_task(catching_up.run())
-    async with asyncio.timeout(30):
-        while len(peers.requests) < 6:  # noqa: ASYNC110
-            await asyncio.sleep(0.001)
+    async with asyncio.timeout(PATIENCE_S):
+        await until(lambda: len(peers.requests) >= 6)
         assert "no room for the snapshot of" in (catching_up.disk_trouble or "")
         before = written
-        while len(peers.requests) < 12:  # noqa: ASYNC110
-            await asyncio.sleep(0.001)
+        await until(lambda: len(peers.requests) >= 12)
         assert written - before < 100_000
         disk.free = GIB
         await task

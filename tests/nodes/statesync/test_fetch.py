@@ -43,6 +43,7 @@ from tests.nodes.statesync.fetch_support import (
     trouble_of,
     world,
 )
+from tests.waiting import PATIENCE_S, until
 
 __all__ = ["impatient", "world"]  # fixtures
 
@@ -66,9 +67,8 @@ async def test_a_snapshot_cosigned_by_new_members_is_accepted_once_they_are_know
     catching_up = make_catch_up(tmp_path, world, Peers(world), policies=lambda: list(known))
     catching_up.need(1)
     running = asyncio.create_task(catching_up.run())
-    async with asyncio.timeout(30):
-        while not catching_up.refused:  # noqa: ASYNC110
-            await asyncio.sleep(0.001)
+    async with asyncio.timeout(PATIENCE_S):
+        await until(lambda: catching_up.refused)
         assert "quorum_not_met" in (catching_up.trouble or "")
         known.append(of_now)
         await running
@@ -242,7 +242,7 @@ async def test_an_unresponsive_validator_is_skipped_for_another_of_its_authority
             yield piece
 
     peers.fetch = silent  # type: ignore[method-assign]
-    async with asyncio.timeout(30):
+    async with asyncio.timeout(PATIENCE_S):
         assert await run(make_catch_up(tmp_path, world, peers), first="kz-kgd-2")
     check(tmp_path, world)
 
@@ -295,8 +295,7 @@ async def test_a_false_snapshot_notice_is_dropped_once_the_raft_log_advances(
     await asyncio.sleep(0)
     assert catching_up.wanted
     behind.grow(1)
-    while catching_up.wanted:  # noqa: ASYNC110
-        await asyncio.sleep(0.001)
+    await until(lambda: not catching_up.wanted)
     assert not catching_up.done.is_set()
     task.cancel()
     with suppress(asyncio.CancelledError):

@@ -33,6 +33,7 @@ from tests.nodes.statesync.fetch_support import (
     make_catch_up,
     run,
 )
+from tests.waiting import PATIENCE_S
 
 __all__ = ["impatient"]
 
@@ -80,7 +81,7 @@ async def test_a_snapshot_that_fails_re_execution_leaves_nothing_in_the_next_one
             world.grow(2, participants=2)
             raise StoreUnavailable("the disk is full")
 
-    async with asyncio.timeout(30):
+    async with asyncio.timeout(PATIENCE_S):
         assert await run(recovering(tmp_path, world, peers_of(cn_gacc_1=world, cn_gacc_2=world), execute_again))
     assert sizes == [sizes[0], world.chain.size]
     check(tmp_path, world)
@@ -105,7 +106,7 @@ async def test_a_forged_log_tail_does_not_stop_a_validator_that_has_the_true_one
     own = Chain.open(world.store.reopen())
     peers = peers_of(cn_gacc_1=liar, cn_gacc_2=world)
     catching_up = recovering(tmp_path, world, peers, lambda _: None, own=own)
-    async with asyncio.timeout(60):
+    async with asyncio.timeout(PATIENCE_S):
         assert await run(catching_up)
     assert catching_up.refused == 1
     check(tmp_path, world)
@@ -132,7 +133,7 @@ async def test_a_peer_that_forges_the_log_tail_does_not_block_catching_up(
             raise PeerFailed("gone")
         return piece
 
-    async with asyncio.timeout(60):
+    async with asyncio.timeout(PATIENCE_S):
         if dies:
             alone = peers_of(cn_gacc_1=liar)
             alone.lies["cn-gacc-1"] = die

@@ -37,6 +37,7 @@ from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 from tests.ledger.snapshots import genesis_state_root
 from tests.ledger.toy import World
 from tests.nodes.statesync.fetch_support import MEMBERS, NETWORK, TERM, Peers, Piece, impatient, make_catch_up, run
+from tests.waiting import PATIENCE_S, until
 
 __all__ = ["impatient"]
 BLOCKS_BEFORE = 40
@@ -219,9 +220,8 @@ async def test_an_increment_is_still_used_after_waiting_for_the_membership(
     caught = catching_up(tmp_path, away, Peers(away.world), ledger, policies=lambda: list(known))
     caught.need(1)
     running = asyncio.create_task(caught.run())
-    async with asyncio.timeout(60):
-        while caught.refused < 5:  # noqa: ASYNC110
-            await asyncio.sleep(0.001)
+    async with asyncio.timeout(PATIENCE_S):
+        await until(lambda: caught.refused >= 5)
         known.append(of_now)
         await running
     await caught.close()

@@ -16,6 +16,7 @@ from comity.nodes.statesync.serve import SnapshotServer
 from comity.nodes.storage.install_snapshot import LEDGER, STAGING
 from tests.ledger.toy import World
 from tests.nodes.statesync.fetch_support import MEMBERS, NETWORK, TERM, Peers, impatient, make_catch_up, run, trouble_of
+from tests.waiting import PATIENCE_S
 
 __all__ = ["impatient"]
 
@@ -91,7 +92,7 @@ async def test_a_validator_returning_while_finality_is_stalled_gets_the_last_fin
     if not holds:
         assert "no checkpoint that covers" in await trouble_of(make_catch_up(tmp_path, world, peers))
         return
-    async with asyncio.timeout(20):
+    async with asyncio.timeout(PATIENCE_S):
         assert await run(make_catch_up(tmp_path, world, peers))
     store = LevelDBStore(tmp_path / STAGING / LEDGER)
     chain = Chain.open(store, thorough=True)

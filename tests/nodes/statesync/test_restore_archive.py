@@ -43,8 +43,8 @@ from comity.nodes.storage.scrub import walk_ledger
 from tests.benchmarks.micro import InProcessLedger
 from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.workload import Workload
+from tests.commands import run_command
 from tests.ledger.archives import flip, naive_root, write_tiles
-from tests.nodes.cli_support import run
 from tests.nodes.membership.operators import Operators, promote
 from tests.nodes.network import Client, Signer, all_final, gateway_of, running, until, wait_ready
 
@@ -127,7 +127,7 @@ def forged(corridor: Corridor, directory: Path, entries: list[bytes]) -> Path:
 def test_what_is_restored_is_the_ledger_of_an_honest_validator_key_by_key(corridor: Corridor, tmp_path: Path) -> None:
     config = newcomer(corridor, tmp_path / "new")
     policy = corridor.network.authorities[0].policy
-    result = run("restore", corridor.archive, "--config", config.path, "--policy", policy, "--json")
+    result = run_command("restore", corridor.archive, "--config", config.path, "--policy", policy, "--json")
     assert result.exit_code == EXIT_OK, result.output
     shown = json.loads(result.stdout)
     assert (shown["size"], shown["height"]) == (len(corridor.entries), corridor.height)
@@ -154,7 +154,7 @@ def refused(corridor: Corridor, tmp_path: Path, archive: Path, policy: bytes | N
     config = newcomer(corridor, tmp_path / "new")
     before = sorted(config.data.iterdir())
     (tmp_path / "p").write_bytes(policy or corridor.policy)
-    result = run("restore", archive, "--config", config.path, "--policy", tmp_path / "p")
+    result = run_command("restore", archive, "--config", config.path, "--policy", tmp_path / "p")
     assert result.exit_code == EXIT_FAILED, result.output
     assert sorted(each for each in config.data.iterdir() if each.name != "restored") == before
     return result.output
@@ -287,14 +287,14 @@ def test_a_validator_that_has_started_or_has_a_ledger_or_is_of_another_network_i
 ) -> None:
     config = newcomer(corridor, tmp_path / "new")
     options = ("--config", config.path, "--policy", corridor.network.authorities[0].policy)
-    assert run("restore", corridor.archive, *options).exit_code == EXIT_OK
-    again = run("restore", corridor.archive, *options)
+    assert run_command("restore", corridor.archive, *options).exit_code == EXIT_OK
+    again = run_command("restore", corridor.archive, *options)
     assert (again.exit_code, "has a ledger already" in again.output) == (EXIT_USAGE, True)
     (config.data / "first-start").unlink()
-    started = run("restore", corridor.archive, *options)
+    started = run_command("restore", corridor.archive, *options)
     assert (started.exit_code, "has started before" in started.output) == (EXIT_USAGE, True)
     other = init_network(tmp_path / "other", origin=ORIGIN, authorities=AUTHORITIES)
-    elsewhere = run("restore", corridor.archive, "--config", other.validators[0].config, *options[2:])
+    elsewhere = run_command("restore", corridor.archive, "--config", other.validators[0].config, *options[2:])
     assert (elsewhere.exit_code, "from another network" in elsewhere.output) == (EXIT_USAGE, True)
 
 
@@ -354,10 +354,12 @@ async def test_a_restored_validator_serves_alone_and_then_catches_up_and_takes_p
             registrar = processes.network.authorities[0].key("registrar")
             async with gateway_of(processes, "kz-kgd") as url:
                 signed = ("--as", "kz-kgd/registrar", "--key", registrar)
-                exported = run("mirror", tmp_path / "mine", "--gateway", url, "--policy", policy, *signed, "--once")
+                exported = run_command(
+                    "mirror", tmp_path / "mine", "--gateway", url, "--policy", policy, *signed, "--once"
+                )
                 assert exported.exit_code == EXIT_OK, exported.output
             made = operators.make("kz-kgd-2", like="kz-kgd-1")
-            restored = run("restore", tmp_path / "mine", "--config", made.config, "--policy", policy)
+            restored = run_command("restore", tmp_path / "mine", "--config", made.config, "--policy", policy)
             assert restored.exit_code == EXIT_OK, restored.output
             processes.kill("cn-gacc-1", "kz-kgd-1")
             processes.start("kz-kgd-2")

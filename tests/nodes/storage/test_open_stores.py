@@ -14,6 +14,7 @@ from comity.nodes.membership.identity import load_identity
 from comity.nodes.provisioning.rehearsal_network import init_network
 from comity.nodes.validator import Validator
 from tests.nodes.network import AUTHORITIES, ORIGIN
+from tests.waiting import PATIENCE_S
 
 
 @pytest.mark.parametrize("store", ["ledger", "order"])
@@ -28,6 +29,6 @@ async def test_a_failed_write_stops_the_validator_even_if_the_writer_ignored_it(
     while hasattr(on_disk, "_inner"):
         on_disk = on_disk._inner
     on_disk._failed = "a write failed"
-    async with asyncio.timeout(30):
+    async with asyncio.timeout(PATIENCE_S):
         assert await validator.run() == EXIT_UNAVAILABLE
     await validator.stop()

@@ -11,18 +11,17 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from click.testing import CliRunner
 
 from comity.ledger.chain import store_keys
 from comity.ledger.errors import LedgerError, Misuse, UnknownDurableState
 from comity.ledger.store.checksummed import remove_checksums
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.store.leveldb import LevelDBStore, plyvel
-from comity.nodes.cli import comity
 from comity.nodes.finality.cosigning import INTENT_KEY
 from comity.nodes.storage.checksummed_stores import downgrade_stores, open_checksummed
 from comity.nodes.storage.repair import RepairRefused, check, read_obsolete_records, repair
 from comity.nodes.storage.signing_watermark import WatermarkRecord
+from tests.commands import run_command
 from tests.nodes.stored import Stored, make
 from tests.nodes.world import World
 
@@ -297,7 +296,7 @@ def test_a_folder_repaired_by_root_can_be_opened_by_its_owner(data: Path, comman
         (data / "ledger" / "CURRENT").unlink()
     before = os.umask(0o077)
     try:
-        result = CliRunner().invoke(comity, ["storage", command, str(data)])
+        result = run_command("storage", command, str(data))
     finally:
         os.umask(before)
     assert result.exit_code == 0, result.output
@@ -313,12 +312,12 @@ def test_an_unreadable_folder_is_reported_as_unavailable(
 
     monkeypatch.setattr("comity.nodes.storage.repair._lock_stores", refuse)
     monkeypatch.setattr("comity.nodes.storage.checksummed_stores.LevelDBStore", refuse)
-    result = CliRunner().invoke(comity, ["storage", command, str(data)])
+    result = run_command("storage", command, str(data))
     assert (result.exit_code, "Permission denied" in result.output) == (3, True)
 
 
 def test_downgrading_the_wrong_folder_is_a_usage_error(data: Path) -> None:
-    result = CliRunner().invoke(comity, ["storage", "downgrade", str(data.parent)])
+    result = run_command("storage", "downgrade", str(data.parent))
     assert (result.exit_code, "expected the data folder" in result.output) == (2, True)
 
 
@@ -406,7 +405,7 @@ def listing_of_stores(data: Path, copy: Path | None, world: World) -> tuple[obje
 
 
 def run(*arguments: str) -> tuple[int, str]:
-    done = CliRunner().invoke(comity, ["storage", *arguments])
+    done = run_command("storage", *arguments)
     return done.exit_code, done.output
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -15,6 +15,7 @@ from comity.ledger.store.interface import MemoryStore, Store
 from comity.nodes.storage.scrub import Scrubber, ScrubStep, walk_ledger, walk_raft_log
 from tests.nodes.stored import Stored
 from tests.nodes.world import HandClock, World
+from tests.waiting import PATIENCE_S, until
 
 
 @pytest.fixture(scope="module")
@@ -146,13 +147,6 @@ def test_a_store_that_grows_meanwhile_is_read_as_it_was() -> None:
     list(walk_ledger(stored.ledger.view()))
 
 
-async def until(condition: Callable[[], bool]) -> None:
-    while True:
-        if condition():
-            return
-        await asyncio.sleep(0.01)
-
-
 async def scrubbing(walks: dict[str, tuple[Store, object]], rate: int = 1 << 30, **more) -> Scrubber:
     return Scrubber(
         walks,  # type: ignore[arg-type]
@@ -171,13 +165,13 @@ async def test_passes_repeat_until_a_fault_is_found(filled: dict[str, MemoryStor
         {"order": (ChecksummedStore(filled["order"]), walk_raft_log), "ledger": (store, walk_ledger)}
     )
     task = asyncio.create_task(scrub.run())
-    async with asyncio.timeout(20):
+    async with asyncio.timeout(PATIENCE_S):
         await until(lambda: scrub.passes >= 2)
     assert (scrub.faults, scrub.last_pass_ms) == (0, 5)
     key = store_keys.numbered_key(store_keys.ENTRY, 17)
     disk.write({key: b"x" + (disk.get(key) or b"")[1:]})
     with pytest.raises(UnknownDurableState, match=f"record {key.hex()} is damaged"):
-        async with asyncio.timeout(20):
+        async with asyncio.timeout(PATIENCE_S):
             await task
     assert scrub.faults == 1
     assert "fault" in (scrub.at or "")

@@ -29,6 +29,7 @@ from comity.nodes.transport import certificates
 from comity.nodes.transport._stream_runner import StreamRunner
 from comity.nodes.transport.peers import QUEUE_MAX_BYTES, MembershipExchange, PeerTransport
 from tests.nodes.network import AUTHORITIES, ORIGIN, Client, until
+from tests.waiting import PATIENCE_S
 
 NETWORK_ID = bytes(32)
 
@@ -90,7 +91,7 @@ async def caller(network: Network, certificate: bytes, key: bytes, to: str) -> A
 async def refusal(stub: Any, *batches: peer_pb2.Batch) -> Any:
     call = stub.Exchange()
     try:
-        async with asyncio.timeout(5):
+        async with asyncio.timeout(PATIENCE_S):
             for batch in batches:
                 await call.write(batch)
             while await call.read() is not grpc.aio.EOF:
@@ -270,7 +271,7 @@ async def test_a_large_batch_from_a_peer_does_not_starve_the_event_loop(network:
         async with caller(network, certificate, key, "kz-kgd-1") as stub:
             call = stub.Exchange()
             await call.write(peer_pb2.Batch(sender="cn-gacc-1", network=NETWORK_ID, envelopes=[query()] * 300))
-            async with asyncio.timeout(10):
+            async with asyncio.timeout(PATIENCE_S):
                 while len(heard_in) < 300:
                     await asyncio.sleep(0)
                     turns += 1
@@ -288,7 +289,7 @@ async def test_a_peer_has_one_stream_however_many_it_opens(network: Network) -> 
                 calls.append(stub.Exchange())
                 await calls[-1].write(peer_pb2.Batch(sender="cn-gacc-1", network=NETWORK_ID))
                 await calls[-1].read()
-            async with asyncio.timeout(5):
+            async with asyncio.timeout(PATIENCE_S):
                 for call in calls[:-1]:
                     assert await call.read() is grpc.aio.EOF
             assert not calls[-1].done()

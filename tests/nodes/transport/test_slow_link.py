@@ -21,6 +21,7 @@ from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 from comity.nodes.transport.peers import PeerTransport
 from tests.nodes.network import AUTHORITIES, ORIGIN, until
 from tests.nodes.slow_link_support import SlowLink
+from tests.waiting import PATIENCE_S
 
 KZ, CN = "kz-kgd-1", "cn-gacc-1"
 PIECES = [random.Random(number).randbytes(20_000) for number in range(30)]
@@ -174,7 +175,7 @@ async def test_a_silently_dropped_connection_is_noticed_by_both_ends_and_replace
             return set(made.disconnections) == {KZ, CN}
 
         # gRPC alone takes more than a minute.
-        await until(noticed, timeout_s=40)
+        await until(noticed, timeout_s=PATIENCE_S)
         link.down = False
         link.reset()
         await made.exchange()

@@ -8,8 +8,7 @@ from pathlib import Path
 from comity.api.bridge._drivers.mqtt import Message, MqttListener
 from tests.api.bridge.fleet.fleet_runner_support import publish
 from tests.api.bridge.fleet.fleets import Mosquitto, mosquitto
-
-PATIENCE_S = 60
+from tests.waiting import PATIENCE_S
 
 
 class Bridge:

@@ -25,6 +25,7 @@ from comity.nodes.config import ConfigError
 from comity.nodes.config._lane import load_lane_config
 from tests.api.bridge.fleet.fleets import free_port
 from tests.api.bridge.lane.lane_support import LANE_FILE
+from tests.waiting import PATIENCE_S
 
 NAMESPACE, PASSWORD = "urn:gate:plc", "hunter2"
 SECURE = """security = "Basic256Sha256"
@@ -131,7 +132,7 @@ async def test_a_secured_controller_is_checked_opened_and_read(folder: Path, mon
 
         masses: asyncio.Queue[int] = asyncio.Queue()
         reading = asyncio.create_task(weighbridge.Weighbridge(config.weighbridge, masses.put_nowait, print).run())
-        assert await asyncio.wait_for(masses.get(), 60) == 33_400_000
+        assert await asyncio.wait_for(masses.get(), PATIENCE_S) == 33_400_000
         reading.cancel()
         await asyncio.gather(reading, return_exceptions=True)
 

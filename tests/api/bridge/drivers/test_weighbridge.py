@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 from functools import partial
 from types import SimpleNamespace
@@ -20,6 +20,7 @@ from comity.api.bridge._drivers.weighbridge import OpcUaSource, TcpLineSource, W
 from comity.api.bridge._health import DeviceHealth
 from comity.compat._removed import mass_in
 from tests.api.bridge.fleet.fleets import free_port, held_port
+from tests.waiting import until
 
 KILOGRAM = int.from_bytes(b"KGM", "big")
 
@@ -62,12 +63,6 @@ async def scale() -> AsyncIterator[Scale]:
         yield found
     finally:
         await found.server.stop()
-
-
-async def until(condition: Callable[[], object]) -> None:
-    async with asyncio.timeout(30):
-        while not condition():  # noqa: ASYNC110
-            await asyncio.sleep(0.02)
 
 
 @pytest.fixture(autouse=True)

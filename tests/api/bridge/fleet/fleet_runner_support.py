@@ -8,6 +8,7 @@ from paho.mqtt.client import Client
 from paho.mqtt.enums import CallbackAPIVersion
 
 from tests.api.bridge.fleet.fleets import Mosquitto
+from tests.waiting import PATIENCE_S
 
 
 def publish(broker: Mosquitto, messages: Iterable[tuple[str, bytes]]) -> None:
@@ -16,6 +17,6 @@ def publish(broker: Mosquitto, messages: Iterable[tuple[str, bytes]]) -> None:
     client.connect("127.0.0.1", broker.port)
     client.loop_start()
     for sent in [client.publish(topic, payload, qos=1) for topic, payload in messages]:
-        sent.wait_for_publish(30)
+        sent.wait_for_publish(PATIENCE_S)
     client.disconnect()
     client.loop_stop()

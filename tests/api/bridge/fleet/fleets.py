@@ -29,6 +29,7 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement, parse_statement
 from comity.nodes.demo.broker import mosquitto_program
 from tests.contracts.corridor import make_mrn
+from tests.waiting import PATIENCE_S, wait_until
 
 MRN = make_mrn(1)
 START_MS = 1_797_000_000_000
@@ -158,17 +159,12 @@ class Mosquitto:
 
     def start(self) -> None:
         self._process = subprocess.Popen(self._command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        until_s = time.monotonic() + 30
-        while time.monotonic() < until_s:
-            with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.port), 1):
-                return
-            time.sleep(0.02)
-        raise TimeoutError("mosquitto does not listen")
+        wait_until(lambda: socket.create_connection(("127.0.0.1", self.port)), "the broker", retry_on=OSError).close()
 
     def stop(self) -> None:
         """Stop gracefully, so that the broker saves its sessions."""
         self._process.terminate()
-        self._process.wait(20)
+        self._process.wait(PATIENCE_S)
 
     def close(self) -> None:
         self.stop()

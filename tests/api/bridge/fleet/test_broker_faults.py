@@ -13,19 +13,18 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from click.testing import CliRunner
 
 from comity.api.bridge._drivers import mqtt
 from comity.api.bridge._drivers.mqtt import Broker, BrokerRefused, Message, MqttListener, publish_once, try_broker
 from comity.api.bridge._drivers.mqtt_connection import connect
 from comity.api.bridge._health import DeviceHealth
-from comity.nodes.cli import comity
 from comity.nodes.transport.certificates import certificate_der, create_authority, issue
 from tests.api.bridge.drivers.jt808_and_seals_support import FILE
 from tests.api.bridge.fleet.fleet_runner_support import publish
 from tests.api.bridge.fleet.fleets import mosquitto
+from tests.commands import run_command
+from tests.waiting import PATIENCE_S
 
-PATIENCE_S = 60
 NOW = datetime.datetime.now(datetime.UTC)
 
 
@@ -195,5 +194,5 @@ def test_a_wrong_file_is_named_with_status_2(
     certificates: Path, command: str, settings: str, key: str, words: str
 ) -> None:
     (certificates / "fleet.toml").write_text(FILE.replace("[jt808]", f"{settings}\n[jt808]"))
-    result = CliRunner().invoke(comity, ["bridge", command, str(certificates / "fleet.toml")])
+    result = run_command("bridge", command, str(certificates / "fleet.toml"))
     assert (result.exit_code, f"mqtt.{key}: " in result.stderr, words in result.stderr) == (2, True, True)

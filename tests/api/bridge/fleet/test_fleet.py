@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import itertools
 import os
 import random
@@ -28,6 +27,7 @@ from comity.ledger.statement import parse_statement
 from tests.api.bridge.fleet.fleets import MRN, RULES, SOURCE, START_MS, Answer, Gateway, Parts, vehicle
 from tests.api.client.onboard_support import PowerCut, power_cut_at_sync
 from tests.contracts.corridor import make_mrn
+from tests.waiting import until
 
 TRUCK = "kz/truck/t-000"
 
@@ -298,9 +298,7 @@ async def test_a_stale_order_id_is_ignored_once_the_journey_has_ended(
     for start in (0, 10, 20):
         parts.fleet.take(journey(30, gate_at=99)[start : start + 10])
         sending.begin(parts.signing.sign([TRUCK]))
-        async with asyncio.timeout(20):
-            while sending.waiting:  # noqa: ASYNC110
-                await asyncio.sleep(0.01)
+        await until(lambda: not sending.waiting)
     assert len(refused) == 1
     other = make_mrn(2)
     parts.fleet.take(journey(5, gate_at=99, order=other))

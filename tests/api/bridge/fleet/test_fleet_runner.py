@@ -11,23 +11,22 @@ import signal
 import socket
 import subprocess
 import sys
-import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import pytest
-from click.testing import CliRunner
 
 from comity.api.bridge._fleet.inbox import Inbox, ProcessedMessage
 from comity.contracts.telemetry import check_batch, parse_telemetry
 from comity.ledger.statement import parse_statement
-from comity.nodes.cli import comity
 from comity.nodes.cli.bridges.bridge import INBOX, _BridgeOutput, reserve_low_descriptors
 from tests.api.bridge.fleet.fleet_runner_support import publish
 from tests.api.bridge.fleet.fleets import MRN, START_MS, Mosquitto, mosquitto, vehicle
 from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN
+from tests.commands import run_command
+from tests.waiting import PATIENCE_S, until
 
 TRUCKS = (1, 2)
 STATEMENT_BEGINS = b"\xd2"  # the tag of a COSE_Sign1
@@ -72,7 +71,7 @@ async def run(*words: object) -> tuple[int, str, str]:
     process = await asyncio.create_subprocess_exec(
         *command(*words), stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.PIPE
     )
-    out, err = await asyncio.wait_for(process.communicate(), 120)
+    out, err = await asyncio.wait_for(process.communicate(), PATIENCE_S)
     return process.returncode or 0, out.decode(), err.decode()
 
 
@@ -108,13 +107,6 @@ def found(running: Running) -> dict[str, list[int]]:
     return {name: sorted(each) for name, each in times.items()}
 
 
-async def until(condition: Callable[[], bool], what: str) -> None:
-    until_s = time.monotonic() + 120
-    while not await asyncio.to_thread(condition):
-        assert time.monotonic() < until_s, what
-        await asyncio.sleep(0.05)
-
-
 async def test_bridge_crashes_and_a_broker_restart_lose_and_duplicate_nothing(running: Running, tmp_path: Path) -> None:
     with mosquitto(tmp_path) as broker:
         file = written(tmp_path, running, broker)
@@ -130,7 +122,7 @@ async def test_bridge_crashes_and_a_broker_restart_lose_and_duplicate_nothing(ru
         # The session is there once it has subscribed; what was published before that is nobody's.
         await until(lambda: b"connected" in (tmp_path / "log").read_bytes(), "the bridge connects")
         await asyncio.to_thread(publish, broker, states(0, 20))
-        await until(some_came(1), "the first statement")
+        await until(lambda: asyncio.to_thread(some_came(1)), "the first statement")
         bridge.send_signal(signal.SIGKILL)
         bridge.wait()
         # While it is away, the broker keeps what comes, also over its own restart.
@@ -149,15 +141,15 @@ async def test_bridge_crashes_and_a_broker_restart_lose_and_duplicate_nothing(ru
         whole = {name: [START_MS + second * 1000 for second in range(60)] for name in names}
         whole |= {f"{name} escort.reach_border": [0] for name in names}
         try:
-            await until(lambda: found(running) == whole, "every fix once")
+            await until(lambda: asyncio.to_thread(lambda: found(running) == whole), "every fix once")
         finally:
             bridge.terminate()
-        assert bridge.wait(30) == 0
+        assert bridge.wait(PATIENCE_S) == 0
         assert found(running) == whole
 
 
 async def checked(*words: object) -> tuple[int, str]:
-    done = await asyncio.to_thread(CliRunner().invoke, comity, ["bridge", "check", *map(str, words)])
+    done = await asyncio.to_thread(run_command, "bridge", "check", *words)
     return done.exit_code, done.output
 
 

@@ -8,7 +8,6 @@ import time
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner
 from paho.mqtt.client import Client, MQTTMessageInfo
 from paho.mqtt.enums import CallbackAPIVersion, MQTTErrorCode
 
@@ -16,9 +15,10 @@ from comity.api.bridge._drivers.mqtt import BrokerRefused
 from comity.api.bridge._fleet.recording import InvalidRecording, RecordedMessage, _wait_for_ack, drive, play, read_line
 from comity.api.bridge._fleet.synthetic import SyntheticVehicle
 from comity.api.bridge.report import parse_time_ms
-from comity.nodes.cli import comity
 from tests.api.bridge.drivers.jt808_and_seals_support import FILE
 from tests.api.bridge.fleet.fleets import MRN, mosquitto
+from tests.commands import run_command
+from tests.waiting import PATIENCE_S
 
 
 def an_hour(every_s: float = 60) -> list[RecordedMessage]:
@@ -54,9 +54,9 @@ def test_a_recording_is_replayed_in_order_with_shifted_times(tmp_path: Path) -> 
         client.connect("127.0.0.1", broker.port)
         client.loop_start()
         client.subscribe("#", 1)
-        subscribed.get(timeout=30)
+        subscribed.get(timeout=PATIENCE_S)
         assert play(broker.broker, recorded, length_ms=3_600_000, speed=7200) == len(recorded)
-        messages = [json.loads(heard.get(timeout=30)) for _ in recorded]
+        messages = [json.loads(heard.get(timeout=PATIENCE_S)) for _ in recorded]
         client.disconnect()
         client.loop_stop()
     times = [parse_time_ms(message["timestamp"]) for message in messages]
@@ -69,9 +69,9 @@ def test_an_invalid_recording_is_refused_with_its_line_before_replay(tmp_path: P
     (tmp_path / "fleet.toml").write_text(FILE)
     recording = tmp_path / "hour.jsonl"
     recording.write_text(an_hour()[0].line() + "\nnonsense\n")
-    done = CliRunner().invoke(comity, ["bridge", "play", str(tmp_path / "fleet.toml"), str(recording)])
+    done = run_command("bridge", "play", str(tmp_path / "fleet.toml"), str(recording))
     assert (done.exit_code, f"{recording}, line 3: expected a line" in done.output) == (2, True)
-    done = CliRunner().invoke(comity, ["bridge", "made-up", str(tmp_path / "fleet.toml"), str(tmp_path / "new")])
+    done = run_command("bridge", "made-up", str(tmp_path / "fleet.toml"), str(tmp_path / "new"))
     assert (done.exit_code, "expected a map under vda5050" in done.output) == (2, True)
 
 

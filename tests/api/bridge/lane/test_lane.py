@@ -30,6 +30,7 @@ from tests.api.bridge.lane.lane_support import (
 )
 from tests.contracts import corridor as c
 from tests.contracts.proving import Proven, signed
+from tests.waiting import PATIENCE_S, until
 
 
 async def test_a_vehicle_is_offered_and_the_barrier_opens_once_it_is_final(tmp_path: Path) -> None:
@@ -234,7 +235,7 @@ async def test_a_silently_dropped_connection_delays_no_vehicle(tmp_path: Path, m
     gate.now_ms = now_s * 1000 + 5_000
     gate.see_all()  # its photo cannot leave either
     gate.see((ReaderConfig("qr", "pass"), signed(Proven(ledger.state.records).facts(at_s=now_s)).encode()))
-    async with asyncio.timeout(120):
+    async with asyncio.timeout(PATIENCE_S):
         await gate.go(1)
         assert gate.barrier.opened == 0
         gate.now_ms += 6_000
@@ -347,9 +348,7 @@ async def test_run_repeats_the_steps(tmp_path: Path, monkeypatch: pytest.MonkeyP
     stop = asyncio.Event()
     running = asyncio.create_task(gate.lane.run(stop))
     gate.see_all()
-    async with asyncio.timeout(20):
-        while not gate.barrier.opened:  # noqa: ASYNC110
-            await asyncio.sleep(0.01)
+    await until(lambda: gate.barrier.opened)
     stop.set()
     await running
 

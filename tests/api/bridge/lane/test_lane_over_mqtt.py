@@ -9,12 +9,11 @@ import queue
 import re
 import socket
 import time
-from collections.abc import AsyncIterator, Callable, Iterator
+from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
-from click.testing import CliRunner
 from paho.mqtt.client import Client
 from paho.mqtt.enums import CallbackAPIVersion
 
@@ -23,13 +22,14 @@ from comity.api.bridge._lane.passage import LaneReadings
 from comity.api.bridge._lane.presence import Passage
 from comity.api.client import http
 from comity.ledger.algorithms import PrivateKey
-from comity.nodes.cli import comity
 from comity.nodes.cli.bridges.lane import run_lane
 from comity.nodes.config._lane import load_lane_config
 from tests.api.bridge.fleet.fleets import Mosquitto, held_port, mosquitto
 from tests.api.bridge.lane.lane_support import GATE, JPEG, VEHICLE, Link
+from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.contracts.proving import POLICY
+from tests.waiting import PATIENCE_S, until, wait_until
 
 BARRIER = "gate/2/barrier"
 PLATE = ("gate/2/plate", json.dumps({"plate": VEHICLE}).encode())
@@ -77,7 +77,7 @@ def device(broker: Mosquitto) -> Iterator[tuple[Client, queue.Queue[bytes]]]:
     client.reconnect_delay_set(1, 1)
     client.connect("127.0.0.1", broker.port)
     client.loop_start()
-    ready.get(timeout=20)
+    ready.get(timeout=PATIENCE_S)
     try:
         yield client, heard
     finally:
@@ -86,11 +86,9 @@ def device(broker: Mosquitto) -> Iterator[tuple[Client, queue.Queue[bytes]]]:
 
 
 def publish(client: Client, *messages: tuple[str, bytes], retain: bool = False) -> None:
-    deadline_s = time.monotonic() + 60
-    while not client.is_connected() and time.monotonic() < deadline_s:  # again: a broker that restarts is missed twice
-        time.sleep(0.02)
+    wait_until(client.is_connected)  # again: a broker that restarts is missed twice
     for sent in [client.publish(topic, payload, 1, retain) for topic, payload in messages]:
-        sent.wait_for_publish(30)
+        sent.wait_for_publish(PATIENCE_S)
 
 
 class Said:
@@ -107,13 +105,6 @@ class Said:
         return sum(text.endswith(": connected") for text in self.troubles if text.startswith("broker"))
 
 
-async def until(condition: Callable[[], bool], said: Said) -> None:
-    until_s = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < until_s, said.troubles
-        await asyncio.sleep(0.02)
-
-
 @contextlib.asynccontextmanager
 async def lane(file: Path, link: Link, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Said]:
     """What `comity bridge lane` runs, with a gateway whose contracts decide."""
@@ -126,11 +117,11 @@ async def lane(file: Path, link: Link, monkeypatch: pytest.MonkeyPatch) -> Async
     said, told = Said(), asyncio.Event()
     running = asyncio.create_task(run_lane(load_lane_config(file), told, said, dry_run=False))
     try:
-        await until(lambda: running.done() or said.connected() == 1, said)
+        await until(lambda: running.done() or said.connected() == 1, lambda: said.troubles)
         yield said
     finally:
         told.set()
-        await asyncio.wait_for(running, 30)
+        await asyncio.wait_for(running, PATIENCE_S)
 
 
 async def test_readings_arrive_and_the_barrier_opens_across_a_broker_restart(
@@ -150,13 +141,13 @@ async def test_readings_arrive_and_the_barrier_opens_across_a_broker_restart(
             await asyncio.to_thread(publish, client, PLATE, ("gate/2/seals", b"no JSON"), SEALS)
             await asyncio.to_thread(broker.stop)
             broker.start()
-            await until(lambda: said.connected() == 2, said)
+            await until(lambda: said.connected() == 2, lambda: said.troubles)
             assert (link.said, heard.qsize()) == ([], 0)
             await asyncio.to_thread(publish, client, PHOTO)
-            assert await asyncio.to_thread(heard.get, timeout=60) == b"open"
-            await until(lambda: any("opened after" in text for text in said.troubles), said)
+            assert await asyncio.to_thread(heard.get, timeout=PATIENCE_S) == b"open"
+            await until(lambda: any("opened after" in text for text in said.troubles), lambda: said.troubles)
             assert (link.said, heard.qsize()) == (["offer"], 0)
-            await until(lambda: link.photos == [JPEG], said)
+            await until(lambda: link.photos == [JPEG], lambda: said.troubles)
     indicator.close()
     assert any("not understood" in text or "is not valid JSON" in text for text in said.troubles)
 
@@ -168,7 +159,7 @@ async def test_retained_messages_are_ignored(tmp_path: Path, monkeypatch: pytest
         async with lane(written(tmp_path, broker), Link(c.at("at_border", 3)), monkeypatch):
             await asyncio.to_thread(publish, client, SEALS)
             kept = tmp_path / "lane" / "passage.json"
-            await until(kept.exists, Said())
+            await until(kept.exists)
     found = json.loads(kept.read_text())
     assert (found["vehicle"], sorted(found["seals"])) == ("", [c.SEAL, c.ESEAL_ID])
 
@@ -191,7 +182,7 @@ async def test_check_tests_a_broker_that_only_the_barrier_uses(tmp_path: Path) -
         file = written(tmp_path, broker, f"http://127.0.0.1:{nobody.getsockname()[1]}")
         over_http = re.sub('topic = "gate/2/(plate|seals|photo)"', "", file.read_text())
         file.write_text(f'listen = "127.0.0.1:{nobody.getsockname()[1]}"\n{over_http}')
-        done = await asyncio.to_thread(CliRunner().invoke, comity, ["bridge", "check", str(file)])
+        done = await asyncio.to_thread(run_command, "bridge", "check", str(file))
     assert f"ok  broker 127.0.0.1:{broker.port}" in done.output
 
 
@@ -222,7 +213,7 @@ async def test_a_dropped_command_and_a_dead_weighbridge_reach_the_officers(
         async with lane(file, link, monkeypatch) as said:
             await asyncio.to_thread(publish, client, PLATE)
             refusal = f"refused the message to {BARRIER}: Not authorized"
-            await until(lambda: refusal in str(alerts.get("2")) and "2: weighbridge" in alerts, said)
+            await until(lambda: refusal in str(alerts.get("2")) and "2: weighbridge" in alerts, lambda: said.troubles)
             assert alerts["2"]["why"] == "barrier"
     assert (alerts["2: weighbridge"]["why"], alerts["2: weighbridge"]["device"]) == ("device_fault", "weighbridge")
     assert not any("opened after" in text for text in said.troubles)
@@ -232,13 +223,11 @@ def test_check_tries_the_barrier_without_moving_it_or_showing_its_password(tmp_p
     with mosquitto(tmp_path) as broker, held_port() as dead, socket.create_server(("127.0.0.1", 0)) as relay:
         file = written(tmp_path, broker, f"http://gate:hunter2@127.0.0.1:{dead.getsockname()[1]}")
         over_mqtt = file.read_text()
-        assert (
-            f"ok  barrier {BARRIER}, over MQTT 5" in CliRunner().invoke(comity, ["bridge", "check", str(file)]).output
-        )
+        assert f"ok  barrier {BARRIER}, over MQTT 5" in run_command("bridge", "check", str(file)).output
         for server, line in ((relay, "ok  barrier http://gate:***@"), (dead, "NO  barrier: http://gate:***@")):
             url = f"http://gate:hunter2@127.0.0.1:{server.getsockname()[1]}/open"
             file.write_text(over_mqtt.replace(f'topic = "{BARRIER}"', f'url = "{url}"'))
-            output = CliRunner().invoke(comity, ["bridge", "check", str(file)]).output
+            output = run_command("bridge", "check", str(file)).output
             assert (line in output, "hunter2" in output) == (True, False)
         with relay.accept()[0] as connection:
             assert connection.recv(100) == b""

@@ -40,6 +40,7 @@ from tests.api.tables.log_support import KEYS
 from tests.api.tales import key_of
 from tests.contracts import corridor as c
 from tests.contracts import today
+from tests.waiting import PATIENCE_S
 
 TRANSPORTS = ("folder", "webhook", "amqp")
 CONTROL = CodeStep("declaration.control", {"control": "physical"})
@@ -228,7 +229,9 @@ class Office:
             port = free_port()
             listener = WebhookListener(Listener("127.0.0.1", port, (SECRET,)), self._accept_webhook)
             self._stack.enter_context(closing(listener)).start()
-            client = httpx.Client(base_url=f"http://127.0.0.1:{port}", trust_env=False, verify=False, timeout=60)
+            client = httpx.Client(
+                base_url=f"http://127.0.0.1:{port}", trust_env=False, verify=False, timeout=PATIENCE_S
+            )
             self._http = self._stack.enter_context(client)
         now = datetime.datetime.now(datetime.UTC)
         signed = {

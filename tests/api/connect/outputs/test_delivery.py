@@ -24,7 +24,8 @@ from comity.api.connect._transports.webhook_listener import WebhookListener
 from comity.api.connect._transports.webhooks import WebhookSender
 from comity.api.connect._workers import Worker
 from tests.api.connect.receiver_support import SECRET, receiver
-from tests.api.connect.world_support import free_port, until
+from tests.api.connect.world_support import free_port
+from tests.waiting import wait_until
 
 DAY_S = 86_400
 
@@ -375,7 +376,7 @@ def test_the_log_never_quotes_a_message(store, caplog, kind, stage):
     queue(store, "a1")
     worker = Worker("out", delivery(store, sender, renderer), store, stopping, 0.01, lambda: None)
     worker.start()
-    until(lambda: caplog.records, "a line in the log")
+    wait_until(lambda: caplog.records, "a line in the log")
     stopping.set()
     worker.join()
     assert "48250" not in caplog.text

@@ -14,7 +14,7 @@ from comity.api.connect._transports.amqp_reader import AmqpReader
 from tests.api.connect import rabbitmq_support
 from tests.api.connect.inputs.office_support import Killed, open_office
 from tests.api.connect.inputs.story_support import play
-from tests.api.connect.world_support import until
+from tests.waiting import wait_until
 
 # RabbitMQ's default is 20.
 DELIVERY_LIMIT = 3
@@ -101,11 +101,11 @@ def test_a_quorum_queue_keeps_its_messages_while_the_connector_cannot_write(rabb
                 queue.publish(b"release", f"m{number}", {})
             with read_only(store):
                 for _ in range(3 * DELIVERY_LIMIT):
-                    until(lambda: fails(reader), "a write to fail")
+                    wait_until(lambda: fails(reader), "a write to fail")
                 for _ in range(3 * DELIVERY_LIMIT):  # a supervisor restarts the process
                     with closing(start()) as restarted:
-                        until(lambda: fails(restarted), "a write to fail")
-            until(lambda: reader.step() or not len(queue), "the five messages")
+                        wait_until(lambda: fails(restarted), "a write to fail")
+            wait_until(lambda: reader.step() or not len(queue), "the five messages")
         assert sorted(each.name for each in inbox.ready(10)) == [f"m{number}" for number in range(5)]
 
 

@@ -17,6 +17,7 @@ from comity.nodes.config import ConfigError, load_gateway_config
 from tests.api import conftest
 from tests.api.fakes import signed_statement
 from tests.nodes.network import make_network
+from tests.waiting import PATIENCE_S
 
 OFFICER, TRUCK = "kz-kgd/officer", "kz/truck/t-001"
 COSE = {"content-type": "application/cose"}
@@ -120,9 +121,9 @@ async def test_a_flood_of_idle_connections_displaces_its_own_and_no_running_requ
     port = urlsplit(running.url).port
     async with running.http.stream("GET", "/v1/events", headers=running.auth(OFFICER)):
         idle = [await asyncio.open_connection("127.0.0.1", port) for _ in range(40)]
-        async with httpx.AsyncClient(base_url=running.url) as newcomer:
+        async with httpx.AsyncClient(base_url=running.url, timeout=PATIENCE_S) as newcomer:
             assert (await newcomer.get("/v1/status")).is_success
-        async with asyncio.timeout(10):
+        async with asyncio.timeout(PATIENCE_S):
             assert [await reader.read() for reader, _ in idle[:20]] == [b""] * 20
         assert running.gateway.event_streams == 1
         for _, writer in idle:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from types import SimpleNamespace
 
 import pytest
@@ -13,6 +12,7 @@ from comity.ledger.tlog.note import Note, NoteSignature, NoteSigner, format_note
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement
 from tests.api.gateway.routes.log.log_http_support import grow
+from tests.waiting import until
 
 
 def reply(number: int, *, final: bool = True) -> wire.ProofReply:
@@ -65,11 +65,7 @@ async def test_a_cached_proof_is_not_served_to_a_caller_who_may_not_see_it(runni
 
 
 async def changed(running: Running, known: bytes) -> None:
-    for _ in range(400):
-        if running.gateway._signers() != known:
-            return
-        await asyncio.sleep(0.05)
-    raise AssertionError("the gateway does not hear of it")
+    await until(lambda: running.gateway._signers() != known)
 
 
 async def test_receipts_are_fetched_again_after_a_membership_change(running: Running) -> None:

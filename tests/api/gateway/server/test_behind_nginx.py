@@ -22,6 +22,7 @@ from comity.nodes.transport.certificates import create_authority, issue
 from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN, signed_statement
 from tests.api.gateway.nginx_support import start_nginx
+from tests.waiting import PATIENCE_S, until
 
 PAGE = Path(__file__).resolve().parents[4] / "docs" / "gateways.md"
 TRUCK = "kz/truck/t-001"
@@ -64,20 +65,13 @@ async def nginx(running: Running, tmp_path: Path) -> AsyncIterator[tuple[Serve, 
     yield serve, ca.certificate_pem
     for process in started:
         process.terminate()
-        process.wait(20)
+        process.wait(PATIENCE_S)
 
 
 async def until_there(address: str) -> None:
     host, port = address.split(":")
-    async with asyncio.timeout(20):
-        while True:
-            try:
-                _, writer = await asyncio.open_connection(host, int(port))
-            except OSError:
-                await asyncio.sleep(0.02)
-                continue
-            writer.close()
-            return
+    _, writer = await until(lambda: asyncio.open_connection(host, int(port)), retry_on=OSError)
+    writer.close()
 
 
 def client_of(running: Running, address: str, ca: bytes, who: str = TRUCK) -> AsyncClient:
@@ -99,7 +93,7 @@ async def test_batches_events_and_devices_come_through(running: Running, nginx: 
         async with DeviceClient([address], credentials=grpc.ssl_channel_credentials(ca)) as device:
             receipt = await (await device.submit(statement.raw)).final()
         assert receipt.index > 0
-    async with client_of(running, address, ca, "kz/auditor") as auditor, asyncio.timeout(10):
+    async with client_of(running, address, ca, "kz/auditor") as auditor, asyncio.timeout(PATIENCE_S):
         async for event in auditor.events(first=receipt.index):
             assert event.statement.id == statement.id
             break

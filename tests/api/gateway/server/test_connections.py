@@ -14,11 +14,11 @@ from comity.api.gateway._server import connections, http
 from comity.api.gateway._server.serve import ListenAddresses, serve_gateway
 from comity.api.gateway.config import GatewayConfig
 from tests.api.fakes import ORIGIN, FakeLedger, FakeValidator
+from tests.waiting import PATIENCE_S
 
 ALIVE = b"GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n"
 LONG = b"GET /openapi.json HTTP/1.1\r\nhost: a\r\n\r\n"
 STATUS = b"GET /v1/status HTTP/1.1\r\nhost: a\r\n\r\n"
-PATIENCE_S = 60
 
 
 @pytest.fixture(params=[asyncio.new_event_loop, uvloop.new_event_loop], ids=["asyncio", "uvloop"])

@@ -33,6 +33,7 @@ from comity.api.proto import validator_pb2
 from comity.ledger.merkle import leaf_hash
 from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN, signed_statement
+from tests.waiting import PATIENCE_S, until
 
 
 @pytest.fixture
@@ -45,11 +46,11 @@ async def device(running: Running) -> AsyncIterator[DeviceClient]:
 async def test_a_statement_is_answered_as_committed_and_then_as_final(running: Running, device: DeviceClient) -> None:
     running.ledger.finalise_at_once = False
     submission = await device.submit(signed_statement().raw)
-    receipt = await asyncio.wait_for(submission.committed(), 60)
+    receipt = await asyncio.wait_for(submission.committed(), PATIENCE_S)
     assert (receipt.index, receipt.state) == (1, "committed")
     assert device.unanswered == []
     running.ledger.finalise()
-    assert (await asyncio.wait_for(submission.final(), 60)).final
+    assert (await asyncio.wait_for(submission.final(), PATIENCE_S)).final
 
 
 async def test_one_that_waits_for_final_is_answered_once(running: Running) -> None:
@@ -98,7 +99,7 @@ async def test_an_absent_authority_only_delays(running: Running, device: DeviceC
     await asyncio.sleep(0.2)
     assert device.unanswered == raws
     running.ledger.missing = ()
-    receipts = await asyncio.wait_for(asyncio.gather(*(s.final() for s in submissions)), 60)
+    receipts = await asyncio.wait_for(asyncio.gather(*(s.final() for s in submissions)), PATIENCE_S)
     assert len({receipt.index for receipt in receipts}) == 20
     assert len(running.ledger.entries) == 41
 
@@ -108,7 +109,7 @@ async def test_validator_failures_lose_and_duplicate_nothing(running: Running, d
     raws = [signed_statement().raw for _ in range(400)]
     submissions = [await device.submit(raw) for raw in raws]
     await running.validators[1].stop()
-    await asyncio.wait_for(asyncio.gather(*(s.final() for s in submissions)), 60)
+    await asyncio.wait_for(asyncio.gather(*(s.final() for s in submissions)), PATIENCE_S)
     assert sorted(raw for raw, _ in running.ledger.entries if raw in set(raws)) == sorted(raws)
 
 
@@ -127,7 +128,7 @@ async def test_a_statement_that_is_not_answered_can_be_kept_by_the_device(runnin
 async def test_the_next_gateway_is_tried_when_one_is_unavailable(running: Running) -> None:
     async with DeviceClient(["127.0.0.1:1", running.grpc_target]) as device:
         device_submission = await device.submit(signed_statement().raw)
-        assert (await asyncio.wait_for(device_submission.final(), 60)).final
+        assert (await asyncio.wait_for(device_submission.final(), PATIENCE_S)).final
 
 
 async def test_a_sender_with_too_many_unanswered_statements_is_slowed_not_disconnected(running: Running) -> None:
@@ -135,7 +136,7 @@ async def test_a_sender_with_too_many_unanswered_statements_is_slowed_not_discon
         for _ in range(100):
             await device.submit(signed_statement().raw)
             assert len(device.unanswered) <= 10
-        await asyncio.wait_for(device.drain(), 60)
+        await asyncio.wait_for(device.drain(), PATIENCE_S)
     assert len(running.ledger.entries) == 201
 
 
@@ -200,11 +201,8 @@ async def test_an_unread_stream_releases_its_slot(running: Running, monkeypatch:
 
         sending = asyncio.create_task(send_for_ever())
         try:
-            async with asyncio.timeout(30):
-                while not is_open():  # noqa: ASYNC110
-                    await asyncio.sleep(0.01)
-                while is_open():  # noqa: ASYNC110
-                    await asyncio.sleep(0.05)
+            await until(is_open)
+            await until(lambda: not is_open())
         finally:
             sending.cancel()
             await asyncio.gather(sending, return_exceptions=True)
@@ -224,8 +222,7 @@ async def test_committed_statements_that_are_not_final_slow_the_sender(running: 
     async def send() -> None:
         for raw in raws:
             await session.take(wire.SubmitRequest(statements=[raw]))
-            while session._unanswered:  # noqa: ASYNC110
-                await asyncio.sleep(0.001)
+            await until(lambda: not session._unanswered)
         session.end_input()
 
     fetching, sending = asyncio.create_task(fetch()), asyncio.create_task(send())
@@ -235,7 +232,7 @@ async def test_committed_statements_that_are_not_final_slow_the_sender(running: 
     assert len(seen) == len(session._finals) == 10
     running.ledger.finalise_at_once = True
     running.ledger.finalise()
-    await asyncio.wait_for(asyncio.gather(fetching, sending), 60)
+    await asyncio.wait_for(asyncio.gather(fetching, sending), PATIENCE_S)
     assert {status.id for status in seen if status.state == wire.STATE_FINAL} == {leaf_hash(raw) for raw in raws}
     session.close()
 
@@ -267,10 +264,10 @@ async def test_events_arrive_in_order_and_only_for_visible_statements(running: R
     for statement in (own[0], other, own[1]):
         await (await device.submit(statement.raw)).final()
     events = device.events(first=0)
-    seen = [await asyncio.wait_for(anext(events), 60) for _ in range(2)]
+    seen = [await asyncio.wait_for(anext(events), PATIENCE_S) for _ in range(2)]
     for statement in (other, own[2], own[3]):
         await (await device.submit(statement.raw)).final()
-    seen += [await asyncio.wait_for(anext(events), 60) for _ in range(2)]
+    seen += [await asyncio.wait_for(anext(events), PATIENCE_S) for _ in range(2)]
     assert [event.raw for event in seen] == [statement.raw for statement in own]
     assert [event.index for event in seen] == [1, 5, 7, 9]
     await events.aclose()  # type: ignore[attr-defined]

@@ -5,6 +5,8 @@ from __future__ import annotations
 import subprocess
 import sys
 
+from tests.waiting import PATIENCE_S
+
 PROGRAM = """
 import asyncio, os, resource
 from comity.api.gateway import _preflight
@@ -27,5 +29,7 @@ asyncio.run(main())
 
 
 def test_a_shortage_of_file_descriptors_is_logged_once() -> None:
-    done = subprocess.run([sys.executable, "-c", PROGRAM], capture_output=True, text=True, timeout=120, check=True)
+    done = subprocess.run(
+        [sys.executable, "-c", PROGRAM], capture_output=True, text=True, timeout=PATIENCE_S, check=True
+    )
     assert done.stderr.count("file_descriptors_exhausted") == 1

@@ -23,6 +23,7 @@ from comity.api.gateway._server import serve
 from comity.api.gateway._server.serve import ListenAddresses, serve_gateway
 from comity.api.gateway.config import GatewayConfig, RequestLimits, TlsPaths, ValidatorEndpoint
 from tests.api.fakes import ORIGIN, FakeLedger, FakeValidator, signed_statement
+from tests.waiting import PATIENCE_S
 
 COSE = {"content-type": "application/cose"}
 
@@ -76,10 +77,10 @@ async def submit_through(config: GatewayConfig) -> int:
     listening: asyncio.Future[ListenAddresses] = asyncio.get_running_loop().create_future()
     serving = asyncio.create_task(serve_gateway(config, stop=stop, on_listening=listening.set_result))
     where = await listening
-    async with httpx.AsyncClient(base_url=f"http://127.0.0.1:{where.http_port}", timeout=10) as http:
+    async with httpx.AsyncClient(base_url=f"http://127.0.0.1:{where.http_port}", timeout=PATIENCE_S) as http:
         response = await http.post("/v1/statements?wait=final", content=signed_statement().raw, headers=COSE)
     stop.set()
-    await asyncio.wait_for(serving, 60)
+    await asyncio.wait_for(serving, PATIENCE_S)
     return response.status_code
 
 
@@ -153,10 +154,10 @@ async def test_metrics_are_not_served_unless_an_address_is_given() -> None:
     serving = asyncio.create_task(serve_gateway(config, stop=stop, on_listening=listening.set_result))
     where = await listening
     assert where.metrics_port is None
-    async with httpx.AsyncClient(base_url=f"http://127.0.0.1:{where.http_port}", timeout=10) as http:
+    async with httpx.AsyncClient(base_url=f"http://127.0.0.1:{where.http_port}", timeout=PATIENCE_S) as http:
         assert (await http.get("/metrics")).status_code == 404
     stop.set()
-    await asyncio.wait_for(serving, 60)
+    await asyncio.wait_for(serving, PATIENCE_S)
 
 
 async def test_stopping_ends_open_streams_soon_and_answers_in_flight_statements() -> None:
@@ -169,15 +170,15 @@ async def test_stopping_ends_open_streams_soon_and_answers_in_flight_statements(
     listening: asyncio.Future[ListenAddresses] = asyncio.get_running_loop().create_future()
     serving = asyncio.create_task(serve_gateway(config, stop=stop, on_listening=listening.set_result))
     where = await listening
-    async with httpx.AsyncClient(base_url=f"http://127.0.0.1:{where.http_port}", timeout=20) as http:
+    async with httpx.AsyncClient(base_url=f"http://127.0.0.1:{where.http_port}", timeout=PATIENCE_S) as http:
         request = http.post("/v1/statements", content=signed_statement().raw, headers=COSE)
         waiting = asyncio.create_task(request)
         await asyncio.sleep(0.3)
         stop.set()
-        response = await asyncio.wait_for(waiting, 60)
+        response = await asyncio.wait_for(waiting, PATIENCE_S)
     assert response.status_code == 503
     assert "retry-after" in response.headers
-    await asyncio.wait_for(serving, 60)
+    await asyncio.wait_for(serving, PATIENCE_S)
     await validator.stop()
 
 

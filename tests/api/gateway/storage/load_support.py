@@ -18,11 +18,11 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import sign_statement
 from tests.api.conftest import bearer
 from tests.api.gateway.document_support import INVOICE, KZ, KZ_OFFICER
+from tests.waiting import PATIENCE_S
 
 COSE = "application/cose"
 GATE, REGISTRAR = "kz/terminal/gate-1", f"{KZ}/registrar"
 KINDS = ("statement", "file", "hold", "opening")
-PATIENCE_S = 240
 PAUSE_S = 0.6
 
 

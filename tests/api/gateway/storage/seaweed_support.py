@@ -14,7 +14,7 @@ from botocore.exceptions import BotoCoreError, ClientError
 
 from comity.api.gateway._shared_storage import BucketSettings
 from comity.nodes.provisioning.rehearsal_network import free_ports
-from tests.api.connect.world_support import until
+from tests.waiting import wait_until
 
 INSTALLED = Path(__file__).resolve().parents[4] / "build" / "seaweedfs" / "bin"
 ACCESS_KEY, SECRET_KEY = "gateways", "a secret of the tests"
@@ -90,7 +90,7 @@ class Seaweed:
     def start(self):
         with (self._folder / "log").open("ab") as log:
             self._process = subprocess.Popen(self._command, cwd=self._folder, stdout=log, stderr=log)
-        until(self._takes_files, "SeaweedFS")
+        wait_until(self._takes_files, "SeaweedFS")
 
     def _takes_files(self):
         assert self._process.poll() is None, (self._folder / "log").read_text()[-3000:]

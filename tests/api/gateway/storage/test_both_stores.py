@@ -19,6 +19,7 @@ from comity.api.gateway.files._storage.interfaces import ConcurrentChange, Stora
 from comity.api.gateway.files.signed_records import SignedRecords
 from comity.api.gateway.files.store import BLOCK_BYTES, DAY_S, AttachmentDeleted, AttachmentStore, QuotaExceeded
 from tests.api.gateway.storage.seaweed_support import PLAIN, VERSIONED
+from tests.waiting import PATIENCE_S
 
 GATE, OTHER = "kz/terminal/gate-1", "kz/terminal/gate-2"
 
@@ -112,7 +113,7 @@ def test_a_random_history_agrees_with_a_model(site):
 @pytest.mark.parametrize("site", ["folder", VERSIONED], indirect=True)
 @pytest.mark.parametrize("quota", ["quota_bytes", "participant_quota_bytes"])
 def test_uploads_that_race_fill_a_quota_exactly(site, quota):
-    stores, start = [site.open(**{quota: 3 * BLOCK_BYTES})], Barrier(8, timeout=120)
+    stores, start = [site.open(**{quota: 3 * BLOCK_BYTES})], Barrier(8, timeout=PATIENCE_S)
     if site.limits.shared is not None:
         stores.append(site.open(**{quota: 3 * BLOCK_BYTES}))
     put(stores[0], photo(8))

@@ -1,8 +1,7 @@
 """Two gateways behind round-robin nginx, on real validators, PostgreSQL and SeaweedFS. Each is killed under load."""
 
 import shutil
-import time
-from contextlib import ExitStack, closing, suppress
+from contextlib import ExitStack, closing
 
 import httpx
 import pytest
@@ -13,11 +12,12 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.nodes.provisioning.rehearsal_network import document_statements, free_ports
 from tests.api.gateway.document_support import CN, DECLARANT, INVOICE, KZ, KZ_OFFICER
 from tests.api.gateway.nginx_support import start_nginx
-from tests.api.gateway.storage.load_support import GATE, PATIENCE_S, REGISTRAR, Callers, Listener, Load
+from tests.api.gateway.storage.load_support import GATE, REGISTRAR, Callers, Listener, Load
 from tests.api.gateway.storage.seaweed_support import configure_sharing
 from tests.browser.console_support import Computers, browsing, go, settled
 from tests.contracts.declaration.v3.samples import wheat
 from tests.nodes.network import make_network, start_gateway
+from tests.waiting import PATIENCE_S, wait_until
 
 UCR, PERSON = "KZ26/000412", f"{KZ}/officer-17"
 SITE = """
@@ -64,14 +64,12 @@ class GatewayProcess:
         self._process = start_gateway(self._config)
 
     def wait_ready(self):
-        deadline_s = time.monotonic() + PATIENCE_S
-        with httpx.Client(base_url=f"http://{self.address}", trust_env=False, verify=False) as http:
-            while self._process.poll() is None and time.monotonic() < deadline_s:
-                with suppress(httpx.TransportError):
-                    if http.get("/readyz").is_success:
-                        return
-                time.sleep(0.2)
-        pytest.fail(self._config.with_name("log.jsonl").read_text()[-3000:])
+        def is_ready():
+            assert self._process.poll() is None, self._config.with_name("log.jsonl").read_text()[-3000:]
+            return http.get("/readyz").is_success
+
+        with httpx.Client(base_url=f"http://{self.address}", trust_env=False, verify=False, timeout=PATIENCE_S) as http:
+            wait_until(is_ready, retry_on=httpx.TransportError)
 
     def kill(self):
         """Its disk is lost with it."""

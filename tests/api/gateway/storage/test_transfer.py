@@ -32,8 +32,8 @@ from comity.nodes._doctor import gateway as doctor
 from comity.nodes._doctor import shared_storage as checks
 from comity.nodes.config import load_gateway_config
 from tests.api.gateway.document_support import free_port
+from tests.commands import run_command
 from tests.docs.documented_commands_support import documented_commands
-from tests.nodes.cli_support import run
 
 PAGE = Path(__file__).resolve().parents[4] / "docs" / "shared-storage.md"
 KEY = PrivateKey.generate(EDDSA)
@@ -112,7 +112,7 @@ def state():
 
 
 def comity(*arguments, status=0):
-    result = run(*arguments, "--config", CONFIG)
+    result = run_command(*arguments, "--config", CONFIG)
     assert result.exit_code == status, result.output
     return json.loads(result.stdout) if "--json" in arguments else result.output
 
@@ -134,7 +134,7 @@ def faults():
 @pytest.fixture(autouse=True)
 def _network(tmp_path, monkeypatch, shared):
     monkeypatch.chdir(tmp_path)
-    assert run("network", "init", "border", "--validators", "1").exit_code == 0
+    assert run_command("network", "init", "border", "--validators", "1").exit_code == 0
     CONFIG.with_name("database-password.key").write_text("unused")
     CONFIG.with_name("bucket-secret.key").write_text(shared.bucket.secret_key)
     tables = re.search(r"(?s)```toml\n(.*?)```", PAGE.read_text())[1]
@@ -166,13 +166,13 @@ def test_the_commands_of_the_manual():
     assert "move-in" in faults()
     for words in documented_commands(PAGE):
         if words[1] == "doctor":  # it also dials the validator, which does not run
-            findings = json.loads(run(*words[1:], "--json").stdout)["findings"]
+            findings = json.loads(run_command(*words[1:], "--json").stdout)["findings"]
             verdicts = {each["check"]: each["verdict"] for each in findings}
             assert (verdicts["bucket"], verdicts["erased files"], "move-in" in verdicts) == ("ok", "ok", False)
             continue
         if "--accept-loss" in words:
             lose("schema")
-        result = run(*words[1:])
+        result = run_command(*words[1:])
         assert result.exit_code == 0, (words, result.output)
     with gateway() as shared:
         assert (shared.state()["files"], shared.store.get(sha(last))) == ({A, B}, last)
@@ -245,7 +245,7 @@ def test_runs_that_are_interrupted_at_each_write_in_turn_end_in_the_same_state(m
         interrupt(_PostgresTransaction, method, lambda sql, *_: sql.split()[0] != "SELECT" and "settings" not in sql)
     for attempt in count(1):
         left[0] = attempt
-        result = run("gateway", "move-in", "one", "two", "--config", CONFIG)
+        result = run_command("gateway", "move-in", "one", "two", "--config", CONFIG)
         if result.exit_code == 0:
             break
         assert (result.exit_code, "interrupted" in result.output) == (3, True), result.output

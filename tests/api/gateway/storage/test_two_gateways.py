@@ -25,7 +25,6 @@ from comity.api.gateway.files._transfer.shared_state import SharedState
 from comity.api.gateway.files._transfer.source_folder import locked_folder
 from comity.api.gateway.upstream import _read_barrier, pool
 from comity.ledger.algorithms import EDDSA, PrivateKey
-from tests.api.conftest import until
 from tests.api.fakes import signed_statement
 from tests.api.gateway.document_support import (
     CN,
@@ -42,6 +41,7 @@ from tests.api.gateway.document_support import (
 )
 from tests.api.gateway.storage.relay_support import relay_to
 from tests.api.people import MRNS, OTHER_UCR, UCR, movement, put_movement
+from tests.waiting import PATIENCE_S, scaled, until
 
 __all__ = ["corridor", "home"]  # fixtures
 COSE = {"content-type": "application/cose"}
@@ -102,7 +102,7 @@ async def listed(side, name, who=KZ_OFFICER):
 
 
 async def eventually(request, accept=lambda response: response.status_code < 300):
-    async with asyncio.timeout(120):
+    async with asyncio.timeout(PATIENCE_S):
         while not accept(response := await request()):  # noqa: ASYNC110
             await asyncio.sleep(0.05)
     return response
@@ -177,7 +177,7 @@ async def test_a_hold_that_arrives_after_a_deletion_was_checked_still_beats_it(
 
     def delete_late(*arguments, **options):
         checked.set()
-        resume.wait(120)
+        resume.wait(PATIENCE_S)
         return real_delete(*arguments, **options)
 
     monkeypatch.setattr(store, "delete", delete_late)
@@ -403,7 +403,7 @@ async def test_erasure_requests_that_race_do_not_pass_their_limit(corridor, shar
 
     monkeypatch.setattr(erasures, "OPEN_MAX", 1)
     monkeypatch.setattr(erasures.ErasureRequests, "keep", keep_together)
-    async with AsyncExitStack() as stack, asyncio.timeout(240):
+    async with AsyncExitStack() as stack, asyncio.timeout(scaled(240)):
         one = await stack.enter_async_context(sharing(corridor, shared if is_shared else None, 1))
         two = await stack.enter_async_context(sharing(corridor, shared, 2)) if is_shared else one
         answers = await asyncio.gather(ask(one, UCR), ask(two, OTHER_UCR))

@@ -18,9 +18,9 @@ from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
 from comity.ledger.merkle import leaf_hash
 from comity.nodes.intake.service import MAX_KEYS
-from tests.api.conftest import until
 from tests.api.fakes import FakeLedger, FakeValidator, signed_statement
 from tests.api.gateway.upstream.pool_support import submit
+from tests.waiting import PATIENCE_S, until
 
 
 def _always(result: wire.Result, raw: bytes) -> wire.Result:
@@ -31,7 +31,7 @@ async def test_a_statement_is_accepted_and_its_finality_follows(pool: ValidatorP
     answer = await submit(pool, signed_statement().raw)
     assert isinstance(answer, Accepted)
     assert (answer.index, answer.height, answer.duplicate) == (1, 1, False)
-    assert await asyncio.wait_for(pool.finality.beyond(answer.index), 60) == ledger.final_size == 3
+    assert await asyncio.wait_for(pool.finality.beyond(answer.index), PATIENCE_S) == ledger.final_size == 3
     assert pool.finality.checkpoint == ledger.note()
 
 
@@ -115,7 +115,7 @@ async def test_a_failing_callback_does_not_block_other_waiters(pool: ValidatorPo
 
     pool.streams.submit(leaf_hash(raw), raw, fail)
     pool.streams.submit(leaf_hash(raw), raw, lambda _: told.set())
-    await asyncio.wait_for(told.wait(), 60)
+    await asyncio.wait_for(told.wait(), PATIENCE_S)
     pool.finality.when_final(10, lambda: fail(Accepted(1, 1, 1, False)))
     told.clear()
     pool.finality.when_final(11, told.set)
@@ -181,7 +181,7 @@ async def test_the_pool_can_be_closed_at_any_moment_while_connecting(validators:
             await asyncio.sleep(0)
         await asyncio.sleep(moment % 6 / 1000)
         closing = asyncio.create_task(pool.close())
-        done, _ = await asyncio.wait({closing}, timeout=10)
+        done, _ = await asyncio.wait({closing}, timeout=PATIENCE_S)
         assert done, f"still closing, begun {moment} turns after the start"
 
 
@@ -205,7 +205,7 @@ async def test_a_validator_that_hangs_with_its_connection_open_is_abandoned(
     await submit(pool, signed_statement().raw)
     pool.streams._timeout_s = 60.0  # failover happens before this, however slow the machine is
     validators[0].silent = validators[0].deaf = True
-    answer = await asyncio.wait_for(submit(pool, signed_statement().raw), 60)
+    answer = await asyncio.wait_for(submit(pool, signed_statement().raw), PATIENCE_S)
     # The hanging validator had committed it, so the other one already has it.
     assert isinstance(answer, Accepted)
     assert answer.duplicate
@@ -252,7 +252,7 @@ async def test_the_response_is_quick_when_all_validators_are_down(
         await validator.stop()
     await until(lambda: not any(lane.up for lane in pool.lanes))
     pool.streams._timeout_s = 600.0  # nobody waits for that
-    answer = await asyncio.wait_for(submit(pool, signed_statement().raw), 60)
+    answer = await asyncio.wait_for(submit(pool, signed_statement().raw), PATIENCE_S)
     assert isinstance(answer, Unavailable)
     assert answer.code == "validators_unreachable"
     with pytest.raises(Problem, match="validators_unreachable"):
@@ -275,7 +275,7 @@ async def test_an_unanswered_statement_times_out(pool: ValidatorPool, validators
     for validator in validators:
         validator.silent = True
     pool.streams._timeout_s = 0.5
-    answer = await asyncio.wait_for(submit(pool, signed_statement().raw), 60)
+    answer = await asyncio.wait_for(submit(pool, signed_statement().raw), PATIENCE_S)
     assert answer == Unavailable("not_ordered_in_time", "no answer within 0.5 s", 1000)
     assert pool.streams.in_flight == 0
 
@@ -309,7 +309,7 @@ async def test_bytes_beyond_the_in_flight_limit_are_refused_until_some_are_answe
     second = asyncio.create_task(submit(pool, small[0].raw))
     await asyncio.sleep(0)
     assert pool.streams.in_flight_bytes == limit_bytes
-    answer = await asyncio.wait_for(submit(pool, small[1].raw), 60)
+    answer = await asyncio.wait_for(submit(pool, small[1].raw), PATIENCE_S)
     assert isinstance(answer, Unavailable)
     assert (answer.code, answer.retry_after_ms) == ("overloaded", 1000)
     again = asyncio.create_task(submit(pool, large.raw))  # already in flight, so it uses no more memory
@@ -360,7 +360,7 @@ async def _final(pool: ValidatorPool) -> bytes:
     raw = signed_statement().raw
     answer = await submit(pool, raw)
     assert isinstance(answer, Accepted)
-    await asyncio.wait_for(pool.finality.beyond(answer.index), 60)
+    await asyncio.wait_for(pool.finality.beyond(answer.index), PATIENCE_S)
     return leaf_hash(raw)
 
 
@@ -458,7 +458,7 @@ async def test_finality_is_followed_through_another_validator_when_one_breaks(
     await following.stop()
     answer = await submit(pool, signed_statement().raw)
     assert isinstance(answer, Accepted)
-    assert await asyncio.wait_for(pool.finality.beyond(answer.index), 60) == ledger.final_size
+    assert await asyncio.wait_for(pool.finality.beyond(answer.index), PATIENCE_S) == ledger.final_size
 
 
 async def test_finality_is_followed_only_at_the_validator_that_receives_statements(
@@ -473,7 +473,7 @@ async def test_finality_is_followed_only_at_the_validator_that_receives_statemen
         before = leader.ordered
         answer = await submit(pool, signed_statement().raw)
         assert leader.ordered == before + 1
-        assert await asyncio.wait_for(pool.finality.beyond(answer.index), 60) > answer.index
+        assert await asyncio.wait_for(pool.finality.beyond(answer.index), PATIENCE_S) > answer.index
 
 
 async def test_a_second_validator_is_followed_while_the_best_one_reports_no_checkpoints(
@@ -485,7 +485,7 @@ async def test_a_second_validator_is_followed_while_the_best_one_reports_no_chec
     best.keeps_finality_to_itself = True
     answer = await submit(pool, signed_statement().raw)
     assert best.ordered == 1
-    assert await asyncio.wait_for(pool.finality.beyond(answer.index), 60) > answer.index
+    assert await asyncio.wait_for(pool.finality.beyond(answer.index), PATIENCE_S) > answer.index
     best.keeps_finality_to_itself = False
     await until(lambda: (best.followers, other.followers) == (1, 0))
 
@@ -506,7 +506,7 @@ async def test_finality_is_followed_again_when_streams_open_before_the_status_is
         validator.deaf = False
     answer = await submit(pool, signed_statement().raw)
     assert isinstance(answer, Accepted)
-    assert await asyncio.wait_for(pool.finality.beyond(answer.index), 60) == ledger.final_size
+    assert await asyncio.wait_for(pool.finality.beyond(answer.index), PATIENCE_S) == ledger.final_size
 
 
 async def test_a_large_set_of_records_is_fetched_in_several_queries(pool: ValidatorPool, ledger: FakeLedger) -> None:

@@ -14,9 +14,9 @@ from comity.api.gateway.upstream.proof_batcher import ProofBatcher
 from comity.api.gateway.upstream.submit_results import MAX_PROOFS, Accepted
 from comity.api.proto import validator_pb2 as wire
 from comity.ledger.merkle import leaf_hash
-from tests.api.conftest import until
 from tests.api.fakes import FakeLedger, FakeValidator, signed_statement
 from tests.api.gateway.upstream.pool_support import submit
+from tests.waiting import PATIENCE_S, until
 
 
 async def _final(pool: ValidatorPool, count: int) -> list[bytes]:
@@ -24,7 +24,7 @@ async def _final(pool: ValidatorPool, count: int) -> list[bytes]:
     raws = [signed_statement().raw for _ in range(count)]
     answers = await asyncio.gather(*(submit(pool, raw) for raw in raws))
     places = [answer.index for answer in answers if isinstance(answer, Accepted)]
-    await asyncio.wait_for(pool.finality.beyond(max(places)), 60)
+    await asyncio.wait_for(pool.finality.beyond(max(places)), PATIENCE_S)
     return raws
 
 
@@ -103,7 +103,7 @@ async def test_no_request_is_left_waiting_when_the_batcher_is_not_running() -> N
     waiting = asyncio.create_task(questions.proof(bytes(32)))
     await asyncio.sleep(0)
     running.cancel()
-    assert list(await asyncio.wait_for(asyncio.gather(on_its_way, waiting), 10)) == [None, None]
+    assert list(await asyncio.wait_for(asyncio.gather(on_its_way, waiting), PATIENCE_S)) == [None, None]
     assert await questions.proof(bytes(32)) is None
 
 

@@ -15,10 +15,11 @@ from comity.api.gateway._records.lookup import LookupPosition, look_up, parse_qu
 from comity.nodes.cli.archives import archive_lookup
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
+from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY, RealLedger, crossed
 from tests.ledger.corridor import ORIGIN
-from tests.nodes.cli_support import run, run_light
+from tests.nodes.cli_support import run_light
 
 AUDITOR = Principal("kz/auditor", "kz-kgd", frozenset({"auditor"}), sees_all=True, kid=b"")
 
@@ -76,13 +77,13 @@ def test_every_identifier_finds_what_it_finds_over_a_gateway(
     assert len(asked) >= 7
     for text in [*asked, "kz/declarant/agro", own["vehicle"].lower()]:
         expected = validators.answer(text)
-        found = run("find", text, *options, "--json")
+        found = run_command("find", text, *options, "--json")
         assert expected, text
         assert (found.exit_code, json.loads(found.stdout)) == (EXIT_OK, {"found": expected, "more": False}), text
-    by_kind = run("find", numbers[0], *options, "--kind", "number", "--json")
+    by_kind = run_command("find", numbers[0], *options, "--kind", "number", "--json")
     assert json.loads(by_kind.stdout)["found"] == validators.answer(numbers[0], "number")
     assert len(validators.answer(c.UCR)) == 2, "the declaration and its movement"
-    one = run("find", c.UCR, *options, "--limit", 1, "--json")
+    one = run_command("find", c.UCR, *options, "--limit", 1, "--json")
     assert json.loads(one.stdout) == {"found": validators.answer(c.UCR)[:1], "more": True}
 
 
@@ -94,19 +95,19 @@ def test_the_light_install_finds_by_days_and_writes_certificates(
     assert f"escort/{c.MRN}: " in found.stdout
     assert " since 20" in found.stdout
     certificate = tmp_path / "court" / f"{c.MRN}.crossing"
-    assert run("verify", certificate, *options[2:]).exit_code == EXIT_OK
-    assert run("find", c.MRN, *options, "--to", "2020-01-01").exit_code == EXIT_FAILED
+    assert run_command("verify", certificate, *options[2:]).exit_code == EXIT_OK
+    assert run_command("find", c.MRN, *options, "--to", "2020-01-01").exit_code == EXIT_FAILED
 
 
 def test_invalid_queries_and_invalid_archives_give_errors(options: tuple[str | Path, ...], tmp_path: Path) -> None:
     archive, policy = options[:2], options[2:]
     for arguments in ((), archive, (*options, "--gateway", "http://x.invalid"), (*options, "--as", "kz/auditor")):
-        assert run("find", c.MRN, *arguments).exit_code == EXIT_USAGE, arguments
-    assert run("find", "???", *options).exit_code == EXIT_USAGE
-    assert run("find", c.UCR, "--kind", "container", *options).exit_code == EXIT_USAGE
-    nothing = run("find", "kz/carrier/nobody", *options)
+        assert run_command("find", c.MRN, *arguments).exit_code == EXIT_USAGE, arguments
+    assert run_command("find", "???", *options).exit_code == EXIT_USAGE
+    assert run_command("find", c.UCR, "--kind", "container", *options).exit_code == EXIT_USAGE
+    nothing = run_command("find", "kz/carrier/nobody", *options)
     assert (nothing.exit_code, nothing.stdout) == (EXIT_FAILED, "")
     assert "mentions kz/carrier/nobody" in nothing.stderr
-    assert run("find", c.MRN, "--archive", tmp_path / "none", *policy).exit_code == EXIT_UNAVAILABLE
+    assert run_command("find", c.MRN, "--archive", tmp_path / "none", *policy).exit_code == EXIT_UNAVAILABLE
     (tmp_path / "empty").mkdir()
-    assert run("find", c.MRN, "--archive", tmp_path / "empty", *policy).exit_code == EXIT_FAILED
+    assert run_command("find", c.MRN, "--archive", tmp_path / "empty", *policy).exit_code == EXIT_FAILED

@@ -9,14 +9,15 @@ import os
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner, Result
+from click.testing import Result
 
 from comity.ledger.archive.export import export_archive
 from comity.ledger.evidence.bundle import Claim, decode_evidence
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.entry import Genesis
-from comity.nodes.cli import comity, offline
+from comity.nodes.cli import offline
 from comity.nodes.cli.archives.audit import program_id
+from tests.commands import run_command
 from tests.ledger.archives import edit, entries_of, flip, write_archive
 from tests.ledger.toy import ORIGIN, Replay, World
 
@@ -34,7 +35,7 @@ def run(folder: Path, world: World, *options: object) -> Result:
     if not (folder / "policy.txt").exists():
         (folder / "policy.txt").write_bytes(world.policy())
     arguments = ["audit", folder / "archive", "--policy", folder / "policy.txt", "--jobs", 1, *options]
-    return CliRunner().invoke(comity, [str(each) for each in arguments])
+    return run_command(*arguments)
 
 
 def exported(world: World, folder: Path) -> None:
@@ -229,7 +230,7 @@ def test_history_rewritten_between_two_audits_is_reported_with_evidence(tmp_path
     claims = {decode_evidence(path.read_bytes()).claim for path in folder.iterdir()}
     assert Claim.INCONSISTENT_TREES in claims
     for path in folder.iterdir():
-        checked = CliRunner().invoke(comity, ["verify", str(path), "--policy", str(tmp_path / "policy.txt")])
+        checked = run_command("verify", str(path), "--policy", str(tmp_path / "policy.txt"))
         assert checked.exit_code == 0, checked.output
 
 
@@ -286,7 +287,7 @@ def test_a_policy_or_state_that_is_a_pipe_is_not_waited_for(tmp_path: Path, worl
     os.mkfifo(tmp_path / "pipe")
     result = run(tmp_path, world, "--since", tmp_path / "pipe")
     assert result.exit_code in (2, 3)
-    result = CliRunner().invoke(comity, ["audit", str(tmp_path / "archive"), "--policy", str(tmp_path / "pipe")])
+    result = run_command("audit", str(tmp_path / "archive"), "--policy", str(tmp_path / "pipe"))
     assert result.exit_code in (2, 3)
 
 

@@ -8,10 +8,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from click.testing import CliRunner
 
-from comity.nodes.cli import comity
 from comity.nodes.cli.archives import lookup
+from tests.commands import run_command
 
 FOUND = [
     {"contract": contract, "subject": subject, "key": f"{contract}/{subject}", "state": "discharged"}
@@ -47,7 +46,7 @@ def test_the_certificates_of_all_crossings_of_a_truck_are_put_into_a_folder(
         "--out",
         str(tmp_path / "a"),
     ]
-    done = CliRunner().invoke(comity, asked)
+    done = run_command(*asked)
     assert done.exit_code == 0, done.output
     written = {path.name: path.read_text() for path in (tmp_path / "a").iterdir()}
     assert written == {f"{mrn}.crossing": f"certificate of {mrn}" for mrn in ("26KZ1", "26KZ2")}
@@ -68,7 +67,7 @@ def test_a_movement_under_way_is_found_however_long_it_has_been_in_its_state(mon
 
     monkeypatch.setattr(lookup, "open_client", client)
     asked = ["find", "KZ/123ABC02", "--gateway", "http://127.0.0.1:1", "--as", "kz/auditor", "--from", "2020-01-01"]
-    done = CliRunner().invoke(comity, asked)
+    done = run_command(*asked)
     assert done.exit_code == 0, done.output
     assert "escort/26KZ9: started" in done.output
     assert "26KZ1" not in done.output, "it had ended before"

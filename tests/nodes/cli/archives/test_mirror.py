@@ -24,12 +24,13 @@ from comity.ledger.tlog.cosignature import cosign
 from comity.ledger.tlog.note import Note, NoteSigner, format_note, parse_note
 from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
+from tests.commands import run_command
 from tests.contracts.rotated import OVERLAP_S, RotatedWorld
 from tests.ledger.archive.export_support import files
 from tests.ledger.archives import entries_of, flip, write_archive
 from tests.ledger.toy import ORIGIN, World
 from tests.nodes.cli.archives.mirror_support import Gateway, answering, serve
-from tests.nodes.cli_support import run, run_light
+from tests.nodes.cli_support import run_light
 from tests.nodes.finality.extra_cosignatures_support import PQ, THIRD, further_policy
 
 
@@ -92,7 +93,7 @@ def test_a_policy_that_requires_extra_cosignatures_gets_the_checkpoint_that_has_
     policy = tmp_path / "border.policy"
     policy.write_bytes(further_policy(world))
     arguments: list[str | Path] = [command, tmp_path / "mine", *options, *(["--once"] if command == "mirror" else [])]
-    lacking = run(*arguments)
+    lacking = run_command(*arguments)
     assert lacking.exit_code == EXIT_FAILED
     assert "quorum everybody is not met" in lacking.output
     assert not (tmp_path / "mine").exists()
@@ -111,13 +112,13 @@ def test_a_policy_that_requires_extra_cosignatures_gets_the_checkpoint_that_has_
         if path.is_file() and not (there := gateway.folder / path.relative_to(tmp_path / "older")).exists():
             there.parent.mkdir(parents=True, exist_ok=True)
             there.write_bytes(path.read_bytes())
-    taken = run(*arguments)
+    taken = run_command(*arguments)
     assert taken.exit_code == EXIT_OK, taken.output
     assert (tmp_path / "mine" / "checkpoint").read_bytes() == note
     assert verify_checkpoint(note, parse_policy(policy.read_bytes())).size == size
     # A policy without extra cosigners gets the newest checkpoint.
     policy.write_bytes(world.policy())
-    newest = run(*arguments)
+    newest = run_command(*arguments)
     assert newest.exit_code == EXIT_OK, newest.output
     assert f"{world.chain.size} entries" in newest.output
 
@@ -127,13 +128,13 @@ def test_a_mirror_is_brought_up_to_date_and_fetches_only_what_is_new(
 ) -> None:
     whole = gateway.folder
     gateway.folder = archive_at(world, tmp_path / "before", 40)
-    first = run("mirror", tmp_path / "mine", *options, "--once", "--json")
+    first = run_command("mirror", tmp_path / "mine", *options, "--once", "--json")
     assert first.exit_code == EXIT_OK, first.output
     assert json.loads(first.stdout)["size"] == 395
     assert files(tmp_path / "mine") == files(gateway.folder)
     gateway.folder = whole
     gateway.asked.clear()
-    second = run("mirror", tmp_path / "mine", *options, "--once")
+    second = run_command("mirror", tmp_path / "mine", *options, "--once")
     assert second.exit_code == EXIT_OK, second.output
     assert f"{world.chain.size} entries" in second.output
     assert files(tmp_path / "mine") == files(whole)
@@ -169,10 +170,10 @@ def test_a_mirror_continues_after_a_log_key_rotation_once_it_has_the_new_policy_
     replaced, mine, policy = Replaced(tmp_path / "replaced"), tmp_path / "mine", tmp_path / "border.policy"
     policy.write_bytes(replaced.policies["old"])
     gateway.folder = replaced.before
-    assert run("mirror", mine, *options, "--once").exit_code == EXIT_OK
+    assert run_command("mirror", mine, *options, "--once").exit_code == EXIT_OK
     before = files(mine)
     gateway.folder = replaced.after
-    told = run("mirror", mine, *options, "--once")
+    told = run_command("mirror", mine, *options, "--once")
     assert told.exit_code == EXIT_FAILED
     assert "comity governance policy" in told.output
     assert files(mine) == before
@@ -192,7 +193,7 @@ def test_a_mirror_continues_after_a_log_key_rotation_once_it_has_the_new_policy_
         return None
 
     gateway.before = before_answering
-    going = run("mirror", mine, *options, "--every", "0.1")
+    going = run_command("mirror", mine, *options, "--every", "0.1")
     assert going.exit_code == EXIT_OK, going.output
     assert "border.policy has changed: using the new file" in going.output
     assert files(mine) == files(replaced.after)
@@ -219,7 +220,7 @@ def test_a_mirror_runs_until_stopped_and_survives_an_outage(
         return None
 
     gateway.before = before
-    result = run("mirror", tmp_path / "mine", *options, "--every", "0.1")
+    result = run_command("mirror", tmp_path / "mine", *options, "--every", "0.1")
     assert result.exit_code == EXIT_OK, result.output
     assert files(tmp_path / "mine") in (files(stages[1]), files(stages[2]))
     assert "entries" in result.output
@@ -245,14 +246,14 @@ def test_a_mirror_waits_for_a_proxy_and_for_the_first_checkpoint(
         return answer(path)
 
     monkeypatch.setattr(gateway, "answer", not_at_first)
-    assert run("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_UNAVAILABLE
-    assert run("mirror", tmp_path / "mine", *options, "--every", "0.1").exit_code == EXIT_OK
+    assert run_command("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_UNAVAILABLE
+    assert run_command("mirror", tmp_path / "mine", *options, "--every", "0.1").exit_code == EXIT_OK
     assert files(tmp_path / "mine") == files(gateway.folder)
 
 
 def test_an_unreachable_gateway_with_once_exits_with_3(tmp_path: Path, options: list[str]) -> None:
     options[1] = "http://127.0.0.1:1"
-    result = run("mirror", tmp_path / "mine", *options, "--once")
+    result = run_command("mirror", tmp_path / "mine", *options, "--once")
     assert result.exit_code == EXIT_UNAVAILABLE
     assert not (tmp_path / "mine").exists()
 
@@ -262,10 +263,10 @@ def test_a_conflicting_history_stops_the_mirror_and_both_checkpoints_are_saved(
     world: World, gateway: Gateway, options: list[str], tmp_path: Path, present: int, offered: int
 ) -> None:
     gateway.folder = archive_at(world, tmp_path / "honest", present)
-    assert run("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_OK
+    assert run_command("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_OK
     before = files(tmp_path / "mine")
     gateway.folder = other_history(world, tmp_path / "other", offered)
-    result = run("mirror", tmp_path / "mine", *options)
+    result = run_command("mirror", tmp_path / "mine", *options)
     assert result.exit_code == EXIT_FAILED, result.output
     assert "two histories" in result.output
     assert before.items() <= files(tmp_path / "mine").items()
@@ -288,11 +289,11 @@ def test_new_evidence_does_not_overwrite_earlier_evidence(
     world: World, gateway: Gateway, options: list[str], tmp_path: Path
 ) -> None:
     gateway.folder = archive_at(world, tmp_path / "honest", 40)
-    assert run("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_OK
+    assert run_command("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_OK
     found: list[dict[str, bytes]] = []
     for offered in (60, 40, 60):
         gateway.folder = other_history(world, tmp_path / f"other{offered}-{len(found)}", offered)
-        assert run("mirror", tmp_path / "mine", *options).exit_code == EXIT_FAILED
+        assert run_command("mirror", tmp_path / "mine", *options).exit_code == EXIT_FAILED
         found.append(files(tmp_path / "mine.contradiction"))
     first, second, third = found
     assert first.items() < second.items()
@@ -304,7 +305,7 @@ def test_evidence_that_did_not_fit_on_the_disk_is_saved_completely_on_the_next_r
     world: World, gateway: Gateway, options: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     gateway.folder = archive_at(world, tmp_path / "honest", 40)
-    assert run("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_OK
+    assert run_command("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_OK
     gateway.folder = other_history(world, tmp_path / "other", 60)
     with monkeypatch.context() as full:
 
@@ -312,11 +313,11 @@ def test_evidence_that_did_not_fit_on_the_disk_is_saved_completely_on_the_next_r
             raise OSError(errno.ENOSPC, "no space left on device")
 
         full.setattr("os.fsync", fail)
-        result = run("mirror", tmp_path / "mine", *options)
+        result = run_command("mirror", tmp_path / "mine", *options)
     assert result.exit_code == EXIT_FAILED
     assert "could not be saved" in result.output
     assert not list((tmp_path / "mine.contradiction").glob("*.checkpoint"))
-    assert run("mirror", tmp_path / "mine", *options).exit_code == EXIT_FAILED
+    assert run_command("mirror", tmp_path / "mine", *options).exit_code == EXIT_FAILED
     kept = files(tmp_path / "mine.contradiction")
     assert len(kept) == 3
     assert all(sha256(data).hexdigest().startswith(Path(name).stem) for name, data in kept.items())
@@ -326,7 +327,7 @@ def test_both_checkpoints_are_saved_even_if_the_gateway_serves_no_proof_of_the_c
     world: World, gateway: Gateway, options: list[str], tmp_path: Path
 ) -> None:
     gateway.folder = archive_at(world, tmp_path / "honest", 40)
-    assert run("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_OK
+    assert run_command("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_OK
     honest = (tmp_path / "mine/checkpoint").read_bytes()
     gateway.folder = other_history(world, tmp_path / "other", 60)
     shown = 0
@@ -338,7 +339,7 @@ def test_both_checkpoints_are_saved_even_if_the_gateway_serves_no_proof_of_the_c
         return 404 if path == "/log/tile/0/000" and shown > 1 else None
 
     gateway.before = before
-    result = run("mirror", tmp_path / "mine", *options)
+    result = run_command("mirror", tmp_path / "mine", *options)
     assert result.exit_code == EXIT_FAILED, result.output
     kept = files(tmp_path / "mine.contradiction")
     assert {honest, (gateway.folder / "checkpoint").read_bytes()} <= set(kept.values())
@@ -347,10 +348,10 @@ def test_both_checkpoints_are_saved_even_if_the_gateway_serves_no_proof_of_the_c
 def test_a_gateway_that_is_behind_is_waited_for(
     world: World, gateway: Gateway, options: list[str], tmp_path: Path
 ) -> None:
-    assert run("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_OK
+    assert run_command("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_OK
     before = files(tmp_path / "mine")
     gateway.folder = archive_at(world, tmp_path / "behind", 30)
-    result = run("mirror", tmp_path / "mine", *options, "--once")
+    result = run_command("mirror", tmp_path / "mine", *options, "--once")
     assert result.exit_code == EXIT_OK, result.output
     assert files(tmp_path / "mine") == before
 
@@ -359,7 +360,7 @@ def test_a_gateway_that_is_behind_is_waited_for(
 def test_one_altered_byte_stops_the_mirror(gateway: Gateway, options: list[str], tmp_path: Path, path: str) -> None:
     altered = gateway.folder / path
     altered.write_bytes(flip(40)(altered.read_bytes()))
-    result = run("mirror", tmp_path / "mine", *options)
+    result = run_command("mirror", tmp_path / "mine", *options)
     assert result.exit_code == EXIT_FAILED, result.output
     assert not (tmp_path / "mine/checkpoint").exists()
     assert not (tmp_path / "mine.contradiction").exists()
@@ -386,12 +387,12 @@ def test_an_archive_on_any_web_server_serves_proofs_by_itself(
             "proof", leaf_hash(raw).hex(), "--archive", archive,
             "--policy", tmp_path / "border.policy", "--out", tmp_path / "a.tlog-proof",
         )  # fmt: skip
-        missing = run(
+        missing = run_command(
             "proof", "00" * 32, "--archive", archive,
             "--policy", tmp_path / "border.policy", "--out", tmp_path / "b.tlog-proof",
         )  # fmt: skip
         (gateway.folder / "tile/entries/001").unlink()
-        gone = run(
+        gone = run_command(
             "proof", leaf_hash(raw).hex(), "--archive", archive,
             "--policy", tmp_path / "border.policy", "--out", tmp_path / "c.tlog-proof",
         )  # fmt: skip
@@ -399,7 +400,7 @@ def test_an_archive_on_any_web_server_serves_proofs_by_itself(
         next(servers, None)
     assert made.returncode == EXIT_OK, made.stderr
     assert (tmp_path / "a.cose").read_bytes() == raw
-    verified = run("verify", tmp_path / "a.tlog-proof", "--policy", tmp_path / "border.policy")
+    verified = run_command("verify", tmp_path / "a.tlog-proof", "--policy", tmp_path / "border.policy")
     assert verified.exit_code == EXIT_OK, verified.output
     assert missing.exit_code == EXIT_FAILED
     assert "is not among" in missing.output
@@ -420,7 +421,7 @@ def test_an_archive_on_any_web_server_serves_proofs_by_itself(
 )  # fmt: skip
 def test_usage_errors_name_what_is_expected(world: World, tmp_path: Path, arguments: list[str], says: str) -> None:
     (tmp_path / "p").write_bytes(world.policy())
-    result = run(*(each.replace("{policy}", str(tmp_path / "p")) for each in arguments))
+    result = run_command(*(each.replace("{policy}", str(tmp_path / "p")) for each in arguments))
     assert (result.exit_code, says in result.output) == (EXIT_USAGE, True), result.output
 
 
@@ -428,12 +429,12 @@ def test_a_checkpoint_emptied_by_a_power_cut_is_fetched_again(
     world: World, gateway: Gateway, options: list[str], tmp_path: Path
 ) -> None:
     mine = tmp_path / "mine"
-    assert run("mirror", mine, "--once", *options).exit_code == EXIT_OK
+    assert run_command("mirror", mine, "--once", *options).exit_code == EXIT_OK
     whole = (mine / "checkpoint").read_bytes()
     for left in (b"", bytes(len(whole))):
         (mine / "checkpoint").write_bytes(left)
         gateway.asked.clear()
-        again = run("mirror", mine, "--once", *options)
+        again = run_command("mirror", mine, "--once", *options)
         assert again.exit_code == EXIT_OK, again.output
         assert (mine / "checkpoint").read_bytes() == whole
         assert not [each for each in gateway.asked if "/tile/" in each]
@@ -443,10 +444,10 @@ def test_a_corrupt_local_checkpoint_is_reported_without_blaming_the_gateway(
     options: list[str], tmp_path: Path, url: str
 ) -> None:
     mine = tmp_path / "mine"
-    assert run("mirror", mine, "--once", *options).exit_code == EXIT_OK
+    assert run_command("mirror", mine, "--once", *options).exit_code == EXIT_OK
     (mine / "checkpoint").write_bytes(b"a shopping list\n")
     for command in (["mirror", mine, "--once"], ["export", mine]):
-        refused = run(*command, *options)
+        refused = run_command(*command, *options)
         assert refused.exit_code in (EXIT_USAGE, EXIT_FAILED)
         assert f"{mine / 'checkpoint'} cannot be read" in refused.output
         assert url not in refused.output

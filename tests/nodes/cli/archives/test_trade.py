@@ -11,10 +11,11 @@ import pytest
 from comity.api.gateway._models.records import TradeFigure
 from comity.contracts.queries.trade import TradeTotal, document
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
+from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED, POLICY, RealLedger, Step
 from tests.ledger.corridor import ORIGIN
-from tests.nodes.cli_support import run, run_light
+from tests.nodes.cli_support import run_light
 from tests.nodes.execution.state_lists_support import Book, lodging
 
 
@@ -43,7 +44,7 @@ def test_an_archive_gives_the_figures_of_a_validator_at_every_size(
     options = ("--policy", folder / "a.policy", "--from", month, "--to", month, "--json")
     for size in (sizes[0] - 1, *sizes, max(said)):
         whole = max(each for each in said if each <= size)
-        found = run("trade", folder / "archive", *options, "--size", size)
+        found = run_command("trade", folder / "archive", *options, "--size", size)
         assert found.exit_code == EXIT_OK, found.output
         expected = document(ORIGIN, whole, month, month, [each._asdict() for each in said[whole]])
         assert json.loads(found.stdout) == expected
@@ -68,8 +69,8 @@ def test_an_invalid_archive_gives_no_figures(
     _, folder, _ = book
     policy = ("--policy", folder / "a.policy")
     for options in (("--from", "2026-01"), ("--from", "2026-02", "--to", "2026-01"), ("--size", 10**6)):
-        assert run("trade", folder / "archive", *policy, *options).exit_code == EXIT_USAGE
-    assert run("trade", tmp_path / "none", *policy).exit_code == EXIT_UNAVAILABLE
+        assert run_command("trade", folder / "archive", *policy, *options).exit_code == EXIT_USAGE
+    assert run_command("trade", tmp_path / "none", *policy).exit_code == EXIT_UNAVAILABLE
     for path in (folder / "archive").rglob("*"):
         if path.is_file():
             copy = tmp_path / "altered" / path.relative_to(folder / "archive")
@@ -78,7 +79,7 @@ def test_an_invalid_archive_gives_no_figures(
             copy.write_bytes(
                 data.replace(b"kz/declarant/agro", b"kz/declarant/agra") if "entries" in str(path) else data
             )
-    altered = run("trade", tmp_path / "altered", *policy)
+    altered = run_command("trade", tmp_path / "altered", *policy)
     assert (altered.exit_code, altered.stdout) == (EXIT_FAILED, "")
 
 
@@ -98,7 +99,7 @@ def test_goods_are_grouped_by_code_and_country_with_trucks_and_unsealed_values(t
     ledger.export(tmp_path / "archive")
     (tmp_path / "a.policy").write_bytes(POLICY)
     options = (tmp_path / "archive", "--policy", tmp_path / "a.policy", "--goods")
-    wheat, flour = json.loads(run("trade", *options, "--json").stdout)["figures"]
+    wheat, flour = json.loads(run_command("trade", *options, "--json").stdout)["figures"]
     way = {"month": wheat["month"], "origin": "KZ", "destination": "CN"}
     sums = {"declarations": 3, "mass_g": 33_000_000 * 2 + 23_000_500, "movements": 1}
     assert wheat == {**way, "hs": "100199", **sums, "valued": 2, "values": {"CNY": 8, "KZT": 570}}

@@ -6,12 +6,11 @@ import secrets
 import time
 
 import pytest
-from click.testing import CliRunner
 
 from comity.api.client.http import Client, TokenSigner
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import sign_statement
-from comity.nodes.cli import comity
+from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.nodes.network import ORIGIN, gateway_of, running
 
@@ -36,7 +35,7 @@ def dismiss_flood(url, authority):
 
     def dismiss(*more, signer="officer"):
         who = ["--as", f"kz-kgd/{signer}", "--key", str(authority.key(signer))]
-        return CliRunner().invoke(comity, ["dismiss", LOOPING, "--gateway", url, *who, "--reason", "flood", *more])
+        return run_command("dismiss", LOOPING, "--gateway", url, *who, "--reason", "flood", *more)
 
     def statuses():
         return {each["ucr"]: each["status"] for each in client.declarations()}

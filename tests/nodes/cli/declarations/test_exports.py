@@ -12,11 +12,12 @@ from comity.api.history import History, RecordedStatement, authorities_of, read_
 from comity.ledger.errors import Untrue
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.api import tales
+from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.ledger.archives import write_archive
 from tests.ledger.toy import World
 from tests.nodes.cli.declarations.exports_support import BLOCK_STATEMENTS, STATEMENTS, entries_of
-from tests.nodes.cli_support import run, run_light
+from tests.nodes.cli_support import run_light
 
 
 @pytest.fixture(scope="module")
@@ -49,8 +50,8 @@ def test_the_history_of_a_subject_is_its_entries_with_their_block_times(archive:
 
 def test_a_movement_is_exported_as_epcis_and_again_as_the_same_bytes(archive: Path, tmp_path: Path) -> None:
     document = ("export", archive, "--policy", policy_of(archive), "--format", "epcis", "--movement", c.MRN)
-    assert run(*document, "--out", tmp_path / "a.jsonld").exit_code == EXIT_OK
-    printed = run(*document)
+    assert run_command(*document, "--out", tmp_path / "a.jsonld").exit_code == EXIT_OK
+    printed = run_command(*document)
     assert printed.exit_code == EXIT_OK, printed.output
     assert printed.stdout_bytes == (tmp_path / "a.jsonld").read_bytes()
     events = json.loads(printed.stdout)["epcisBody"]["eventList"]
@@ -58,7 +59,7 @@ def test_a_movement_is_exported_as_epcis_and_again_as_the_same_bytes(archive: Pa
 
 
 def test_a_declarations_notifications_are_exported_as_wco_responses(archive: Path) -> None:
-    result = run("export", archive, "--policy", policy_of(archive), "--format", "wco", "--declaration", c.UCR)
+    result = run_command("export", archive, "--policy", policy_of(archive), "--format", "wco", "--declaration", c.UCR)
     assert result.exit_code == EXIT_OK, result.output
     assert [e.tag.partition("}")[2] for e in ElementTree.fromstring(result.stdout)].count("Response") == 4
 
@@ -77,7 +78,7 @@ def test_an_altered_archive_is_not_exported_from(archive: Path) -> None:
     bundle.write_bytes(data)
     with pytest.raises(Untrue):
         read_archive(archive, policy_of(archive).read_bytes(), c.MRN)
-    result = run("export", archive, "--policy", policy_of(archive), "--format", "epcis", "--movement", c.MRN)
+    result = run_command("export", archive, "--policy", policy_of(archive), "--format", "epcis", "--movement", c.MRN)
     assert result.exit_code == EXIT_FAILED
     assert "not those of its checkpoint" in result.output
 
@@ -85,7 +86,7 @@ def test_an_altered_archive_is_not_exported_from(archive: Path) -> None:
 def test_an_archive_that_is_not_final_under_the_policy_is_not_exported_from(archive: Path) -> None:
     stranger = archive.with_name("stranger.policy")
     stranger.write_bytes(World(seed="stranger").policy())
-    result = run("export", archive, "--policy", stranger, "--format", "epcis", "--movement", c.MRN)
+    result = run_command("export", archive, "--policy", stranger, "--format", "epcis", "--movement", c.MRN)
     assert result.exit_code == EXIT_FAILED
 
 
@@ -104,12 +105,12 @@ def test_an_archive_that_is_not_final_under_the_policy_is_not_exported_from(arch
     ids=str,
 )
 def test_an_impossible_export_gives_an_error(archive: Path, options: tuple[str, ...], status: int) -> None:
-    assert run("export", archive, "--policy", policy_of(archive), *options).exit_code == status
+    assert run_command("export", archive, "--policy", policy_of(archive), *options).exit_code == status
 
 
 def test_a_missing_archive_exits_with_3(archive: Path, tmp_path: Path) -> None:
     document = ("--policy", policy_of(archive), "--format", "epcis", "--movement", c.MRN)
-    assert run("export", tmp_path / "none", *document).exit_code == EXIT_UNAVAILABLE
+    assert run_command("export", tmp_path / "none", *document).exit_code == EXIT_UNAVAILABLE
 
 
 def test_authorities_are_found_by_name_and_by_country() -> None:

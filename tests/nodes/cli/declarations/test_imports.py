@@ -14,7 +14,8 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import parse_statement
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.api.formats.wco.documents import lodged, request
-from tests.nodes.cli_support import run, run_light
+from tests.commands import run_command
+from tests.nodes.cli_support import run_light
 
 SIDES = ("--home", "kz-kgd", "--partner", "cn-gacc")
 
@@ -34,12 +35,12 @@ def key(tmp_path: Path) -> Path:
 
 
 def reports(*arguments: str | Path) -> tuple[int, list[dict[str, Any]]]:
-    result = run("import", *arguments, "--json")
+    result = run_command("import", *arguments, "--json")
     return result.exit_code, json.loads(result.stdout)["documents"]
 
 
 def test_a_ready_document_exits_with_0_and_prints_the_counts_of_values(document: Path) -> None:
-    result = run("import", document, *SIDES)
+    result = run_command("import", document, *SIDES)
     assert result.exit_code == EXIT_OK, result.output
     assert "wheat.xml: ready: declaration.lodge about KZ-AGRO-2026/77" in result.output
     assert "34 values: 7 field, 1 subject, 5 commercial" in result.output
@@ -47,14 +48,14 @@ def test_a_ready_document_exits_with_0_and_prints_the_counts_of_values(document:
 
 def test_the_full_report_names_every_element(document: Path) -> None:
     _, (report,) = reports(document, *SIDES)
-    output = run("import", document, *SIDES, "--report").output
+    output = run_command("import", document, *SIDES, "--report").output
     assert len(report["elements"]) == sum(report["fates"].values())
     assert all(element["path"] in output for element in report["elements"])
 
 
 def test_a_document_that_is_not_ready_exits_with_1_and_names_element_and_line(document: Path) -> None:
     document.write_bytes(lodged(("CSQU3054383", "CSQU3054384")))
-    result = run("import", document, *SIDES)
+    result = run_command("import", document, *SIDES)
     assert result.exit_code == EXIT_FAILED
     assert "NOT READY" in result.output
     assert "TransportEquipment/ID, line 8: content.containers[0]: container: character 11" in result.output
@@ -73,7 +74,7 @@ def test_only_ready_documents_are_signed(document: Path, key: Path, tmp_path: Pa
     bad.write_bytes(lodged(("CSQU3054383", "CSQU3054384")))
     out = tmp_path / "out"
     sign = ("--out", out, "--key", key, "--as", "kz/declarant/astyk", "--open")
-    assert run("import", document, bad, *SIDES, *sign).exit_code == EXIT_FAILED
+    assert run_command("import", document, bad, *SIDES, *sign).exit_code == EXIT_FAILED
     assert sorted(path.name for path in out.iterdir()) == [
         "bad.report.json",
         "wheat.cose",
@@ -88,7 +89,7 @@ def test_only_ready_documents_are_signed(document: Path, key: Path, tmp_path: Pa
     )
     validate_payload(statement.kind, {str(name): value for name, value in statement.payload.items()})
     assert json.loads((out / "wheat.report.json").read_text())["statement"] == statement.id_hex
-    again = run("import", document, *SIDES, *sign)
+    again = run_command("import", document, *SIDES, *sign)
     assert again.exit_code == EXIT_USAGE
     assert "nothing is overwritten" in again.output
 
@@ -97,7 +98,7 @@ def test_commercial_fields_are_signed_unsealed_only_with_the_open_option(
     document: Path, key: Path, tmp_path: Path
 ) -> None:
     out = tmp_path / "out"
-    result = run("import", document, *SIDES, "--out", out, "--key", key, "--as", "kz/declarant/astyk")
+    result = run_command("import", document, *SIDES, "--out", out, "--key", key, "--as", "kz/declarant/astyk")
     assert result.exit_code == EXIT_USAGE
     assert "consignor, consignee, goods/0/description, goods/0/value" in result.output
     assert not list(tmp_path.rglob("*.cose"))
@@ -107,9 +108,9 @@ def test_the_payload_file_is_what_sign_takes(document: Path, key: Path, tmp_path
     phyto = tmp_path / "phyto.pdf"
     phyto.write_bytes(b"a certificate")
     out = tmp_path / "out"
-    assert run("import", document, *SIDES, "--out", out, "--document", f"PH-77={phyto}").exit_code == EXIT_OK
+    assert run_command("import", document, *SIDES, "--out", out, "--document", f"PH-77={phyto}").exit_code == EXIT_OK
     about = ("--kind", "declaration.lodge", "--about", "KZ-AGRO-2026/77", "--payload", out / "wheat.payload.json")
-    signed = run("sign", "--key", key, "--as", "kz/declarant/astyk", *about, "--out", tmp_path / "wheat.cose")
+    signed = run_command("sign", "--key", key, "--as", "kz/declarant/astyk", *about, "--out", tmp_path / "wheat.cose")
     assert signed.exit_code == EXIT_OK, signed.output
     content: Any = parse_statement((tmp_path / "wheat.cose").read_bytes()).payload["content"]
     assert content["documents"][0]["sha256"] == hashlib.sha256(b"a certificate").digest()
@@ -133,7 +134,7 @@ def test_each_document_gets_the_hash_of_its_own_file(document: Path, tmp_path: P
     invoice.write_bytes(b"an invoice")
     waybill.write_bytes(b"a waybill")
 
-    twice = run("import", document, *SIDES, "--document", f"1={invoice}", "--document", f"1={waybill}")
+    twice = run_command("import", document, *SIDES, "--document", f"1={invoice}", "--document", f"1={waybill}")
     assert (twice.exit_code, "1 is given twice" in twice.output) == (EXIT_USAGE, True)
 
     status, (report,) = reports(document, *SIDES, "--document", f"1={invoice}")
@@ -177,7 +178,7 @@ def test_the_fields_option_overrides_the_documents_values(document: Path, tmp_pa
     status, (report,) = reports(document, *SIDES, "--fields", fields)
     assert (status, report["payload"]["content"]["containers"]) == (EXIT_OK, ["CBHU3202732"])
     fields.write_text('{"content": 1.5}')
-    assert run("import", document, *SIDES, "--fields", fields).exit_code == EXIT_USAGE
+    assert run_command("import", document, *SIDES, "--fields", fields).exit_code == EXIT_USAGE
 
 
 def test_a_cancellation_asks_for_invalidation_of_the_ucr_that_is_given(tmp_path: Path) -> None:
@@ -202,15 +203,15 @@ def test_a_cancellation_asks_for_invalidation_of_the_ucr_that_is_given(tmp_path:
     ids=lambda options: options[0],
 )
 def test_conflicting_options_are_a_usage_error(document: Path, options: tuple[str, ...]) -> None:
-    assert run("import", document, *SIDES, *options).exit_code == EXIT_USAGE
+    assert run_command("import", document, *SIDES, *options).exit_code == EXIT_USAGE
 
 
 def test_one_ucr_for_two_documents_is_a_usage_error(document: Path) -> None:
-    assert run("import", document, document, *SIDES, "--ucr", "X").exit_code == EXIT_USAGE
+    assert run_command("import", document, document, *SIDES, "--ucr", "X").exit_code == EXIT_USAGE
 
 
 def test_a_missing_file_exits_with_3(tmp_path: Path) -> None:
-    assert run("import", tmp_path / "absent.xml", *SIDES).exit_code == EXIT_UNAVAILABLE
+    assert run_command("import", tmp_path / "absent.xml", *SIDES).exit_code == EXIT_UNAVAILABLE
 
 
 def test_documents_are_imported_on_the_light_install_and_only_schemas_need_an_extra(document: Path) -> None:
@@ -224,8 +225,8 @@ def test_documents_are_imported_on_the_light_install_and_only_schemas_need_an_ex
 def test_a_run_that_signed_nothing_does_not_block_the_next(tmp_path):
     example = Path(__file__).parents[4] / "docs" / "examples" / "soy-r055.xml"
     arguments = ["import", str(example), "--out", str(tmp_path), "--ucr", "RU-1"]
-    assert run(*arguments).exit_code == 1
+    assert run_command(*arguments).exit_code == 1
     arguments += ["--home", "ru-fts", "--partner", "cn-gacc"]
-    assert run(*arguments).exit_code == 0
+    assert run_command(*arguments).exit_code == 0
     (tmp_path / "soy-r055.payload.json").write_text("edited")
-    assert "already exists" in run(*arguments).output
+    assert "already exists" in run_command(*arguments).output

@@ -6,7 +6,6 @@ from hashlib import sha256
 from types import SimpleNamespace
 
 import pytest
-from click.testing import CliRunner
 
 from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.attachments.sealing import seal_content
@@ -16,9 +15,9 @@ from comity.contracts.declaration.record import declaration_key
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.statement import parse_statement
-from comity.nodes.cli import comity
 from tests.api import tales
 from tests.api.formats.decmessage.support import EXAMPLES, NUMBER, example, receipt
+from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.contracts import today
 from tests.contracts.declaration.v3.samples import lodging, wheat
@@ -86,13 +85,13 @@ def client(tmp_path, monkeypatch):
     monkeypatch.setattr("comity.nodes.cli.declarations._inbound_recorder.proven_envelope_keys", lambda *_: PUBLIC)
     monkeypatch.setattr("comity.nodes.cli.declarations.inbound.read_policy", lambda _: b"policy")
     monkeypatch.chdir(tmp_path)
-    CliRunner().invoke(comity, ["keys", "new", "key"])
+    run_command("keys", "new", "key")
     return found
 
 
 def run(*arguments, signer="cn-gacc/system"):
     connection = ["--gateway", "http://127.0.0.1:1", "--as", signer, "--key", "key"]
-    return CliRunner().invoke(comity, ["inbound", *arguments, *connection], catch_exceptions=False)
+    return run_command("inbound", *arguments, *connection)
 
 
 def results(*arguments, **options):

@@ -16,7 +16,8 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli.declarations import _import_network
 from tests.api.formats.support import EXAMPLE_UCR, GOODS_CSV, NUMBER, wheat
-from tests.nodes.cli_support import run, run_light
+from tests.commands import run_command
+from tests.nodes.cli_support import run_light
 
 SIDES = ("--home", "kz-kgd", "--partner", "cn-gacc")
 SIGN = (*SIDES, "--key", "declarant.pem", "--as", "kz/declarant/agro", "--out", "out")
@@ -36,7 +37,7 @@ def folder(tmp_path, monkeypatch):
 
 
 def test_the_statement_is_sealed_and_the_original_and_invoice_travel_with_it(folder):
-    result = run("import", "wheat.xml", *SIGN, *SEAL, "--document", "INV-412=invoice.pdf")
+    result = run_command("import", "wheat.xml", *SIGN, *SEAL, "--document", "INV-412=invoice.pdf")
     assert result.exit_code == 0, result.output
     assert "attached: wheat.xml, invoice.pdf" in result.stdout
     content = parse_statement((folder / "out/wheat.cose").read_bytes()).payload["content"]
@@ -58,12 +59,12 @@ def test_the_statement_is_sealed_and_the_original_and_invoice_travel_with_it(fol
     ],
 )
 def test_misuse_signs_and_writes_nothing(folder, options, words):
-    result = run("import", "wheat.xml", *SIGN, *options)
+    result = run_command("import", "wheat.xml", *SIGN, *options)
     assert (result.exit_code, words in result.output, (folder / "out").exists()) == (2, True, False), result.output
 
 
 def test_signing_openly_without_keys_warns_that_the_original_stays_behind():
-    result = run("import", "wheat.xml", *SIGN, "--open")
+    result = run_command("import", "wheat.xml", *SIGN, "--open")
     assert result.exit_code == 0
     assert result.stdout.splitlines()[1].startswith("  WARNING: no file is attached")
 
@@ -71,17 +72,17 @@ def test_signing_openly_without_keys_warns_that_the_original_stays_behind():
 def test_copies_in_one_run_are_signed_once_but_another_customs_number_is_another_declaration(folder):
     (folder / "registered.xml").write_bytes(wheat(NUMBER))
     (folder / "next.xml").write_bytes(wheat(NUMBER, ("0001234", "0001235")))
-    result = run("import", "registered.xml", "wheat.xml", "next.xml", *SIGN, *SEAL, "--json")
+    result = run_command("import", "registered.xml", "wheat.xml", "next.xml", *SIGN, *SEAL, "--json")
     assert [each.get("state") for each in json.loads(result.stdout)["documents"]] == [None, "already_lodged", None]
     assert (result.exit_code, len(list(folder.glob("out/*.cose")))) == (0, 2)
 
 
 def test_a_goods_list_names_the_options_that_complete_it(folder):
     (folder / "goods.csv").write_text(GOODS_CSV, encoding="utf-8")
-    result = run("import", "goods.csv", *SIDES)
+    result = run_command("import", "goods.csv", *SIDES)
     assert (result.exit_code, "give --set 'consignor.name=...'" in result.stdout) == (1, True)
-    assert run("import", "wheat.xml", "--goods", "goods.csv", *SIDES).exit_code == 0
-    wrong = run("import", "wheat.xml", "--goods", "invoice.pdf", *SIDES)
+    assert run_command("import", "wheat.xml", "--goods", "goods.csv", *SIDES).exit_code == 0
+    wrong = run_command("import", "wheat.xml", "--goods", "invoice.pdf", *SIDES)
     assert (wrong.exit_code, "REFUSED: invoice.pdf: PDF" in wrong.stdout) == (1, True)
 
 
@@ -99,7 +100,7 @@ def test_the_light_install_says_which_extra_is_missing(folder):
     ],
 )
 def test_export_says_what_a_draft_needs(options, words):
-    result = run("export", "--format", "eaeu-r055", *options)
+    result = run_command("export", "--format", "eaeu-r055", *options)
     assert (result.exit_code, words in result.output) == (2, True), result.output
 
 
@@ -123,7 +124,7 @@ class LodgedWheat:
 
 @pytest.mark.parametrize("source", ["openings", "gateway", "none"])
 def test_a_changed_price_is_found_whenever_the_sealed_values_can_be_opened(folder, monkeypatch, source):
-    (first,) = json.loads(run("import", "wheat.xml", *SIGN, *SEAL, "--json").stdout)["documents"]
+    (first,) = json.loads(run_command("import", "wheat.xml", *SIGN, *SEAL, "--json").stdout)["documents"]
     client = LodgedWheat(folder, first["payload"]["content"] if source == "gateway" else None)
     if source != "openings":
         (folder / "out/wheat.openings").write_bytes(b"damaged")
@@ -133,7 +134,7 @@ def test_a_changed_price_is_found_whenever_the_sealed_values_can_be_opened(folde
 
     def again(data):
         (folder / "wheat.xml").write_bytes(data)
-        result = run("import", "wheat.xml", *SIGN, *SEAL, "--submit", "http://gateway.invalid", "--json")
+        result = run_command("import", "wheat.xml", *SIGN, *SEAL, "--submit", "http://gateway.invalid", "--json")
         return result.exit_code, json.loads(result.stdout)["documents"][0]["detail"]
 
     same = f"already lodged as {first['subject']}, so nothing was sent"
@@ -146,7 +147,7 @@ def test_a_changed_price_is_found_whenever_the_sealed_values_can_be_opened(folde
 
 
 def test_after_a_change_of_key_a_match_of_the_open_fields_alone_is_a_question(folder, monkeypatch):
-    (first,) = json.loads(run("import", "wheat.xml", *SIGN, *SEAL, "--json").stdout)["documents"]
+    (first,) = json.loads(run_command("import", "wheat.xml", *SIGN, *SEAL, "--json").stdout)["documents"]
     client = LodgedWheat(folder, None)
     record = client.declaration(first["subject"])
 
@@ -161,7 +162,7 @@ def test_after_a_change_of_key_a_match_of_the_open_fields_alone_is_a_question(fo
     monkeypatch.setattr(_import_network, "open_client", lambda *_: nullcontext(client))
     (folder / "out").rename(folder / "earlier")
     (folder / "declarant.pem").write_bytes(PrivateKey.generate(EDDSA).to_pem())
-    result = run("import", "wheat.xml", *SIGN, *SEAL, "--submit", "http://gateway.invalid", "--json")
+    result = run_command("import", "wheat.xml", *SIGN, *SEAL, "--submit", "http://gateway.invalid", "--json")
     (report,) = json.loads(result.stdout)["documents"]
     assert (result.exit_code, report["problem"]) == (1, "possibly_already_lodged")
     assert f"--ucr {first['subject']}" in report["detail"]
@@ -172,7 +173,10 @@ def test_another_file_for_a_lodged_document_is_never_dropped_silently(folder, mo
     invoice = ("--document", "INV-412=invoice.pdf")
     protection = ("--open",) if lodged == "hash only" else SEAL
     assert (
-        run("import", "wheat.xml", *SIGN, *protection, *(() if lodged == "without a file" else invoice)).exit_code == 0
+        run_command(
+            "import", "wheat.xml", *SIGN, *protection, *(() if lodged == "without a file" else invoice)
+        ).exit_code
+        == 0
     )
     client = LodgedWheat(folder, None)
     sealed = {hashlib.sha256(raw).hexdigest(): raw for raw in map(Path.read_bytes, folder.glob("out/*.document"))}
@@ -188,7 +192,7 @@ def test_another_file_for_a_lodged_document_is_never_dropped_silently(folder, mo
     monkeypatch.setattr(_import_network, "open_client", lambda *_: nullcontext(client))
 
     def again():
-        result = run("import", "wheat.xml", *SIGN, *protection, *invoice, "--submit", "http://gateway.invalid")
+        result = run_command("import", "wheat.xml", *SIGN, *protection, *invoice, "--submit", "http://gateway.invalid")
         said = " ".join(result.output.split())
         return result.exit_code, "differs in the file of document INV-412" in said, "nor compared" in said
 

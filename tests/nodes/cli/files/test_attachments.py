@@ -9,7 +9,6 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from click.testing import CliRunner
 
 from comity.api.client import attachment_mirror
 from comity.api.client.attachment_mirror import MirrorResult
@@ -17,6 +16,7 @@ from comity.api.client.exchange import NotAuthenticated, ProblemError, Unreachab
 from comity.ledger.keys.token import KeyUnavailable
 from comity.nodes.cli.files import attachments
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
+from tests.commands import run_command
 
 COMMAND = ["mirror", "--from", "http://a", "--to", "http://b", "--as", "kz/officer", "--key", "none"]
 
@@ -47,9 +47,7 @@ def test_follow_survives_an_outage_and_resumes(tmp_path: Path, monkeypatch: pyte
     (tmp_path / "position").write_text("7\n")  # the older format of the position file
     refused = NotAuthenticated("token_untrusted", {"status": 401})
     rounds = Rounds(monkeypatch, MirrorResult(20, waiting=[9, 8]), Unreachable("no answer"), MirrorResult(30), refused)
-    result = CliRunner().invoke(
-        attachments.attachment, [*COMMAND, "--follow", "--position", str(tmp_path / "position")]
-    )
+    result = run_command(*COMMAND, "--follow", "--position", str(tmp_path / "position"), command=attachments.attachment)
     assert rounds.began == [(7, []), (20, [9, 8]), (20, [9, 8]), (30, [])]
     assert "no answer; retrying" in result.output
     assert result.exit_code == EXIT_FAILED
@@ -58,7 +56,7 @@ def test_follow_survives_an_outage_and_resumes(tmp_path: Path, monkeypatch: pyte
 def test_follow_waits_for_an_unavailable_hardware_token(monkeypatch: pytest.MonkeyPatch) -> None:
     away = KeyUnavailable("pkcs11:token=kz: the token is not there")
     rounds = Rounds(monkeypatch, away, MirrorResult(20), NotAuthenticated("token_untrusted", {"status": 401}))
-    result = CliRunner().invoke(attachments.attachment, [*COMMAND, "--follow"])
+    result = run_command(*COMMAND, "--follow", command=attachments.attachment)
     assert "the token is not there; retrying" in result.output
     assert (len(rounds.began), result.exit_code) == (3, EXIT_FAILED)
 
@@ -66,16 +64,16 @@ def test_follow_waits_for_an_unavailable_hardware_token(monkeypatch: pytest.Monk
 def test_a_proxys_error_is_not_treated_as_a_gateways_refusal(monkeypatch: pytest.MonkeyPatch) -> None:
     proxy = ProblemError("about:blank", {"status": 403})
     Rounds(monkeypatch, proxy)
-    assert CliRunner().invoke(attachments.attachment, COMMAND).exit_code == EXIT_UNAVAILABLE
+    assert run_command(*COMMAND, command=attachments.attachment).exit_code == EXIT_UNAVAILABLE
     rounds = Rounds(monkeypatch, proxy, MirrorResult(20), NotAuthenticated("token_untrusted", {"status": 401}))
-    CliRunner().invoke(attachments.attachment, [*COMMAND, "--follow"])
+    run_command(*COMMAND, "--follow", command=attachments.attachment)
     assert len(rounds.began) == 3
 
 
 def test_missing_files_are_saved_between_two_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     command = [*COMMAND, "--position", str(tmp_path / "position")]
     rounds = Rounds(monkeypatch, MirrorResult(20, waiting=[9, 8]), Unreachable("no answer"), MirrorResult(21))
-    statuses = [CliRunner().invoke(attachments.attachment, command).exit_code for _ in range(3)]
+    statuses = [run_command(*command, command=attachments.attachment).exit_code for _ in range(3)]
     assert statuses == [EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_OK]
     assert rounds.began == [(0, []), (20, [9, 8]), (20, [9, 8])]
 
@@ -88,6 +86,6 @@ def test_a_fetched_track_is_readable_only_by_its_owner(tmp_path: Path, monkeypat
     monkeypatch.setattr(attachments, "open_client", opened)
     out = tmp_path / "track"
     signer = ["--gateway", "http://a", "--as", "kz/officer", "--key", "none"]
-    result = CliRunner().invoke(attachments.attachment, ["get", "0" * 64, *signer, "--out", str(out)])
+    result = run_command("get", "0" * 64, *signer, "--out", str(out), command=attachments.attachment)
     assert result.exit_code == EXIT_OK, result.output
     assert out.stat().st_mode & 0o777 == 0o600

@@ -15,10 +15,11 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.cbor import encode
 from comity.ledger.statement import sign_statement
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
+from tests.commands import run_command
 from tests.contracts.corridor import MRN, UCR, content
 from tests.contracts.corridor import plan as plan_payload
 from tests.ledger.tlog.proof_check_support import POLICY, proof_of
-from tests.nodes.cli_support import run, run_light
+from tests.nodes.cli_support import run_light
 
 KEY = PrivateKey.generate(EDDSA)
 BOTH = ("kz-kgd-1", "cn-gacc-1")
@@ -34,10 +35,10 @@ def sealed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """A declaration sealed by the command itself, with its keys, statement, proof and policy."""
     monkeypatch.chdir(tmp_path)
     for name in ("kz", "cn"):
-        assert run("envelope", "new-key", name).exit_code == EXIT_OK
+        assert run_command("envelope", "new-key", name).exit_code == EXIT_OK
     payload = {"home": "kz-kgd", "partner": "cn-gacc", "content": content()}
     Path("payload.json").write_text(json.dumps(payload))
-    done = run(
+    done = run_command(
         *("envelope", "seal", "--payload", "payload.json", "--about", UCR, "--hide", "all"),
         *("--seal-to", "kz-kgd=kz.pub", "--seal-to", "cn-gacc=cn.pub"),
         *("--out", "payload.cbor", "--envelope", "envelope", "--openings", "openings", "--json"),
@@ -57,7 +58,7 @@ def test_an_authority_opens_and_a_third_party_verifies_on_the_light_install(seal
     opened = run_light("envelope", "open", "envelope", "--key", "cn", "--statement", "lodge.cose", "--json")
     assert opened.returncode == EXIT_OK, opened.stderr
     assert json.loads(opened.stdout)["content"] == content()
-    made = run(
+    made = run_command(
         *("disclosure", "new", "--statement", "lodge.cose", "--proof", "lodge.tlog-proof", "--openings", "openings"),
         *("--field", "consignee", "--out", "shown"),
     )
@@ -70,23 +71,23 @@ def test_an_authority_opens_and_a_third_party_verifies_on_the_light_install(seal
 def test_private_files_are_readable_by_their_owner_alone_and_nothing_is_overwritten(sealed: Path) -> None:
     for name in ("kz", "openings"):
         assert Path(name).stat().st_mode & 0o777 == 0o600
-    assert run("envelope", "new-key", "kz").exit_code == EXIT_USAGE
-    assert "nothing is overwritten" in run("envelope", "new-key", "kz").output
+    assert run_command("envelope", "new-key", "kz").exit_code == EXIT_USAGE
+    assert "nothing is overwritten" in run_command("envelope", "new-key", "kz").output
 
 
 def test_an_envelope_for_another_statement_or_key_exits_with_1(sealed: Path) -> None:
     other = signed("declaration.lodge", UCR, {"content": content()})
     Path("other.cose").write_bytes(other)
-    result = run("envelope", "open", "envelope", "--key", "cn", "--statement", "other.cose")
+    result = run_command("envelope", "open", "envelope", "--key", "cn", "--statement", "other.cose")
     assert (result.exit_code, "envelope_not_expected" in result.output) == (EXIT_FAILED, True)
     data = Path("envelope").read_bytes()
     Path("changed").write_bytes(data[:-1] + bytes([data[-1] ^ 1]))
-    result = run("envelope", "open", "changed", "--key", "cn", "--statement", "lodge.cose")
+    result = run_command("envelope", "open", "changed", "--key", "cn", "--statement", "lodge.cose")
     assert (result.exit_code, "envelope_of_another" in result.output) == (EXIT_FAILED, True)
-    assert run("envelope", "new-key", "stranger").exit_code == EXIT_OK
-    result = run("envelope", "open", "envelope", "--key", "stranger", "--statement", "lodge.cose")
+    assert run_command("envelope", "new-key", "stranger").exit_code == EXIT_OK
+    result = run_command("envelope", "open", "envelope", "--key", "stranger", "--statement", "lodge.cose")
     assert (result.exit_code, "not_for_this_key" in result.output) == (EXIT_FAILED, True)
-    result = run("envelope", "open", "envelope", "--key", "none", "--statement", "lodge.cose")
+    result = run_command("envelope", "open", "envelope", "--key", "none", "--statement", "lodge.cose")
     assert result.exit_code == EXIT_UNAVAILABLE
 
 
@@ -99,14 +100,14 @@ def test_a_commitment_to_an_invalid_value_is_detected_when_the_envelope_is_opene
     bad = seal_content(UCR, content(consignee="x" * 301), ["consignee"], keys)
     Path("bad.envelope").write_bytes(bad.envelope.encode())
     Path("bad.cose").write_bytes(signed("declaration.lodge", UCR, {"content": bad.content}))
-    result = run("envelope", "open", "bad.envelope", "--key", "kz", "--statement", "bad.cose")
+    result = run_command("envelope", "open", "bad.envelope", "--key", "kz", "--statement", "bad.cose")
     assert (result.exit_code, "revealed_content_refused" in result.output) == (EXIT_FAILED, True)
     swapped = seal_content(UCR, content(), ["consignee"], keys)
     Path("bad.cose").write_bytes(
         signed("declaration.lodge", UCR, {"content": {**bad.content, "envelope_sha256": swapped.envelope.sha256}})
     )
     Path("bad.envelope").write_bytes(swapped.envelope.encode())
-    result = run("envelope", "open", "bad.envelope", "--key", "kz", "--statement", "bad.cose")
+    result = run_command("envelope", "open", "bad.envelope", "--key", "kz", "--statement", "bad.cose")
     assert (result.exit_code, "commitment_differs" in result.output) == (EXIT_FAILED, True)
 
 
@@ -116,7 +117,7 @@ def test_another_declarations_envelope_with_copied_commitments_is_refused(sealed
 
     payload = parse_statement(Path("lodge.cose").read_bytes()).payload
     Path("copied.cose").write_bytes(signed("declaration.lodge", "KZ26-COPIED", payload))
-    result = run("envelope", "open", "envelope", "--key", "kz", "--statement", "copied.cose")
+    result = run_command("envelope", "open", "envelope", "--key", "kz", "--statement", "copied.cose")
     assert (result.exit_code, "envelope_of_another" in result.output) == (EXIT_FAILED, True)
     assert "Tacheng" not in result.output
 
@@ -132,7 +133,7 @@ def test_an_invalid_statement_exits_with_1_without_a_traceback(sealed: Path) -> 
         forged = content() | {"commitments": commitments, "envelope_sha256": envelope.sha256}
         Path("forged.cose").write_bytes(signed("declaration.lodge", UCR, {"content": forged}))
         Path("forged").write_bytes(envelope.encode())
-        result = run("envelope", "open", "forged", "--key", "kz", "--statement", "forged.cose")
+        result = run_command("envelope", "open", "forged", "--key", "kz", "--statement", "forged.cose")
         assert (result.exit_code, "content_refused" in result.output) == (EXIT_FAILED, True), result.output
 
 
@@ -144,7 +145,7 @@ def test_control_characters_in_sealed_fields_are_escaped(sealed: Path) -> None:
     made = seal_content(UCR, content(consignee="Астык \x9b2J\u202e\x7f"), ["consignee"], keys)
     Path("made").write_bytes(made.envelope.encode())
     Path("made.cose").write_bytes(signed("declaration.lodge", UCR, {"content": made.content}))
-    result = run("envelope", "open", "made", "--key", "kz", "--statement", "made.cose")
+    result = run_command("envelope", "open", "made", "--key", "kz", "--statement", "made.cose")
     assert result.exit_code == EXIT_OK, result.output
     assert "Астык \\u009b2J\\u202e\\u007f" in result.stdout
     assert result.stdout.replace("\n", "").isprintable()
@@ -175,7 +176,7 @@ MISUSE: list[tuple[str, list[str]]] = [
 def test_an_impossible_seal_exits_with_2_and_writes_nothing(sealed: Path, what: str, options: list[str]) -> None:
     before = sorted(path.name for path in sealed.iterdir())
     out = ("--out", "p", "--envelope", "e", "--openings", "o")
-    result = run("envelope", "seal", "--payload", "payload.json", "--about", UCR, *options, *out)
+    result = run_command("envelope", "seal", "--payload", "payload.json", "--about", UCR, *options, *out)
     assert result.exit_code == EXIT_USAGE, result.output
     assert sorted(path.name for path in sealed.iterdir()) == before
 
@@ -183,23 +184,23 @@ def test_an_impossible_seal_exits_with_2_and_writes_nothing(sealed: Path, what: 
 def test_fields_sealed_to_one_side_only_are_not_written(sealed: Path) -> None:
     out = ("--out", "p", "--envelope", "e", "--openings", "o")
     seal = ("envelope", "seal", "--payload", "payload.json", "--about", UCR, "--hide", "consignee", *out)
-    result = run(*seal, "--seal-to", "kz-kgd=kz.pub")
+    result = run_command(*seal, "--seal-to", "kz-kgd=kz.pub")
     assert (result.exit_code, "no key of cn-gacc" in result.output) == (EXIT_USAGE, True)
-    result = run(*seal, "--seal-to", "cn-gacc=cn.pub", "--seal-to", "another=kz.pub")
+    result = run_command(*seal, "--seal-to", "cn-gacc=cn.pub", "--seal-to", "another=kz.pub")
     assert (result.exit_code, "no key of kz-kgd" in result.output) == (EXIT_USAGE, True)
     assert not any(Path(name).exists() for name in "peo")
 
 
 def test_an_impossible_disclosure_writes_no_file(sealed: Path) -> None:
     common = ("disclosure", "new", "--statement", "lodge.cose", "--proof", "lodge.tlog-proof", "--out", "shown")
-    assert run(*common, "--openings", "openings", "--field", "value").exit_code == EXIT_USAGE
+    assert run_command(*common, "--openings", "openings", "--field", "value").exit_code == EXIT_USAGE
     from comity.contracts.declaration.commitments import Opening
 
     Path("others").write_bytes(encode_openings([Opening("consignee", bytes(16), "x")]))
-    assert run(*common, "--openings", "others", "--field", "consignee").exit_code == EXIT_FAILED
+    assert run_command(*common, "--openings", "others", "--field", "consignee").exit_code == EXIT_FAILED
     assert not Path("shown").exists()
     Path("shown").write_bytes(b"no disclosure")
-    assert run("disclosure", "verify", "shown", "--policy", "policy").exit_code == EXIT_FAILED
+    assert run_command("disclosure", "verify", "shown", "--policy", "policy").exit_code == EXIT_FAILED
 
 
 def test_a_batch_is_made_and_verified_against_its_statement_and_no_other(
@@ -208,7 +209,7 @@ def test_a_batch_is_made_and_verified_against_its_statement_and_no_other(
     monkeypatch.chdir(tmp_path)
     fixes = [{"at_ms": number, "latitude_udeg": 1, "longitude_udeg": 2, "speed_mm_s": number} for number in (1, 5)]
     Path("fixes").write_text("".join(json.dumps(fix) + "\n" for fix in fixes))
-    made = run("telemetry", "new", "fixes", "--out", "batch", "--payload", "payload", "--json")
+    made = run_command("telemetry", "new", "fixes", "--out", "batch", "--payload", "payload", "--json")
     assert json.loads(made.stdout)["longest_gap_ms"] == 4
     raw = Path("batch").read_bytes()
     assert raw == encode_telemetry([Fix(1, 1, 2, 1), Fix(5, 1, 2, 5)])
@@ -222,13 +223,16 @@ def test_a_batch_is_made_and_verified_against_its_statement_and_no_other(
     assert held.returncode == EXIT_OK, held.stderr
     assert json.loads(held.stdout) | {"top_speed_mm_s": 5, "on_ledger": True, "fixes": 2} == json.loads(held.stdout)
     Path("p.tlog-proof").write_bytes(proof_of(statement, BOTH[:1]))
-    result = run("telemetry", "verify", "batch", "--statement", "p.cose", *proven)
+    result = run_command("telemetry", "verify", "batch", "--statement", "p.cose", *proven)
     assert (result.exit_code, "quorum" in result.output) == (EXIT_FAILED, True)
     Path("other").write_bytes(encode_telemetry([Fix(1, 1, 2, 1)]))
-    assert run("telemetry", "verify", "other", "--statement", "p.cose").exit_code == EXIT_FAILED
-    assert run("telemetry", "verify", "batch", "--statement", "p.cose", "--policy", "policy").exit_code == EXIT_USAGE
+    assert run_command("telemetry", "verify", "other", "--statement", "p.cose").exit_code == EXIT_FAILED
+    assert (
+        run_command("telemetry", "verify", "batch", "--statement", "p.cose", "--policy", "policy").exit_code
+        == EXIT_USAGE
+    )
     Path("fixes").write_text('{"at_ms": 1}\n')
-    again = run("telemetry", "new", "fixes", "--out", "b", "--payload", "q")
+    again = run_command("telemetry", "new", "fixes", "--out", "b", "--payload", "q")
     assert (again.exit_code, "line 1" in again.output) == (EXIT_USAGE, True)
 
 
@@ -247,7 +251,7 @@ def test_a_batch_is_checked_against_the_corridor_of_its_movements_plan(
         Path(name).write_bytes(raw)
         Path(f"{name}.cose").write_bytes(signed("escort.position", mrn, {"batch": batch_payload(raw)}))
         verify = ("telemetry", "verify", name, "--statement", f"{name}.cose", "--plan", "plan.cose")
-        result = run(*verify, "--place", "CNBKT=46700000,82900000", "--json")
+        result = run_command(*verify, "--place", "CNBKT=46700000,82900000", "--json")
         assert result.exit_code == (EXIT_FAILED if outside else EXIT_OK), result.output
         shown = json.loads(result.stdout)
         assert (shown["holds"], shown["fixes_outside"], shown["corridor_m"]) == (
@@ -255,17 +259,17 @@ def test_a_batch_is_checked_against_the_corridor_of_its_movements_plan(
             outside,
             plan["corridor_m"],
         )
-        unknown = run(*verify)
+        unknown = run_command(*verify)
         assert (unknown.exit_code, "position of CNBKT is not known" in unknown.output) == (EXIT_USAGE, True)
-        assert run(*verify, "--place", "CNBKT=46.7,82.9").exit_code == EXIT_USAGE
-        assert run(*verify, "--place=CNBKT=46700000,82900000", "--place=CNBKT=1,1").exit_code == EXIT_USAGE
+        assert run_command(*verify, "--place", "CNBKT=46.7,82.9").exit_code == EXIT_USAGE
+        assert run_command(*verify, "--place=CNBKT=46700000,82900000", "--place=CNBKT=1,1").exit_code == EXIT_USAGE
     Path("other.cose").write_bytes(signed("escort.plan", "19GBCKKCQSXV2FGVA8", plan))
-    other = run("telemetry", "verify", "inside", "--statement", "inside.cose", "--plan", "other.cose")
+    other = run_command("telemetry", "verify", "inside", "--statement", "inside.cose", "--plan", "other.cose")
     assert (other.exit_code, "expected the escort.plan of" in other.output) == (EXIT_FAILED, True)
 
 
 def test_without_a_choice_of_fields_prices_and_personal_details_are_sealed(sealed):
-    done = run(
+    done = run_command(
         *("envelope", "seal", "--payload", "payload.json", "--about", UCR, "--json"),
         *("--seal-to", "kz-kgd=kz.pub", "--seal-to", "cn-gacc=cn.pub"),
         *("--out", "default.cbor", "--envelope", "default.envelope", "--openings", "default.openings"),

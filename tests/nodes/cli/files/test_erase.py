@@ -11,14 +11,15 @@ from unittest.mock import Mock
 
 import click
 import pytest
-from click.testing import CliRunner, Result
+from click.testing import Result
 
 from comity.api.attachments.erasure import parse_erasure, sign_request
 from comity.api.attachments.holds import parse_hold
-from comity.api.client.errors import NotFound, ProblemError
+from comity.api.client.errors import NotFound
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli.files import erase
 from comity.nodes.cli.files import hold as holding
+from tests.commands import run_command
 
 UCR, TRUCK_S_MRN, DECLARANT = "KZ26-000001", "26KZ000000000001J9", "kz/declarant/agro"
 
@@ -133,7 +134,7 @@ def client(monkeypatch: pytest.MonkeyPatch) -> FakeClient:
 
 def run(*arguments: str, typed: str = "", command: click.Command = erase.erase) -> Result:
     signer = ("--gateway", "http://gateway.invalid", "--as", "kz-kgd/officer", "--key", "officer.key")
-    return CliRunner().invoke(command, [*arguments, *signer], input=typed)
+    return run_command(*arguments, *signer, command=command, input=typed)
 
 
 def numbers(hashes: list[str]) -> list[int]:
@@ -149,7 +150,7 @@ def test_all_versions_are_listed_and_deleted_and_what_remains_is_explained(clien
 
 
 def test_an_interrupted_erasure_names_what_it_deleted_and_signs_no_record(client, monkeypatch):
-    monkeypatch.setattr(client, "delete_attachment", Mock(side_effect=[None, ProblemError("held", {})]))
+    monkeypatch.setattr(client, "delete_attachment", Mock(side_effect=[None, click.ClickException("held")]))
     result = run(UCR, "--yes", "--json")
     assert (result.exit_code, client.kept) == (1, [])
     assert result.stderr.splitlines()[:2] == [

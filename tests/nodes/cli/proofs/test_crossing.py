@@ -11,10 +11,11 @@ from types import SimpleNamespace
 import pytest
 
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
+from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY, RealLedger, crossed
 from tests.ledger import corridor
-from tests.nodes.cli_support import run, run_light
+from tests.nodes.cli_support import run_light
 
 
 @pytest.fixture(scope="module")
@@ -48,10 +49,10 @@ def test_a_certificate_is_made_from_an_archive_and_verifies_on_the_light_install
 
 def test_make_and_verify_print_json(archive: Path, tmp_path: Path) -> None:
     out = tmp_path / "a.crossing"
-    made = run("crossing", "make", archive, "--movement", c.MRN, *policy_of(archive), "--out", out, "--json")
+    made = run_command("crossing", "make", archive, "--movement", c.MRN, *policy_of(archive), "--out", out, "--json")
     shown = json.loads(made.stdout)
     assert (shown["statements"], shown["record"], shown["bytes"]) == (15, False, out.stat().st_size)
-    found = json.loads(run("verify", out, *policy_of(archive), "--json").stdout)["proofs"][0]
+    found = json.loads(run_command("verify", out, *policy_of(archive), "--json").stdout)["proofs"][0]
     assert (found["mrn"], found["state"], found["custody"][1]["authority"]) == (c.MRN, "discharged", "cn-gacc")
     assert [seal["state"] for seal in found["seals"]] == ["removed", "removed"]
 
@@ -59,19 +60,19 @@ def test_make_and_verify_print_json(archive: Path, tmp_path: Path) -> None:
 def test_without_declarations_none_of_their_content_is_in_the_file(archive: Path, tmp_path: Path) -> None:
     out = tmp_path / "a.crossing"
     arguments = ("--movement", c.MRN, *policy_of(archive), "--out", out, "--without-declarations")
-    assert run("crossing", "make", archive, *arguments).exit_code == EXIT_OK
+    assert run_command("crossing", "make", archive, *arguments).exit_code == EXIT_OK
     assert b"Tacheng" not in out.read_bytes()
-    result = run("verify", out, *policy_of(archive))
+    result = run_command("verify", out, *policy_of(archive))
     assert result.exit_code == EXIT_OK
     assert f"declarations {c.UCR}" in result.output
 
 
 def test_a_tampered_certificate_exits_with_1_and_names_the_check(archive: Path, tmp_path: Path) -> None:
     out = tmp_path / "a.crossing"
-    run("crossing", "make", archive, "--movement", c.MRN, *policy_of(archive), "--out", out)
+    run_command("crossing", "make", archive, "--movement", c.MRN, *policy_of(archive), "--out", out)
     out.chmod(0o600)
     out.write_bytes(out.read_bytes().replace(b"HS00000001", b"HS00000002"))
-    result = run("verify", out, *policy_of(archive))
+    result = run_command("verify", out, *policy_of(archive))
     assert result.exit_code == EXIT_FAILED
     assert "5 inclusion  fails" in result.output
 
@@ -81,14 +82,14 @@ def test_an_altered_archive_or_one_of_another_log_gives_no_certificate(archive: 
     bundle = next((archive / "tile" / "entries").rglob("[0-9]*.p/*"))
     whole = bundle.read_bytes()
     bundle.write_bytes(whole.replace(b"kz/truck/t-001", b"kz/truck/t-009"))
-    altered = run("crossing", "make", archive, *policy_of(archive), *arguments)
+    altered = run_command("crossing", "make", archive, *policy_of(archive), *arguments)
     assert altered.exit_code == EXIT_FAILED
     assert "not those of its checkpoint" in altered.output
     bundle.write_bytes(whole)
     stranger = tmp_path / "stranger.policy"
     stranger.write_bytes(corridor.policy_text("kz").replace(b"group both all", b"group both any"))
-    assert run("crossing", "make", archive, "--policy", stranger, *arguments).exit_code == EXIT_OK
-    assert run("verify", tmp_path / "a.crossing", *policy_of(archive)).exit_code == EXIT_OK
+    assert run_command("crossing", "make", archive, "--policy", stranger, *arguments).exit_code == EXIT_OK
+    assert run_command("verify", tmp_path / "a.crossing", *policy_of(archive)).exit_code == EXIT_OK
 
 
 @pytest.mark.parametrize(
@@ -109,7 +110,7 @@ def test_an_impossible_certificate_gives_an_error(
 ) -> None:
     place = archive.parent
     named = [place / each if each in ("archive", "nowhere") else each for each in source]
-    result = run(
+    result = run_command(
         "crossing", "make", *named, "--movement", mrn, *policy_of(archive), "--out", place / "a.crossing", *more
     )
     assert result.exit_code == status, result.output
@@ -127,7 +128,7 @@ def test_a_gateway_that_hands_out_the_certificate_of_another_movement_is_refused
     for mrn, status in ((c.MRN, EXIT_OK), (c.make_mrn(7), EXIT_FAILED)):
         out = archive.with_name(f"{mrn}.crossing")
         arguments = ("--gateway", "http://127.0.0.1:1", "--movement", mrn, *policy_of(archive), "--out", out)
-        result = run("crossing", "make", *arguments)
+        result = run_command("crossing", "make", *arguments)
         assert result.exit_code == status, result.output
         assert out.exists() is (status == EXIT_OK)
     assert "certificate of another movement" in result.output
@@ -135,16 +136,20 @@ def test_a_gateway_that_hands_out_the_certificate_of_another_movement_is_refused
 
 def test_only_a_valid_certificate_is_printed(archive: Path, tmp_path: Path) -> None:
     out = tmp_path / "a.crossing"
-    run("crossing", "make", archive, "--movement", c.MRN, *policy_of(archive), "--out", out)
-    printed = run("crossing", "pdf", out, *policy_of(archive), "--out", tmp_path / "a.pdf")
+    run_command("crossing", "make", archive, "--movement", c.MRN, *policy_of(archive), "--out", out)
+    printed = run_command("crossing", "pdf", out, *policy_of(archive), "--out", tmp_path / "a.pdf")
     assert printed.exit_code == EXIT_OK, printed.output
     assert (tmp_path / "a.pdf").read_bytes().startswith(b"%PDF-")
     both = ("--language", "ru", "--language", "zh")
-    assert run("crossing", "pdf", out, *policy_of(archive), *both, "--out", tmp_path / "both.pdf").exit_code == 0
-    three = run("crossing", "pdf", out, *policy_of(archive), *both, "--language", "kk", "--out", tmp_path / "3.pdf")
+    assert (
+        run_command("crossing", "pdf", out, *policy_of(archive), *both, "--out", tmp_path / "both.pdf").exit_code == 0
+    )
+    three = run_command(
+        "crossing", "pdf", out, *policy_of(archive), *both, "--language", "kk", "--out", tmp_path / "3.pdf"
+    )
     assert (three.exit_code, (tmp_path / "3.pdf").exists()) == (2, False)
     out.write_bytes(out.read_bytes().replace(b"HS00000001", b"HS00000002"))
-    refused = run("crossing", "pdf", out, *policy_of(archive), "--out", tmp_path / "b.pdf")
+    refused = run_command("crossing", "pdf", out, *policy_of(archive), "--out", tmp_path / "b.pdf")
     assert refused.exit_code == EXIT_FAILED
     assert "5 inclusion" in refused.output
     assert not (tmp_path / "b.pdf").exists()
@@ -152,7 +157,7 @@ def test_only_a_valid_certificate_is_printed(archive: Path, tmp_path: Path) -> N
 
 def test_printing_without_its_extra_says_what_to_install(archive: Path, tmp_path: Path) -> None:
     out = tmp_path / "a.crossing"
-    run("crossing", "make", archive, "--movement", c.MRN, *policy_of(archive), "--out", out)
+    run_command("crossing", "make", archive, "--movement", c.MRN, *policy_of(archive), "--out", out)
     result = run_light("crossing", "pdf", out, *policy_of(archive), "--out", tmp_path / "a.pdf")
     assert result.returncode == EXIT_UNAVAILABLE
     assert "comity[certificate]" in result.stderr

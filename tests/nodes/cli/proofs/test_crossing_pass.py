@@ -9,13 +9,12 @@ from pathlib import Path
 
 import pytest
 import segno
-from click.testing import CliRunner, Result
 
 from comity.contracts.proofs.pass_code import encode_pass_code
 from comity.ledger.parsing.codes import RUSSIAN_KEYS
-from comity.nodes.cli import comity
 from comity.nodes.cli.proofs.crossing_pass import QR_SCALE
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
+from tests.commands import run_command
 from tests.contracts.proving import AT_S, POLICY, signed, started
 from tests.nodes.cli_support import run_light
 
@@ -38,12 +37,8 @@ def gate(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
-def run(*arguments: str) -> Result:
-    return CliRunner().invoke(comity, list(arguments))
-
-
 def test_a_valid_pass_that_matches_the_truck_exits_with_0(gate: Path) -> None:
-    result = run("pass", "verify", "a.pass", "--policy", "kz.policy", "--at", AT, *SEEN)
+    result = run_command("pass", "verify", "a.pass", "--policy", "kz.policy", "--at", AT, *SEEN)
     assert result.exit_code == EXIT_OK, result.output
     assert "holds" in result.output
     assert "not checked:" in result.output
@@ -61,7 +56,7 @@ def test_a_valid_pass_that_matches_the_truck_exits_with_0(gate: Path) -> None:
     ],
 )
 def test_an_invalid_pass_exits_with_1_and_gives_the_reason(gate: Path, arguments: tuple[str, ...], says: str) -> None:
-    result = run("pass", "verify", "a.pass", "--policy", "kz.policy", *arguments)
+    result = run_command("pass", "verify", "a.pass", "--policy", "kz.policy", *arguments)
     assert result.exit_code == EXIT_FAILED
     assert says in result.output
 
@@ -81,7 +76,7 @@ def test_an_invalid_pass_exits_with_1_and_gives_the_reason(gate: Path, arguments
 def test_usage_errors_and_missing_files_have_their_own_exit_statuses(
     gate: Path, arguments: tuple[str, ...], status: int, says: str
 ) -> None:
-    result = run("pass", *arguments)
+    result = run_command("pass", *arguments)
     assert result.exit_code == status, result.output
     assert says in result.output
 
@@ -95,7 +90,7 @@ def test_usage_errors_and_missing_files_have_their_own_exit_statuses(
     ],
 )
 def test_a_typing_mistake_is_not_reported_as_a_different_truck(gate: Path, option: str, typed: str, says: str) -> None:
-    result = run("pass", "verify", "a.pass", "--policy", "kz.policy", "--at", AT, option, typed)
+    result = run_command("pass", "verify", "a.pass", "--policy", "kz.policy", "--at", AT, option, typed)
     assert says in result.output
     assert "pass is for other" not in result.output
     assert result.exit_code == EXIT_USAGE
@@ -106,7 +101,7 @@ def test_a_container_number_is_accepted_as_it_is_painted(gate: Path) -> None:
         f"{each[:4]} {each[4:10]} {each[10]}" if each in FACTS.containers else each.lower().replace("FLEET", "fleet")
         for each in SEEN
     ]
-    result = run("pass", "verify", "a.pass", "--policy", "kz.policy", "--at", AT, *painted)
+    result = run_command("pass", "verify", "a.pass", "--policy", "kz.policy", "--at", AT, *painted)
     assert result.exit_code == EXIT_OK, result.output
 
 
@@ -117,40 +112,40 @@ def test_a_scanner_with_a_russian_keyboard_layout_gives_no_verdict(gate: Path, c
         encode_pass_code((gate / "a.pass").read_bytes()).translate(keys), encoding="utf-8"
     )
     policy = () if command[-1] == "show" else ("--policy", "kz.policy")
-    result = run(*command, "scanned.txt", *policy)
+    result = run_command(*command, "scanned.txt", *policy)
     assert "switch the keyboard to English and scan again" in result.output
     assert "DOES NOT HOLD" not in result.output
     assert result.exit_code == EXIT_USAGE
 
 
 def test_show_prints_the_pass_and_marks_it_as_not_verified(gate: Path) -> None:
-    result = run("pass", "show", "a.pass")
+    result = run_command("pass", "show", "a.pass")
     assert result.exit_code == EXIT_OK
     assert "NOT VERIFIED" in result.output
     assert FACTS.vehicle in result.output
-    shown = json.loads(run("pass", "show", "a.pass", "--json").stdout)
+    shown = json.loads(run_command("pass", "show", "a.pass", "--json").stdout)
     assert (shown["mrn"], shown["until_s"], shown["may_pass"]) == (FACTS.mrn, FACTS.until_s, True)
 
 
 @pytest.mark.parametrize("suffix", ["svg", "png"])
 def test_the_qr_code_contains_the_pass_and_nothing_is_overwritten(gate: Path, suffix: str) -> None:
-    result = run("pass", "show", "a.pass", "--qr", f"a.{suffix}")
+    result = run_command("pass", "show", "a.pass", "--qr", f"a.{suffix}")
     assert result.exit_code == EXIT_OK, result.output
     assert "QR code of version" in result.output
     code = segno.make_qr(encode_pass_code((gate / "a.pass").read_bytes()), mode="alphanumeric", error="l")
     drawn = BytesIO()
     code.save(drawn, kind=suffix, scale=QR_SCALE)
     assert (gate / f"a.{suffix}").read_bytes() == drawn.getvalue()
-    assert run("pass", "show", "a.pass", "--qr", f"a.{suffix}").exit_code != EXIT_OK
-    shown = run("pass", "show", "a.pass", "--json", "--qr", f"b.{suffix}")
+    assert run_command("pass", "show", "a.pass", "--qr", f"a.{suffix}").exit_code != EXIT_OK
+    shown = run_command("pass", "show", "a.pass", "--json", "--qr", f"b.{suffix}")
     assert json.loads(shown.stdout)["file"] == "a.pass"
     assert f"b.{suffix}: QR code of version" in shown.stderr
 
 
 def test_what_a_scanner_types_is_shown_and_verified_as_the_pass_is(gate: Path) -> None:
     (gate / "scanned.txt").write_text(encode_pass_code((gate / "a.pass").read_bytes()) + "\n")
-    assert run("pass", "verify", "scanned.txt", "--policy", "kz.policy", "--at", AT, *SEEN).exit_code == EXIT_OK
-    assert FACTS.vehicle in run("pass", "show", "scanned.txt").output
+    assert run_command("pass", "verify", "scanned.txt", "--policy", "kz.policy", "--at", AT, *SEEN).exit_code == EXIT_OK
+    assert FACTS.vehicle in run_command("pass", "show", "scanned.txt").output
 
 
 def test_verify_detects_a_pass_and_works_on_the_light_install(gate: Path) -> None:

@@ -6,7 +6,7 @@ import json
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner, Result
+from click.testing import Result
 
 from comity.contracts.proofs.file_verifier import KINDS, kind_of
 from comity.ledger.archive.export import export_archive
@@ -21,8 +21,8 @@ from comity.ledger.evidence.bundle import (
 )
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.proof import Proof, format_proof
-from comity.nodes.cli import comity
 from tests.browser.cases import good
+from tests.commands import run_command
 from tests.ledger.evidence.bundles import BUNDLES, LAST, WORLD, two_roots
 from tests.ledger.toy import ORIGIN, World
 
@@ -37,13 +37,13 @@ def folder(tmp_path: Path) -> Path:
 
 
 def run(*arguments: object) -> Result:
-    return CliRunner().invoke(comity, ["evidence", *map(str, arguments)])
+    return run_command("evidence", *arguments)
 
 
 @pytest.mark.parametrize("claim", list(Claim), ids=lambda claim: claim.value)
 def test_verify_detects_a_bundle_under_any_file_name(folder: Path, claim: Claim) -> None:
     renamed = (folder / f"{claim.value}.evidence").rename(folder / "letter.txt")
-    result = CliRunner().invoke(comity, ["verify", str(renamed), "--policy", str(folder / "kz.policy"), "--json"])
+    result = run_command("verify", str(renamed), "--policy", str(folder / "kz.policy"), "--json")
     assert result.exit_code == 0, result.output
     (found,) = json.loads(result.output)["proofs"]
     assert (found["kind"], found["claim"], found["holds"]) == ("evidence", claim.value, True)

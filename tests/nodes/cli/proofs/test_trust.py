@@ -11,7 +11,6 @@ from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner
 
 from comity.api.attachments.sealing import envelope_key_of
 from comity.api.certificates.check_summary import not_checked
@@ -22,17 +21,15 @@ from comity.ledger.evidence.bundle import SignedHead
 from comity.ledger.evidence.check import check_evidence
 from comity.ledger.tlog.membership import Step, StepAction
 from comity.ledger.tlog.trust import TrustFile
-from comity.nodes.cli import comity
 from comity.nodes.cli._following import followed
+from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.ledger.periods import DAY_MS, KZ, Periods, invented, three_periods
 from tests.ledger.trust_updates import updates
 
 
 def run(*arguments, status: int = 0) -> str:
-    result = CliRunner().invoke(comity, list(map(str, arguments)))
-    assert result.exit_code == status, (result.output, result.exception)
-    return result.output
+    return run_command(*arguments, status=status).output
 
 
 @pytest.fixture

@@ -8,16 +8,16 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from click.testing import CliRunner, Result
+from click.testing import Result
 
 from comity.ledger.algorithms import ES256, PrivateKey
 from comity.ledger.statement import parse_statement, sign_statement
 from comity.ledger.tlog.membership import MembershipRegister, Role
 from comity.ledger.tlog.note import COSIGNATURE_V1, VerifierKey, format_vkey
-from comity.nodes.cli import comity
 from comity.nodes.cli.registrar import governance as commands
 from comity.nodes.cli.registrar.governance import _summary_line
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
+from tests.commands import run_command
 from tests.contracts.governing import genesis
 from tests.ledger.loose_keys import spelled_loosely
 
@@ -35,7 +35,7 @@ def signer(tmp_path: Path) -> list[str]:
 
 
 def run(*arguments: str) -> Result:
-    return CliRunner().invoke(comity, ["governance", *arguments])
+    return run_command("governance", *arguments)
 
 
 def test_invalid_options_are_a_usage_error_that_names_what_is_expected(signer: list[str], tmp_path: Path) -> None:
@@ -210,7 +210,7 @@ def test_a_new_log_key_of_another_kind_is_refused_with_a_command_that_makes_the_
     result = run("propose", PROPOSAL, *signer, "--title", "t", "--log-key", f"kz-kgd={tmp_path / 'log.pub'}")
     assert result.exit_code == EXIT_USAGE
     named = result.output.strip().partition("comity ")[2].split()
-    assert CliRunner().invoke(comity, [*named, str(tmp_path / "log-2.key")]).exit_code == 0, named
+    assert run_command(*named, str(tmp_path / "log-2.key")).exit_code == 0, named
 
 
 def test_nothing_is_approved_whose_proposer_is_shown_with_a_key_of_two_thumbprints(

@@ -11,7 +11,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from click.testing import CliRunner, Result
+from click.testing import Result
 
 from comity.api.problems import type_of
 from comity.consensus import DropReason
@@ -21,12 +21,12 @@ from comity.ledger.tlog.membership import MembershipChange, MembershipRegister, 
 from comity.ledger.tlog.note import COSIGNATURE_V1, VerifierKey, format_vkey
 from comity.ledger.tlog.policy import parse_policy
 from comity.ledger.tlog.signed_changes import sign_change
-from comity.nodes.cli import comity
 from comity.nodes.cli.registrar import membership as command
 from comity.nodes.config import load_validator_config
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.provisioning.new_validator import ValidatorAddresses, make_new_validator
 from comity.nodes.provisioning.rehearsal_network import Network, init_network
+from tests.commands import run_command
 
 AUTHORITIES = (("kz-kgd", "KZ"), ("cn-gacc", "CN"))
 COMMITTED = (200, {"state": "committed", "number": 1, "detail": ""})
@@ -82,7 +82,7 @@ def office(tmp_path_factory: pytest.TempPathFactory) -> Office:
 
 
 def run(*arguments: str | Path) -> Result:
-    return CliRunner().invoke(comity, ["membership", *(str(argument) for argument in arguments)])
+    return run_command("membership", *arguments)
 
 
 def check(office: Office, data: bytes, changes: Path, *more: str) -> Result:

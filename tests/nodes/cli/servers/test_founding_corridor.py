@@ -10,14 +10,14 @@ from comity.contracts._corridors.plausibility import corridor_warnings
 from comity.ledger.tlog.entry import Genesis
 from comity.nodes.cli._corridor import corridor_change_lines
 from comity.nodes.demo._middle_corridor.run import _CASPIAN
+from tests.commands import run_command
 from tests.contracts.corridors_support import AMUR_FILE
-from tests.nodes.cli_support import run
 
 SIDES = ("--authority", "ru-fts:RU", "--authority", "cn-gacc:CN")
 
 
 def init(tmp_path, *options):
-    return run("network", "init", tmp_path / "border", "--validators", "1", "--gateways", "0", *options)
+    return run_command("network", "init", tmp_path / "border", "--validators", "1", "--gateways", "0", *options)
 
 
 def test_the_file_is_in_the_genesis_record(tmp_path):
@@ -78,7 +78,7 @@ PILOT = format_corridor_file(pilot_corridor())
 def test_a_likely_mistake_is_shown_to_its_author_and_to_whoever_approves(tmp_path, old, new, said):
     file = tmp_path / "corridor.toml"
     file.write_text(PILOT.replace(old, new), encoding="utf-8")
-    result = run("network", "terms", tmp_path / "terms", "--origin", "comity.example/a", "--corridor", file)
+    result = run_command("network", "terms", tmp_path / "terms", "--origin", "comity.example/a", "--corridor", file)
     assert (result.exit_code, said in result.stderr) == (0, True)
     assert said in "".join(corridor_change_lines(pilot_corridor().text(), read_corridor_file(file).text()))
 

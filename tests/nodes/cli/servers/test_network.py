@@ -10,7 +10,7 @@ from click.testing import Result
 
 from comity.nodes.config import load_gateway_config
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.nodes.cli_support import run
+from tests.commands import run_command
 from tests.nodes.parts import side
 from tests.nodes.provisioning.node_folders_support import tree
 
@@ -23,17 +23,20 @@ def exchanged(tmp_path: Path) -> Path:
     for name, country, host in (("kz-kgd", "KZ", "203.0.113.11"), ("cn-gacc", "CN", "198.51.100.11")):
         folder = tmp_path / name
         nodes = ("--validator", f"{host}:7000", "--gateway", f"{host}:7010")
-        made = run("network", "part", folder, "--authority", f"{name}:{country}", *nodes, "--json")
+        made = run_command("network", "part", folder, "--authority", f"{name}:{country}", *nodes, "--json")
         assert made.exit_code == EXIT_OK, made.output
         Path(json.loads(made.output)["part"]).rename(tmp_path / f"{name}.part")
         (folder / f"{name}.part").write_bytes((tmp_path / f"{name}.part").read_bytes())
-    assert run("network", "terms", tmp_path / "border.terms", "--origin", ORIGIN, "--majority").exit_code == EXIT_OK
+    assert (
+        run_command("network", "terms", tmp_path / "border.terms", "--origin", ORIGIN, "--majority").exit_code
+        == EXIT_OK
+    )
     return tmp_path
 
 
 def agree(root: Path, name: str, *more: str | Path) -> Result:
     (other,) = {"kz-kgd", "cn-gacc"} - {name}
-    return run("network", "agree", root / name, root / "border.terms", root / f"{other}.part", *more)
+    return run_command("network", "agree", root / name, root / "border.terms", root / f"{other}.part", *more)
 
 
 def read_out(root: Path, name: str) -> str:
@@ -142,14 +145,14 @@ def test_whitespace_changed_by_a_mail_program_is_diagnosed(exchanged: Path, name
 
 def test_terms_are_needed_once(exchanged: Path) -> None:
     part, terms = exchanged / "cn-gacc.part", exchanged / "border.terms"
-    without = run("network", "agree", exchanged / "kz-kgd", part)
+    without = run_command("network", "agree", exchanged / "kz-kgd", part)
     assert without.exit_code == EXIT_USAGE
     assert "expected the terms" in without.output
     # Giving one's own part, or a file twice, changes nothing.
-    twice = run("network", "agree", exchanged / "kz-kgd", part, terms, exchanged / "kz-kgd.part", terms)
+    twice = run_command("network", "agree", exchanged / "kz-kgd", part, terms, exchanged / "kz-kgd.part", terms)
     assert twice.output.partition("\nand with")[0] == agree(exchanged, "kz-kgd").output.partition("\nand with")[0]
     (exchanged / "other.terms").write_text(terms.read_text().replace("majority", "any"))
-    other = run("network", "agree", exchanged / "kz-kgd", part, terms, exchanged / "other.terms")
+    other = run_command("network", "agree", exchanged / "kz-kgd", part, terms, exchanged / "other.terms")
     assert other.exit_code == EXIT_FAILED
     assert "two different terms" in other.output
 
@@ -180,13 +183,13 @@ def test_mistyped_options_create_nothing(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, arguments: tuple[str, ...]
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    assert run("network", *arguments).exit_code == EXIT_USAGE
+    assert run_command("network", *arguments).exit_code == EXIT_USAGE
     assert tree(tmp_path) == {}
 
 
 def test_terms_are_never_overwritten(exchanged: Path) -> None:
     kept = (exchanged / "border.terms").read_bytes()
-    assert run("network", "terms", exchanged / "border.terms", "--origin", "another").exit_code == EXIT_USAGE
+    assert run_command("network", "terms", exchanged / "border.terms", "--origin", "another").exit_code == EXIT_USAGE
     assert (exchanged / "border.terms").read_bytes() == kept
 
 
@@ -194,7 +197,7 @@ def test_a_new_volume_counts_as_empty(tmp_path: Path) -> None:
     for name in ("network", "part"):
         (tmp_path / name / "lost+found").mkdir(parents=True)
     nodes = ("--validator", "203.0.113.11:7000", "--gateway", "203.0.113.11:7010")
-    assert run("network", "part", tmp_path / "part", "--authority", "kz-kgd:KZ", *nodes).exit_code == EXIT_OK
+    assert run_command("network", "part", tmp_path / "part", "--authority", "kz-kgd:KZ", *nodes).exit_code == EXIT_OK
     init = ("network", "init", tmp_path / "network", "--origin", ORIGIN, "--authority", "kz-kgd:KZ")
-    assert run(*init, "--authority", "cn-gacc:CN").exit_code == EXIT_OK
-    assert run(*init, "--authority", "cn-gacc:CN").exit_code == EXIT_USAGE
+    assert run_command(*init, "--authority", "cn-gacc:CN").exit_code == EXIT_OK
+    assert run_command(*init, "--authority", "cn-gacc:CN").exit_code == EXIT_USAGE

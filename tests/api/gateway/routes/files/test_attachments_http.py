@@ -28,7 +28,7 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
 from comity.ledger.tlog.cosignature import cosign
 from comity.ledger.tlog.note import Note, format_note
-from tests.api.conftest import Running, until
+from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN, signed_statement
 from tests.api.gateway.attachments_http_support import (
     BATCH,
@@ -45,6 +45,7 @@ from tests.api.gateway.attachments_http_support import (
 )
 from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
 from tests.contracts import large
+from tests.waiting import until
 
 
 async def get(running: Running, who: str, data: bytes, statement: str = "") -> httpx.Response:

@@ -17,7 +17,7 @@ from comity.api.gateway._models.records import EventData
 from comity.api.gateway.core import STREAMS_SHARE
 from comity.api.problems import Problem, type_of
 from comity.contracts.registry.record import REVOKED
-from tests.api.conftest import Running, until
+from tests.api.conftest import Running
 from tests.api.fakes import signed_statement
 from tests.api.people import (
     MRNS,
@@ -29,6 +29,7 @@ from tests.api.people import (
     put_movement,
     with_key_state,
 )
+from tests.waiting import PATIENCE_S, until
 
 OFFICER = "kz-kgd/officer"
 
@@ -41,7 +42,10 @@ async def listen(
     parser = EventParser(0)
     events: list[Event] = []
     query = {} if first is None else {"from": first}
-    async with asyncio.timeout(60), running.http.stream("GET", "/v1/events", headers=headers, params=query) as response:
+    async with (
+        asyncio.timeout(PATIENCE_S),
+        running.http.stream("GET", "/v1/events", headers=headers, params=query) as response,
+    ):
         assert response.status_code == 200
         assert response.headers["content-type"].startswith("text/event-stream")
         if count == 0:
@@ -120,10 +124,8 @@ async def test_a_caller_who_gains_access_to_a_movement_misses_no_later_statement
     put_movement(ledger, movement(mrn))
     listening = asyncio.create_task(listen(running, 2, who=gate))
     ledger.append(signed_statement(sub=mrn).raw)
-    async with asyncio.timeout(60):
-        while (asked := running.gateway.access._viewers.get(f"escort/{mrn}")) is None:  # noqa: ASYNC110
-            await asyncio.sleep(0.01)
-        await (await asked.whose.get()).others.get()
+    asked = await until(lambda: running.gateway.access._viewers.get(f"escort/{mrn}"))
+    await (await asked.whose.get()).others.get()
     put_movement(ledger, movement(mrn, state="at_border"))
     since = [signed_statement(sub=mrn).raw for _ in range(2)]
     for raw in since:
@@ -138,7 +140,7 @@ async def test_a_new_role_applies_to_all_later_statements(running: Running, subj
     caller = await running.gateway.access.authenticate(running.auth(who)["authorization"])
     ledger.append(signed_statement(sub="26KZAAAAAAAAAAAAK4").raw)
     events = running.gateway.events(caller, 0, subject)
-    async with asyncio.timeout(60), aclosing(cast("AsyncGenerator[Any]", events)):
+    async with asyncio.timeout(PATIENCE_S), aclosing(cast("AsyncGenerator[Any]", events)):
         assert (await anext(events)).statement is None
         enrol(ledger, participant(who, running.people[who], ("auditor",)))
         for about in (who, "26KZAAAAAAAAAAAAK4"):
@@ -192,7 +194,7 @@ async def test_a_stream_that_starts_at_the_end_reports_its_position_immediately(
     query = {"from": 3, "subject": "26KZAAAAAAAAAAAAK4"}
     text = ""
     async with (
-        asyncio.timeout(10),
+        asyncio.timeout(PATIENCE_S),
         running.http.stream("GET", "/v1/events", headers=running.auth(OFFICER), params=query) as response,
     ):
         async for chunk in response.aiter_text():
@@ -291,7 +293,10 @@ async def test_a_stream_ends_when_its_key_becomes_invalid(running: Running) -> N
     running.gateway.recheck_s = running.gateway.heartbeat_s = 0.05
     running.gateway.pool.finality.advance(1, b"")
     person = participant(who, running.people[who], ("carrier",))
-    async with asyncio.timeout(60), running.http.stream("GET", "/v1/events", headers=running.auth(who)) as response:
+    async with (
+        asyncio.timeout(PATIENCE_S),
+        running.http.stream("GET", "/v1/events", headers=running.auth(who)) as response,
+    ):
         enrol(running.ledger, with_key_state(person, REVOKED))
         text = "".join([chunk async for chunk in response.aiter_text()])
     assert "event: problem" in text
@@ -341,7 +346,10 @@ async def test_no_event_is_sent_after_the_callers_key_is_revoked(running: Runnin
     running.gateway.shown_recheck_s = 0.0
     running.gateway.pool.finality.advance(1, b"")
     person = participant(who, running.people[who], ("truck",))
-    async with asyncio.timeout(10), running.http.stream("GET", "/v1/events", headers=running.auth(who)) as response:
+    async with (
+        asyncio.timeout(PATIENCE_S),
+        running.http.stream("GET", "/v1/events", headers=running.auth(who)) as response,
+    ):
         enrol(running.ledger, with_key_state(person, REVOKED))
         running.ledger.append(signed_statement().raw)
         text = "".join([chunk async for chunk in response.aiter_text()])

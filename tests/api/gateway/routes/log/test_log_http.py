@@ -11,9 +11,10 @@ from comity.api.gateway._models.network import CheckpointDocument, FurtherDocume
 from comity.api.problems import type_of
 from comity.api.proto import validator_pb2 as wire
 from comity.ledger.tlog.note import parse_note
-from tests.api.conftest import Running, until
+from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN, signed_statement
 from tests.api.gateway.routes.log.log_http_support import grow
+from tests.waiting import until
 
 
 async def test_there_is_no_checkpoint_until_both_authorities_have_cosigned(running: Running) -> None:

@@ -17,6 +17,7 @@ from comity.ledger import cbor
 from comity.ledger.statement import MAX_STATEMENT_BYTES, parse_statement
 from tests.api.conftest import Running
 from tests.api.fakes import KEYS, signed_statement
+from tests.waiting import until
 
 COSE = {"content-type": "application/cose"}
 SEQUENCE = {"content-type": "application/cbor-seq"}
@@ -59,8 +60,7 @@ async def test_a_time_out_before_finality_gives_committed_with_202(running: Runn
 async def test_a_committed_statement_that_cannot_become_final_names_the_missing_authority(running: Running) -> None:
     running.ledger.finalise_at_once = False
     waiting = asyncio.create_task(post(running, signed_statement().raw, wait="final", timeout_ms=3_000))
-    while len(running.ledger.entries) < 2:  # noqa: ASYNC110
-        await asyncio.sleep(0.01)
+    await until(lambda: len(running.ledger.entries) >= 2)
     running.ledger.missing = ("cn-gacc",)
     response = await waiting
     assert response.status_code == 202

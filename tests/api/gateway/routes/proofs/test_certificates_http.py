@@ -21,6 +21,7 @@ from tests.api.people import enrol, participant
 from tests.contracts import corridor as c
 from tests.contracts import floods
 from tests.contracts.crossings import POLICY, RealLedger, crossed
+from tests.waiting import PATIENCE_S
 
 OFFICER, TRUCK, STRANGER = "kz-kgd/officer", "kz/truck/t-001", "kz/truck/t-002"
 DECLARANT = "kz/declarant/agro"
@@ -43,7 +44,7 @@ async def told(running: Running, monkeypatch: pytest.MonkeyPatch, request: pytes
 
     fake.tile = book.chain.tile
     fake.finalise()
-    async with asyncio.timeout(10):
+    async with asyncio.timeout(PATIENCE_S):
         await running.gateway.pool.finality.beyond(book.size - 1)
     return book
 
@@ -100,7 +101,9 @@ async def test_only_callers_who_may_see_the_movement_get_its_certificate(running
 @pytest.mark.parametrize("told", ["same incident", "carriers", "large amendments"], indirect=True)
 async def test_a_flood_of_statements_gives_an_abridged_certificate(running: Running, told: RealLedger) -> None:
     running.ledger.status_proof = told.status_proof
-    answer = await running.http.get(f"/v1/movements/{c.MRN}/certificate", headers=running.auth(OFFICER), timeout=60)
+    answer = await running.http.get(
+        f"/v1/movements/{c.MRN}/certificate", headers=running.auth(OFFICER), timeout=PATIENCE_S
+    )
     assert answer.status_code == 200, answer.text
     assert answer.content == floods.certificate(told)
 
@@ -124,7 +127,7 @@ async def test_a_certificate_is_printed_in_two_languages_if_it_is_valid_under_th
 
     async def printed(who: str = OFFICER, **query: str) -> httpx.Response:
         headers = {**running.auth(who), "accept": "application/pdf"}
-        return await running.http.get(path, params=query, headers=headers, timeout=60)
+        return await running.http.get(path, params=query, headers=headers, timeout=PATIENCE_S)
 
     without = await printed()
     assert (without.status_code, without.json()["type"]) == (404, type_of("not_printed"))

@@ -31,10 +31,11 @@ from tests.api.conftest import Running
 from tests.api.fakes import BLOCK_TIME_MS, ORIGIN
 from tests.api.formats.wco.documents import lodged, request
 from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
+from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.ledger.archives import write_archive
 from tests.ledger.toy import World
-from tests.nodes.cli_support import run
+from tests.waiting import PATIENCE_S, until
 
 MRN = MRNS[0]
 OFFICER = "kz-kgd/officer"
@@ -52,7 +53,7 @@ async def tell(running: Running, held_back: int = 0) -> None:
     for number, step in enumerate(tales.ESCORT):
         running.ledger.append(tales.signed(number, step, MRN).raw)
     running.ledger.finalise(len(running.ledger.entries) - held_back)
-    async with asyncio.timeout(10):
+    async with asyncio.timeout(PATIENCE_S):
         await running.gateway.pool.finality.beyond(running.ledger.final_size - 1)
 
 
@@ -213,9 +214,7 @@ async def test_slow_document_uploads_hold_few_slots_and_release_them(running: Ru
         return response.status_code, code_of(response.json()["type"])
 
     slow = [asyncio.create_task(send(slowly())) for _ in range(2)]
-    async with asyncio.timeout(10):
-        while running.gateway.attaching.receiving < 2:  # noqa: ASYNC110
-            await asyncio.sleep(0.01)
+    await until(lambda: running.gateway.attaching.receiving >= 2)
     assert await send(b"<a/>") == (429, "overloaded")
     more.set()
     assert {await task for task in slow} == {(400, "bad_document")}
@@ -264,7 +263,7 @@ async def test_the_gateway_gives_what_the_offline_export_writes_of_an_archive_by
         entries += [(statement.raw, height), (record.encode(), height)]
     running.ledger.entries = entries
     running.ledger.finalise()
-    async with asyncio.timeout(10):
+    async with asyncio.timeout(PATIENCE_S):
         await running.gateway.pool.finality.beyond(len(entries) - 1)
     world = World()
     write_archive(tmp_path, [raw for raw, _ in entries], world)
@@ -282,13 +281,13 @@ async def test_an_imported_declaration_is_submitted_on_request_and_a_rejection_e
     (tmp_path / "key.pem").write_bytes(running.people["kz/declarant/astyk"].to_pem())
     signer = ("--key", tmp_path / "key.pem", "--as", "kz/declarant/astyk", "--open", "--submit", running.url, "--json")
     command = ("import", tmp_path / "wheat.xml", "--home", "kz-kgd", "--partner", "cn-gacc", *signer)
-    sent = await asyncio.to_thread(run, *command, "--out", tmp_path / "a")
+    sent = await asyncio.to_thread(run_command, *command, "--out", tmp_path / "a")
     (report,) = json.loads(sent.stdout)["documents"]
     assert (sent.exit_code, report["state"]) == (0, "final")
     statement = parse_statement((tmp_path / "a" / "wheat.cose").read_bytes())
     assert running.ledger.submissions == [statement.raw]
     running.ledger.decide = lambda raw: wire.Result(rejected=wire.Rejected(code=301, name="declaration_already_lodged"))
-    refused = await asyncio.to_thread(run, *command, "--out", tmp_path / "b")
+    refused = await asyncio.to_thread(run_command, *command, "--out", tmp_path / "b")
     (report,) = json.loads(refused.stdout)["documents"]
     assert (refused.exit_code, report["state"], report["problem"]) == (1, "failed", "rejected")
 
@@ -302,6 +301,6 @@ async def test_an_unreachable_gateway_makes_an_import_exit_with_3_and_keep_the_s
         nobody = f"http://127.0.0.1:{server.getsockname()[1]}"
     signer = ("--key", tmp_path / "key.pem", "--as", "kz/declarant/astyk", "--open", "--submit", nobody)
     command = ("import", tmp_path / "wheat.xml", "--home", "kz-kgd", "--partner", "cn-gacc", *signer)
-    result = await asyncio.to_thread(run, *command, "--out", tmp_path / "out")
+    result = await asyncio.to_thread(run_command, *command, "--out", tmp_path / "out")
     assert result.exit_code == 3
     assert (tmp_path / "out" / "wheat.cose").exists()

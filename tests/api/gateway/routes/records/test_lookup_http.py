@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from click.testing import CliRunner, Result
+from click.testing import Result
 
 from comity.api.client.http import AsyncClient, Retry
 from comity.api.gateway._models.records import LookupPage
@@ -18,13 +18,13 @@ from comity.api.gateway.config import RequestLimits
 from comity.api.problems import type_of
 from comity.contracts.declaration.record import Content, Recognition
 from comity.contracts.escort.record import Seal
-from comity.nodes.cli import comity
 from comity.nodes.cli.archives.lookup import KINDS
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 from tests.api.client.http_support import signer
 from tests.api.conftest import Running
 from tests.api.gateway.routes.records.records_http_support import mrns
 from tests.api.people import MRNS, OTHER_UCR, UCR, declaration, movement, put_declaration, put_movement
+from tests.commands import run_command
 
 OFFICER = "kz-kgd/officer"
 BOX = "CSQU3054383"
@@ -249,7 +249,7 @@ async def test_the_command_shows_the_matches_and_its_exit_status_says_whether_th
 
     def find(*arguments: str) -> Result:
         signer_of = ("--gateway", running.url, "--as", OFFICER, "--key", str(key))
-        return CliRunner().invoke(comity, ["find", *arguments, *signer_of])
+        return run_command("find", *arguments, *signer_of)
 
     found, shown, limited, nothing, wrong = [
         await asyncio.to_thread(find, *arguments)
@@ -281,7 +281,7 @@ async def test_the_command_shows_the_matches_and_its_exit_status_says_whether_th
     assert "there are more than 1 results: raise --limit to see them" in limited.stdout
     assert f"nothing that {OFFICER} may see mentions CBHU3202732" in nothing.output
     assert "expected check digit 3" in wrong.output
-    unsigned = await asyncio.to_thread(CliRunner().invoke, comity, ["find", BOX, "--gateway", running.url])
+    unsigned = await asyncio.to_thread(run_command, "find", BOX, "--gateway", running.url)
     assert (unsigned.exit_code, "identify yourself with --as and --key" in unsigned.output) == (EXIT_USAGE, True)
 
 

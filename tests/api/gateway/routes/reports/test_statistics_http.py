@@ -8,8 +8,9 @@ from comity.api.gateway._models.records import DwellTimes, PassageTimes
 from comity.api.problems import type_of
 from comity.api.proto import validator_pb2 as wire
 from comity.contracts.queries import dwell
-from tests.api.conftest import Running, until
+from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN, signed_statement
+from tests.waiting import until
 
 OFFICER = "kz-kgd/officer"
 MEASURED = [
