@@ -16,7 +16,7 @@ from comity.nodes.config._declared import settings_of
 from comity.nodes.exit_status import EXIT_OK
 from comity.nodes.provisioning.additional_gateway import make_gateway
 from comity.nodes.provisioning.rehearsal_network import init_network
-from tests.nodes.cli_support import run
+from tests.commands import run_command
 from tests.nodes.config.keys_support import known_keys
 
 
@@ -130,7 +130,7 @@ def test_the_sample_has_every_key_that_a_gateway_knows(like):
 
 def test_every_key_is_copied_with_its_files_into_a_folder_that_can_be_moved(like, tmp_path):
     options = ("--name", "g2", "--like", like, "--ca", tmp_path / "net/authorities/kz-kgd")
-    made = run("gateway", "init", tmp_path / "made", *options)
+    made = run_command("gateway", "init", tmp_path / "made", *options)
     assert made.exit_code == EXIT_OK, made.output
     expected = values_by_key(like)
     shutil.rmtree(tmp_path / "net")

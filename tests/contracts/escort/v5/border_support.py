@@ -69,11 +69,11 @@ class Border(Post):
         return objections(facts)
 
     def require(self, **rules):
-        ledger = docs.Border(self.state, self.now_ms, self.height).require(**rules)
+        ledger = docs.DocumentLedger(self.state, self.now_ms, self.height).require(**rules)
         self.now_ms, self.height = ledger.now_ms, ledger.height
 
     def end_requirement(self, kind, rule):
-        ledger = docs.Border(self.state, self.now_ms, self.height)
+        ledger = docs.DocumentLedger(self.state, self.now_ms, self.height)
         ledger.enact(docs.requirement(kind, **{"from": rule}))
         self.now_ms, self.height = ledger.now_ms, ledger.height
 
