@@ -2,29 +2,39 @@
 PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
-STAMP := $(VENV)/.installed
-SOURCES := comity docker/bundle
+INSTALL := $(PYTHON) requirements/install.py
+SOURCES := comity docker/bundle requirements/install.py
 # Containers often disable Python's bytecode cache. Then each of the many processes of a demo, a test or a
 # benchmark compiles everything again, and takes twice as long to start.
 unexport PYTHONDONTWRITEBYTECODE
 
 .PHONY: setup web-tools web-check web-format vendor auditor demo up picture test test-all check docs bench soak chaos model fuzz bundle image generate lock release clean
 
-setup: $(STAMP)
+# $(call installed,NAMES) are the prerequisites that install requirements/NAME.txt. All locks pin the same versions, so
+# they can be added to one environment in any order.
+installed = $(1:%=$(VENV)/.installed-%)
+# The demo and the practice network need more than their own lock only with the options --bridge and --connect.
+installed_for = $(call installed,demo $(patsubst --%,%,$(filter --bridge --connect,$(1))))
 
-$(STAMP): requirements/dev.txt pyproject.toml
-	@$(PYTHON) -c 'import sys; sys.exit(0 if sys.version_info >= (3, 11) else "comity needs Python 3.11 or later, got " + sys.version.split()[0])'
-	$(PYTHON) -m venv $(VENV)
-# No precompilation: it would double the setup time, mostly for modules that are never imported.
-	$(BIN)/pip install --quiet --disable-pip-version-check --no-compile --require-hashes -r requirements/dev.txt
-	$(BIN)/pip install --quiet --disable-pip-version-check --no-compile --no-deps --no-build-isolation --editable .
+# The whole development environment.
+setup: $(call installed,dev)
+
+# dev.txt includes the other three, so that a demo never installs anything underneath running tests.
+$(call installed,dev): requirements/dev.txt pyproject.toml
+	$(INSTALL) $(VENV) $< --checkout editable
+	@touch $@ $(call installed,demo bridge connect)
+
+$(call installed,demo): requirements/demo.txt pyproject.toml
+	$(INSTALL) $(VENV) $< --checkout editable
+	@touch $@
+
+$(call installed,bridge connect docs fuzz): $(call installed,%): requirements/%.txt
+	$(INSTALL) $(VENV) $<
 	@touch $@
 
 # The light install, for those who only verify: no gRPC, no FastAPI, no LevelDB. Usable without the rest.
 auditor:
-	$(PYTHON) -m venv .venv-auditor
-	.venv-auditor/bin/pip install --quiet --disable-pip-version-check --require-hashes -r requirements/auditor.txt -r requirements/build.txt
-	.venv-auditor/bin/pip install --quiet --disable-pip-version-check --no-deps --no-build-isolation .
+	$(INSTALL) .venv-auditor requirements/auditor.txt requirements/build.txt --checkout copy
 
 # The pages' type checker, linter and formatter, and axe. Only checks and tests need Node.
 web-tools: node_modules/.package-lock.json
@@ -50,11 +60,11 @@ picture: setup
 	$(BIN)/python -m tests.browser.picture
 
 # make demo DEMO="--trucks 12 --out out"
-demo: setup
+demo: $(call installed_for,$(DEMO))
 	$(BIN)/comity demo $(DEMO)
 
 # Two authorities that stay up, with a console each. make up UP="--keep demonstration"
-up: setup
+up: $(call installed_for,$(UP))
 	$(BIN)/comity up $(UP)
 
 # The quick tests, of every package. make test TESTS="tests/ledger -k proof"
@@ -76,9 +86,8 @@ check: setup web-check
 	$(BIN)/check-jsonschema --builtin-schema vendor.compose-spec docker/compose.yaml docker/compose.shared.yaml
 	$(BIN)/check-jsonschema --builtin-schema vendor.github-workflows .github/workflows/ci.yml
 
-# The manual as a site, in build/site. It works from the file system, search included.
-docs: setup
-	@$(BIN)/python -c 'import mkdocstrings_handlers.python' 2>/dev/null || $(BIN)/pip install --quiet --disable-pip-version-check --require-hashes -r requirements/docs.txt
+# The manual as a site, in build/site. It works from the file system, search included. Ruff formats its signatures.
+docs: $(call installed,docs)
 	NO_MKDOCS_2_WARNING=1 $(BIN)/mkdocs build --strict
 	@echo "open build/site/index.html"
 
@@ -129,8 +138,7 @@ model: setup
 	$(BIN)/python -m tests.model $(if $(filter small full,$(MODEL)),--$(MODEL))
 
 # Fuzz every parser with libFuzzer for MINUTES in total; the corpus is kept in build/fuzz. make fuzz MINUTES=60 ONLY=note
-fuzz: setup
-	@$(BIN)/python -c 'import atheris' 2>/dev/null || $(BIN)/pip install --quiet --disable-pip-version-check --require-hashes -r requirements/fuzz.txt
+fuzz: setup $(call installed,fuzz)
 	$(BIN)/python -m tests.fuzz --minutes $(MINUTES) $(if $(ONLY),--only $(ONLY))
 
 # Record the names, contract definitions and replay corpus of a release. make release COMMIT=d7419673; by default HEAD.
@@ -151,6 +159,8 @@ AS_TESTED := --constraint requirements/dev.txt
 lock: setup
 	$(LOCK) --all-extras pyproject.toml -o requirements/dev.txt
 	$(LOCK) $(AS_TESTED) --extra node --extra gateway pyproject.toml -o requirements/node.txt
+	echo 'hatchling>=1.29' | $(LOCK) $(AS_TESTED) --extra node --extra gateway --extra certificate pyproject.toml - -o requirements/demo.txt
+	echo 'uv>=0.11' | $(LOCK) $(AS_TESTED) - -o requirements/uv.txt
 	$(LOCK) $(AS_TESTED) $(IMAGE_EXTRAS:%=--extra %) pyproject.toml -o requirements/image.txt
 	echo 'pip>=25' | $(LOCK) $(AS_TESTED) $(BUNDLE_EXTRAS:%=--extra %) pyproject.toml - -o requirements/bundle.txt
 	$(LOCK) $(AS_TESTED) --extra bridge pyproject.toml -o requirements/bridge.txt
@@ -159,5 +169,5 @@ lock: setup
 	echo 'python-pkcs11>=0.10' | $(LOCK) $(AS_TESTED) - -o requirements/pkcs11.txt
 	$(LOCK) $(AS_TESTED) --extra tracing pyproject.toml -o requirements/tracing.txt
 	echo 'hatchling>=1.29' | $(LOCK) $(AS_TESTED) - -o requirements/build.txt
-	printf '%s\n' 'mkdocs>=1.6,<2' 'mkdocs-material>=9.7' 'mkdocstrings-python>=2.0' | $(LOCK) $(AS_TESTED) --fork-strategy fewest - -o requirements/docs.txt
+	printf '%s\n' 'mkdocs>=1.6,<2' 'mkdocs-material>=9.7' 'mkdocstrings-python>=2.0' ruff | $(LOCK) $(AS_TESTED) --fork-strategy fewest - -o requirements/docs.txt
 	echo 'atheris>=3,<3.1' | $(LOCK) - -o requirements/fuzz.txt

@@ -19,7 +19,8 @@ def _files() -> Iterator[tuple[Path, Path]]:
     root = Path(__file__).resolve().parents[2]  # the package, or a checkout
     packaged = root / "_examples"
     for name, folder in ({"": packaged} if packaged.is_dir() else {k: root / v for k, v in _FOLDERS.items()}).items():
-        yield from ((path, name / path.relative_to(folder)) for path in sorted(folder.rglob("*")) if path.is_file())
+        pattern = "*.txt" if name == "requirements" else "*"  # the wheel does not have the Makefile's installer
+        yield from ((path, name / path.relative_to(folder)) for path in sorted(folder.rglob(pattern)) if path.is_file())
 
 
 @click.command()

@@ -1,0 +1,219 @@
+"""Installs hash-checked lock files, and then this checkout, into a virtual environment. The Makefile runs it.
+
+It uses uv, which is many times faster than pip. pip fetches uv once, by the hashes in `uv.txt`. uv reads none of pip's
+settings, so those that say where packages come from are translated for it. Where they cannot be, or uv fails, pip
+installs the same files. A file with the wrong hash fails the install with either.
+
+This runs before anything is installed, so it uses only the standard library.
+"""
+
+from __future__ import annotations
+
+import argparse
+import configparser
+import fcntl
+import hashlib
+import os
+import re
+import subprocess
+import sys
+import sysconfig
+import venv
+import zipfile
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+_ROOT = Path(__file__).resolve().parent.parent
+
+# pip's settings that uv takes unchanged, and its variables for each. Unlike arguments, variables do not show a
+# password in the list of processes.
+_UV_VARIABLES = {
+    "index-url": ("UV_DEFAULT_INDEX",),
+    "extra-index-url": ("UV_INDEX",),
+    "trusted-host": ("UV_INSECURE_HOST",),
+    "client-cert": ("SSL_CLIENT_CERT",),
+    "proxy": ("HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"),
+    "retries": ("UV_HTTP_RETRIES",),
+}
+# pip's settings that have no effect on which files are installed, or on how they are fetched.
+_IRRELEVANT_SETTINGS = frozenset(
+    {
+        "break-system-packages",
+        "cache-dir",
+        "compile",
+        "config-file",
+        "disable-pip-version-check",
+        "no-color",
+        "no-compile",
+        "no-input",
+        "no-python-version-warning",
+        "no-warn-script-location",
+        "prefer-binary",
+        "progress-bar",
+        "quiet",
+        "require-hashes",
+        "require-virtualenv",
+        "root-user-action",
+        "verbose",
+    }
+)
+_SETTING_ALIASES = {"default-timeout": "timeout", "pypi-url": "index-url"}
+_TRUE = ("1", "on", "t", "true", "y", "yes")
+_HASH_MISMATCH = re.compile(r"Hash mismatch|DO NOT MATCH THE HASHES")
+_CREDENTIALS = re.compile(r"(?<=://)[^/\s]*@")
+
+
+class _InstallFailed(Exception):
+    """An installer could not do its work. The message is safe to print."""
+
+
+class _WrongHash(Exception):
+    """A downloaded file is not the one that the lock names. No other installer is tried."""
+
+
+def _pip_config_files(environment: Path, variables: Mapping[str, str]) -> list[Path]:
+    """Return pip's configuration files on Linux. Later ones override earlier ones."""
+    named = variables.get("PIP_CONFIG_FILE")
+    if named == os.devnull:
+        return []
+    shared = (variables.get("XDG_CONFIG_DIRS") or "/etc/xdg").split(os.pathsep)
+    files = [*(Path(folder, "pip/pip.conf") for folder in shared), Path("/etc/pip.conf")]
+    if not (named and os.path.exists(named)):
+        home = Path(os.path.expanduser("~"))
+        files += [home / ".pip/pip.conf", Path(variables.get("XDG_CONFIG_HOME") or home / ".config", "pip/pip.conf")]
+    return [*files, environment / "pip.conf", *([Path(named)] if named else [])]
+
+
+def _pip_settings(environment: Path, variables: Mapping[str, str]) -> dict[str, str]:
+    """Return the settings that `pip install` would use: [global], then [install], then the PIP_ variables.
+
+    `pip config list` cannot replace this, because it prints nothing if one of the settings is `quiet`.
+    """
+    config = configparser.RawConfigParser()
+    try:
+        config.read(_pip_config_files(environment, variables))
+    except (configparser.Error, UnicodeError) as error:
+        # The error quotes the line, which may hold a password.
+        raise _InstallFailed("one of pip's configuration files cannot be parsed") from error
+    found = [item for section in ("global", "install") if config.has_section(section) for item in config.items(section)]
+    found += [(name.removeprefix("PIP_"), value) for name, value in variables.items() if name.startswith("PIP_")]
+    names = ((name.lower().replace("_", "-").removeprefix("--"), value) for name, value in found if value)
+    return {_SETTING_ALIASES.get(name, name): " ".join(value.split()) for name, value in names}
+
+
+def _uv_settings(settings: Mapping[str, str], variables: Mapping[str, str]) -> tuple[list[str], dict[str, str]]:
+    """Return the options and variables that make uv follow pip's settings. Raises _InstallFailed if none can."""
+    # pip looks in every index, and uv by default only in the first that has the name. The hashes make that safe.
+    options = ["--no-config", "--index-strategy", "unsafe-best-match"]
+    # Both installers must use the same sources, so of the user's settings for uv only those of its cache apply.
+    result = {name: value for name, value in variables.items() if not name.startswith("UV_") or "CACHE" in name}
+    result["UV_SYSTEM_CERTS"] = "1"
+    bundle = variables.get("REQUESTS_CA_BUNDLE") or variables.get("CURL_CA_BUNDLE")
+    for name, value in {**({"cert": bundle} if bundle else {}), **settings}.items():
+        if name in _UV_VARIABLES:
+            result.update(dict.fromkeys(_UV_VARIABLES[name], value))
+        elif name == "cert":
+            options += ["--cert", os.path.expanduser(value)]
+        elif name == "find-links":
+            result["UV_FIND_LINKS"] = ",".join(map(os.path.expanduser, value.split()))
+        elif name == "timeout":
+            result["UV_HTTP_TIMEOUT"] = value.partition(".")[0]  # uv takes whole seconds
+        elif name == "no-index":
+            options += ["--no-index"] if value.lower() in _TRUE else []
+        elif name == "no-cache-dir":
+            result["UV_NO_CACHE"] = "1"  # pip disables its cache whatever the value is
+        elif name not in _IRRELEVANT_SETTINGS:
+            raise _InstallFailed(f"it cannot follow pip's setting {name}")
+    return options, result
+
+
+def _run(command: Sequence[str | Path], variables: Mapping[str, str] | None = None) -> None:
+    """Run an installer. Its output is shown only if it fails, and then without the credentials of any URL."""
+    try:
+        done = subprocess.run(command, env=variables, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+    except OSError as error:
+        raise _InstallFailed(f"{command[0]}: {error.strerror}") from error
+    if done.returncode:
+        output = _CREDENTIALS.sub("****@", done.stdout.decode(errors="replace").strip())
+        failure = _WrongHash if _HASH_MISMATCH.search(output) else _InstallFailed
+        raise failure(output or f"{command[0]} exited with status {done.returncode}")
+
+
+def _create_environment(environment: Path) -> None:
+    """Create the virtual environment with the pip that Python ships, unless it exists.
+
+    `python -m venv` spends seconds on compiling all of pip and setuptools. Unpacking pip's wheel takes a tenth of that.
+    """
+    python, script = environment / "bin/python", environment / "bin/pip"
+    if python.exists() and script.exists():
+        return
+    folders = (sysconfig.get_config_var("WHEEL_PKG_DIR"), Path(sysconfig.get_path("stdlib"), "ensurepip/_bundled"))
+    wheels = [wheel for folder in folders if folder for wheel in sorted(Path(folder).glob("pip-*.whl"))]
+    if not wheels:
+        _run([sys.executable, "-m", "venv", environment])  # which also says what to install, if pip is missing
+        return
+    venv.create(environment, symlinks=True)
+    with zipfile.ZipFile(wheels[0]) as wheel:
+        wheel.extractall(sysconfig.get_path("purelib", "venv", {"base": str(environment)}))
+    script.write_text('#!/bin/sh\nexec "$(dirname "$0")/python" -m pip "$@"\n')
+    script.chmod(0o755)
+
+
+def _pip_install(environment: Path, arguments: Sequence[str | Path]) -> None:
+    # No precompilation: it would double the time, mostly for modules that are never imported.
+    options = ["--quiet", "--disable-pip-version-check", "--no-compile"]
+    _run([environment / "bin/python", "-m", "pip", "install", *options, *arguments])
+
+
+def _fetch_uv(environment: Path) -> Path:
+    """Return the pinned uv. It is kept outside the environments, which share it and do not need it to run."""
+    lock = _ROOT / "requirements/uv.txt"
+    folder = _ROOT / "build/uv" / hashlib.sha256(lock.read_bytes()).hexdigest()[:12]
+    if not (folder / "bin/uv").exists():
+        # Without a wheel for this machine, building uv would take far longer than pip does.
+        _pip_install(environment, ["--require-hashes", "--only-binary=:all:", "-r", lock, "-U", "--target", folder])
+    return folder / "bin/uv"
+
+
+def _install_with_uv(environment: Path, steps: Sequence[Sequence[str]]) -> None:
+    if sys.platform != "linux":
+        raise _InstallFailed("pip's settings are read only on Linux")
+    options, variables = _uv_settings(_pip_settings(environment, os.environ), os.environ)
+    command = [_fetch_uv(environment), "pip", "install", "--quiet", "--python", environment / "bin/python", *options]
+    for arguments in steps:
+        # uv keeps a project's wheel until pyproject.toml changes, even if the sources have.
+        _run([*map(str, command), "--reinstall-package", "comity", *arguments], variables)
+
+
+def _install(environment: Path, steps: Sequence[Sequence[str]]) -> None:
+    _create_environment(environment)
+    try:
+        _install_with_uv(environment, steps)
+    except _InstallFailed as error:
+        sys.stderr.write(f"Using pip, which is slower, instead of uv: {error}\n")
+        for arguments in steps:
+            _pip_install(environment, arguments)
+
+
+def _main() -> None:
+    if sys.version_info < (3, 11):  # noqa: UP036 (the user's Python has not been checked yet)
+        sys.exit(f"comity needs Python 3.11 or later, got {sys.version.split()[0]}")
+    parser = argparse.ArgumentParser(description="Install lock files into a virtual environment.")
+    parser.add_argument("environment", type=Path, help="created if it does not exist")
+    parser.add_argument("locks", nargs="+", metavar="lock", help="a requirements file with hashes")
+    parser.add_argument("--checkout", choices=("editable", "copy"), help="also install Comity from this checkout")
+    arguments = parser.parse_args()
+    steps = [["--require-hashes", *(f"--requirement={lock}" for lock in arguments.locks)]]
+    if arguments.checkout:
+        editable = ["--editable"] if arguments.checkout == "editable" else []
+        steps.append(["--no-deps", "--no-build-isolation", *editable, str(_ROOT)])
+    try:
+        with open(__file__, "rb") as script:
+            fcntl.flock(script, fcntl.LOCK_EX)  # `make -j` may run several installs at once
+            _install(arguments.environment.absolute(), steps)
+    except (_InstallFailed, _WrongHash) as error:
+        sys.exit(f"{error}\nerror: could not install {', '.join(arguments.locks)}")
+
+
+if __name__ == "__main__":
+    _main()
