@@ -30,6 +30,7 @@ from comity.nodes.validator import Validator
 from tests.nodes.network import AUTHORITIES, ORIGIN, Client, Processes, Signer, sources_in, until, wait_ready
 from tests.nodes.releases_support import install_old_names, network_made_by, sources
 from tests.nodes.slow_link_support import SlowLink
+from tests.releases import RELEASES
 from tests.waiting import PATIENCE_S, scaled
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -68,14 +69,16 @@ def second_release(tmp_path: Path) -> Release:
     return Release(program, 5, True, True)
 
 
-@pytest.fixture
-def third_release(tmp_path: Path) -> Release:
-    """Release 0.3.0."""
-    program = sources("215a4bf7", tmp_path / "program", "comity")
+def recent_release(version: str, folder: Path) -> Release:
+    """Unpack release 0.3.0 or a later one."""
+    program = sources(RELEASES[version], folder, "comity")
     (program / "sitecustomize.py").write_text("import comity")  # as its `.pth` file does
-    command = [sys.executable, "-c", "import nodes.validator; print(nodes.validator.__file__)"]
-    assert subprocess.check_output(command, **sources_in(program), text=True).startswith(str(program))
-    return Release(program, 6, True, True)
+    script = "import nodes.protocol_versions as m; print(m.SUPPORTED_VERSIONS.highest, m.__file__)"
+    highest, file = subprocess.check_output([sys.executable, "-c", script], **sources_in(program), text=True).split(
+        " ", 1
+    )
+    assert file.startswith(str(program))
+    return Release(program, int(highest), True, True)
 
 
 @asynccontextmanager
@@ -278,8 +281,13 @@ async def upgraded_and_one_put_back(before: Release, directory: Path, link: Slow
 
 
 @pytest.mark.processes
-async def test_the_latest_release_is_upgraded_and_rolled_back(third_release: Release, tmp_path: Path) -> None:
-    await upgraded_and_one_put_back(third_release, tmp_path / "net")
+async def test_the_latest_release_is_upgraded_and_rolled_back(tmp_path: Path) -> None:
+    await upgraded_and_one_put_back(recent_release(list(RELEASES)[-1], tmp_path / "program"), tmp_path / "net")
+
+
+@pytest.mark.processes
+async def test_the_third_release_is_upgraded_and_rolled_back(tmp_path: Path) -> None:
+    await upgraded_and_one_put_back(recent_release("0.3.0", tmp_path / "program"), tmp_path / "net")
 
 
 def test_the_rehearsal_on_the_page_selects_the_upgrade_from_the_latest_release() -> None:
