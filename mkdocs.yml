@@ -35,7 +35,7 @@ validation:
   omitted_files: warn
   anchors: warn
 nav:
-  - Home: [index.md, start/practice.md, demo.md, changelog.md]
+  - Home: [index.md, start/crossing.md, start/tutorial.md, start/practice.md, demo.md, changelog.md]
   - Carrier: [start/carrier.md, proofs.md, journeys.md, devices.md]
   - Declarant: [start/declarant.md, national-formats.md, spreadsheets.md, declarations.md, privacy.md]
   - Officer: [start/officer.md, console.md, movements.md, decmessage.md, official-documents.md, governance.md, dwell-times.md]

@@ -1,4 +1,4 @@
-"""`python -m tests.browser.picture`: retakes the picture of the console's overview from a running network."""
+"""`python -m tests.browser.picture`: retakes the manual's pictures from running networks."""
 
 from __future__ import annotations
 
@@ -8,14 +8,18 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+import pypdfium2
 from playwright.sync_api import expect
 
 from comity.nodes.demo.authoring.story import positions_along
 from comity.nodes.demo.traffic import DIFFERS, Trip
-from tests.browser.console_support import Computers, browsing
+from tests.browser.console_support import Computers, browsing, go, settled
 from tests.browser.corridor import Corridor
+from tests.docs.tutorial_support import DOCS, steps, terminals
 
-PICTURE = Path(__file__).parents[2] / "docs" / "console.png"
+PICTURE = DOCS / "console.png"
+DECLARATION_PICTURE = DOCS / "start" / "tutorial-console.png"
+CERTIFICATE_PICTURE = DOCS / "certificate.png"
 HISTORY_DAYS = 14
 POINTS = 40
 # How far each truck has come, in points of its route, and what happens to it there.
@@ -66,10 +70,32 @@ def take_picture(corridor: Corridor, computers: Computers) -> None:
     page.close()
 
 
+def take_tutorial_pictures(folder: Path, computers: Computers) -> None:
+    """Follow the tutorial. Show its declaration just before the release, and the top of its certificate."""
+    with terminals(folder) as reader:
+        for step in steps():
+            if step.commands.startswith("comity declaration release"):
+                address = f"{reader.gateways[0]}/console/#try=customs.officer"
+                page = computers.open(address, viewport={"width": 1280, "height": 720})
+                page.click("#try")
+                settled(page)
+                go(page, "#/declaration/WHEAT-1")
+                page.mouse.move(0, 0)
+                page.screenshot(path=DECLARATION_PICTURE)
+                page.close()
+            reader.run(step.commands)
+        reader.run("comity crossing pdf $CERTIFICATE --policy $TRUST --out certificate.pdf\n")
+    first_page = pypdfium2.PdfDocument(folder / "certificate.pdf")[0]
+    first_page.render(scale=1.4, crop=(0, 338, 0, 20)).to_pil().save(CERTIFICATE_PICTURE)
+
+
 def main() -> int:
-    with lively_border() as (corridor, _), browsing() as browser:
-        take_picture(corridor, Computers(browser))
-    sys.stdout.write(f"written: {PICTURE}\n")
+    with browsing() as browser:
+        with lively_border() as (corridor, _):
+            take_picture(corridor, Computers(browser))
+        with tempfile.TemporaryDirectory(prefix="comity-picture-") as folder:
+            take_tutorial_pictures(Path(folder), Computers(browser))
+    sys.stdout.write(f"written: {PICTURE}, {DECLARATION_PICTURE}, {CERTIFICATE_PICTURE}\n")
     return 0
 
 

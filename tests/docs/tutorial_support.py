@@ -1,0 +1,83 @@
+"""Follows `docs/start/tutorial.md` as a reader does: `comity up` in one terminal, and the commands in another."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+import signal
+import subprocess
+import sys
+from contextlib import contextmanager
+from pathlib import Path
+from typing import NamedTuple
+
+from tests.waiting import PATIENCE_S, wait_until
+
+DOCS = Path(__file__).resolve().parents[2] / "docs"
+PAGE = DOCS / "start" / "tutorial.md"
+_END = "--- end of a block"
+# What the page says will differ: times, hashes and entry numbers.
+_VARYING = re.compile(r"\d{4}-\d\d-\d\dT[\d:+]+|\b[0-9a-f]{64}\b|(?<=entry )\d+")
+
+
+class Step(NamedTuple):
+    commands: str
+    shown: str
+
+
+def steps():
+    blocks = re.findall(r"(?s)```sh\n(.*?)```\n(?:\n```output\n(.*?)```)?", PAGE.read_text(encoding="utf-8"))
+    return [Step(*block) for block in blocks]
+
+
+def is_shown(printed, shown):
+    """Say whether a page shows this output. A line with only `...` stands for at least one other line."""
+    lines = _VARYING.sub("?", shown).splitlines(keepends=True)
+    pattern = "".join(r"(?:.*\n)+" if line == "...\n" else re.escape(line) for line in lines)
+    return re.fullmatch(pattern, _VARYING.sub("?", printed)) is not None
+
+
+class Terminals:
+    """The reader's two terminals. `gateways` has the address of Kazakhstan's gateway, then of China's."""
+
+    def __init__(self, network, shell, gateways):
+        self._network, self._shell, self.gateways = network, shell, gateways
+
+    def run(self, commands):
+        """Run a block in the second terminal, and return what it prints. A command that fails ends the shell."""
+        self._shell.stdin.write(f"{{\n{commands}}} </dev/null\necho {_END}\n")
+        self._shell.stdin.flush()
+        printed = ""
+        while (line := self._shell.stdout.readline()) != f"{_END}\n":
+            assert line, f"{commands}failed:\n{printed}"
+            printed += line
+        return printed
+
+    def stop_network(self):
+        """Press Ctrl-C in the first terminal, and return the exit status."""
+        self._network.send_signal(signal.SIGINT)
+        return self._network.wait(PATIENCE_S)
+
+
+@contextmanager
+def terminals(folder):
+    """Start the page's practice network in `folder`, and a shell that knows its addresses."""
+    (options,) = re.findall(r'make up UP="(.*)"', PAGE.read_text(encoding="utf-8"))
+    (folder / "docs").symlink_to(DOCS)
+    log = folder / "up.log"
+    environment = os.environ | {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"}
+    where = {"cwd": folder, "stderr": subprocess.STDOUT, "text": True}
+    with log.open("w") as output:
+        network = subprocess.Popen(["comity", "up", *shlex.split(options)], stdout=output, env=environment, **where)
+    try:
+        wait_until(lambda: "Ctrl-C" in log.read_text() or network.poll() is not None, log.read_text)
+        assert network.poll() is None, log.read_text()
+        home, partner = re.findall(r"(?m)^  officer +(http://[^/]+)", log.read_text())
+        environment |= {"GATEWAY": home, "GATEWAY_CN": partner}
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+        with subprocess.Popen(["bash", "-eu"], env=environment, **pipes, **where) as shell:
+            yield Terminals(network, shell, (home, partner))
+    finally:
+        network.terminate()
+        network.wait(PATIENCE_S)
