@@ -16,6 +16,9 @@ from comity.ledger.tlog.note import Note, format_note
 from comity.nodes.execution.executor import Accepted, ExecutedBlock, Rejected
 from comity.nodes.ordering.blocks import encode_block
 from comity.nodes.provisioning.rehearsal_network import policy_text
+from tests.api import tales
+from tests.contracts.corridor import CAST
+from tests.contracts.crossings import registrar_of
 from tests.nodes.world import World
 
 KZ, CN = "kz-kgd/registrar", "cn-gacc/registrar"
@@ -75,6 +78,19 @@ class Governed:
         """Return a key rotation that a registrar may perform alone in version 1, but not in version 2."""
         new = PrivateKey.generate(EDDSA).public
         return self.sign(KZ, "registry.rotate", KZ, {"key": new.cose_key})
+
+
+class GovernedCorridor(Governed):
+    """A governed ledger with the corridor's people enrolled. `contracts` gives the version of each at genesis."""
+
+    def __init__(self, contracts: dict[str, int]) -> None:
+        super().__init__()
+        self.world.genesis = replace(self.world.genesis, contracts=contracts)
+        self.node = self.world.node()
+        for name, (_, roles) in CAST.items():
+            self.keys[name] = tales.key_of(name)
+            enrol: dict[str | int, Any] = {"key": self.keys[name].public.cose_key, "roles": list(roles)}
+            self.must(registrar_of(name), "registry.enrol", name, enrol)
 
 
 def _archive(governed: Governed, directory: Path) -> Path:

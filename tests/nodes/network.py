@@ -255,6 +255,28 @@ def start_gateway(config: Path) -> subprocess.Popen[bytes]:
         return subprocess.Popen(command, stdout=log, stderr=log)
 
 
+class Border:
+    """A network of two authorities on real processes, as its operators and registrars see it."""
+
+    def __init__(self, processes: Processes) -> None:
+        self.processes = processes
+        self.network = processes.network
+        self.signer = Signer(self.network)
+
+    def config(self, validator: str) -> Path:
+        return self.processes.validator(validator).config
+
+    def home(self, validator: str) -> Path:
+        return self.config(validator).parent
+
+    def registrar_key(self, authority: str) -> Path:
+        return next(each for each in self.network.authorities if each.name == authority).key("registrar")
+
+    def as_registrar(self, authority: str) -> tuple[str | Path, ...]:
+        """Return the options that make a command sign as the authority's registrar."""
+        return "--as", f"{authority}/registrar", "--key", self.registrar_key(authority)
+
+
 @contextlib.asynccontextmanager
 async def gateway_of(processes: Processes, authority: str) -> AsyncIterator[str]:
     """The URL of an authority's gateway, a process of its own; stopped at the end."""

@@ -6,7 +6,6 @@ height on, version 3's events apply, also to movements that began earlier.
 
 from __future__ import annotations
 
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -15,26 +14,19 @@ from comity.contracts.replay import ContractReplay
 from comity.ledger.audit.run import audit_archive
 from comity.nodes.execution.executor import Rejected
 from comity.nodes.provisioning.rehearsal_network import policy_text
-from tests.api import tales
 from tests.contracts import corridor as c
-from tests.contracts.crossings import registrar_of
-from tests.nodes.governed_execution_support import Governed, _archive
+from tests.nodes.governed_execution_support import GovernedCorridor, _archive
+from tests.nodes.world import World
 
 OFFICER, OTHER, GATE = "kz-kgd/officer", "cn-gacc/officer", "kz/terminal/bakhty"
 STATES = ("planned", "sealed", "started", "at_border", "offered", "handed_over", "arrived")
 
 
-class Border(Governed):
+class LedgerUnderEscort2(GovernedCorridor):
     """The corridor's people on a ledger of the whole program, with `escort` in version 2."""
 
     def __init__(self) -> None:
-        super().__init__()
-        self.world.genesis = _under_2(self.world.genesis)
-        self.node = self.world.node()
-        for name, (_, roles) in c.CAST.items():
-            self.keys[name] = tales.key_of(name)
-            enrol: dict[str | int, Any] = {"key": self.keys[name].public.cose_key, "roles": list(roles)}
-            self.must(registrar_of(name), "registry.enrol", name, enrol)
+        super().__init__(World().genesis.contracts | {"registry": 1, "escort": 2})
 
     def crossing_at(self, number: int, state: str) -> str:
         """A movement with a declaration and a container of its own, as far as a state."""
@@ -54,10 +46,6 @@ class Border(Governed):
         return decode_movement(self.node.chain.state.get(f"escort/{mrn}") or b"").state
 
 
-def _under_2(genesis: Any) -> Any:
-    return replace(genesis, contracts={**genesis.contracts, "escort": 2})
-
-
 def _with_box(payload: dict[str, Any], box: str, ucr: str) -> dict[Any, Any]:
     changed = dict(payload)
     if "containers" in changed:
@@ -70,7 +58,7 @@ def _with_box(payload: dict[str, Any], box: str, ucr: str) -> dict[Any, Any]:
 
 
 def test_movements_continue_under_the_new_version_and_the_archive_passes_the_audit(tmp_path: Path) -> None:
-    border = Border()
+    border = LedgerUnderEscort2()
     at = {state: border.crossing_at(number, state) for number, state in enumerate(STATES, 1)}
     seen: dict[str | int, Any] = {"control": "scan", "result": "satisfactory"}
     refused = border.block(border.sign(OFFICER, "escort.control", at["started"], seen)).results[0][1]

@@ -18,7 +18,7 @@ from tests.ledger.toy import ORIGIN, Replay
 from tests.nodes.cli.archives.mirror_support import Gateway, answering
 
 
-class Border:
+class Replacement:
     """The archive before and after the replacement, and the first policy file."""
 
     def __init__(self, directory: Path) -> None:
@@ -46,49 +46,54 @@ class Border:
 
 
 @pytest.fixture
-def border(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Border:
+def replacement(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Replacement:
     monkeypatch.setattr("comity.contracts.replay.ContractReplay", Replay)
-    return Border(tmp_path)
+    return Replacement(tmp_path)
 
 
 @pytest.fixture
-def gateway(border: Border) -> Gateway:
-    found = Gateway(border.before)
-    found.changes = [note.decode() for note in border.exchanged.changes]
+def gateway(replacement: Replacement) -> Gateway:
+    found = Gateway(replacement.before)
+    found.changes = [note.decode() for note in replacement.exchanged.changes]
     return found
 
 
 @pytest.fixture
-def asking(border: Border, gateway: Gateway) -> Iterator[tuple[str | Path, ...]]:
+def asking(replacement: Replacement, gateway: Gateway) -> Iterator[tuple[str | Path, ...]]:
     for url in answering(gateway):
-        yield "--gateway", url, *border.options, "--as", "kz-kgd/registrar", "--key", border.key
+        yield "--gateway", url, *replacement.options, "--as", "kz-kgd/registrar", "--key", replacement.key
 
 
 # --- auditors --------------------------------------------------------------------------------------------------------
 
 
-def test_an_audit_with_the_old_policy_follows_the_replacement_from_the_genesis_record(border: Border) -> None:
-    told = run_command("audit", border.after, *border.options, "--jobs", 1)
+def test_an_audit_with_the_old_policy_follows_the_replacement_from_the_genesis_record(replacement: Replacement) -> None:
+    told = run_command("audit", replacement.after, *replacement.options, "--jobs", 1)
     assert told.exit_code == EXIT_FAILED
     assert "comity trust update" in told.output
-    followed = run_command("audit", border.after, *border.options, "--genesis", border.genesis, "--jobs", 1)
+    followed = run_command(
+        "audit", replacement.after, *replacement.options, "--genesis", replacement.genesis, "--jobs", 1
+    )
     assert followed.exit_code == EXIT_OK, followed.output
     assert "cosigned by kz-kgd-3" in followed.output
 
 
-def test_an_audit_resumes_from_one_before_the_replacement(border: Border, tmp_path: Path) -> None:
+def test_an_audit_resumes_from_one_before_the_replacement(replacement: Replacement, tmp_path: Path) -> None:
     state = tmp_path / "audit.state"
-    assert run_command("audit", border.before, *border.options, "--save", state, "--jobs", 1).exit_code == EXIT_OK
-    since = ("--since", state, "--save", state, "--genesis", border.genesis, "--jobs", 1)
+    assert (
+        run_command("audit", replacement.before, *replacement.options, "--save", state, "--jobs", 1).exit_code
+        == EXIT_OK
+    )
+    since = ("--since", state, "--save", state, "--genesis", replacement.genesis, "--jobs", 1)
     for _ in range(2):  # the second run resumes from the file saved under the updated policy
-        found = run_command("audit", border.after, *border.options, *since)
+        found = run_command("audit", replacement.after, *replacement.options, *since)
         assert found.exit_code == EXIT_OK, found.output
         assert "were audited before" in found.output
 
 
-def test_an_audit_does_not_follow_changes_that_one_side_did_not_sign(border: Border) -> None:
-    (border.after / MEMBERSHIP).write_bytes(b"".join(border.changes.splitlines(keepends=True)[:-1]))
-    found = run_command("audit", border.after, *border.options, "--genesis", border.genesis, "--jobs", 1)
+def test_an_audit_does_not_follow_changes_that_one_side_did_not_sign(replacement: Replacement) -> None:
+    (replacement.after / MEMBERSHIP).write_bytes(b"".join(replacement.changes.splitlines(keepends=True)[:-1]))
+    found = run_command("audit", replacement.after, *replacement.options, "--genesis", replacement.genesis, "--jobs", 1)
     assert found.exit_code == EXIT_FAILED
     assert "signature_missing" in found.output
 
@@ -98,32 +103,32 @@ def test_an_audit_does_not_follow_changes_that_one_side_did_not_sign(border: Bor
 
 @pytest.mark.parametrize("command", ["mirror", "export"])
 def test_an_archive_is_kept_up_to_date_across_the_replacement(
-    border: Border, gateway: Gateway, asking: tuple[str | Path, ...], tmp_path: Path, command: str
+    replacement: Replacement, gateway: Gateway, asking: tuple[str | Path, ...], tmp_path: Path, command: str
 ) -> None:
     mine = tmp_path / "mine"
     once = ("--once",) if command == "mirror" else ()
     assert run_command(command, mine, *asking, *once).exit_code == EXIT_OK
-    gateway.folder = border.after
+    gateway.folder = replacement.after
     told = run_command(command, mine, *asking, *once)
     assert told.exit_code == EXIT_FAILED
     assert "comity trust update" in told.output
-    assert (mine / "checkpoint").read_bytes() == (border.before / "checkpoint").read_bytes()
+    assert (mine / "checkpoint").read_bytes() == (replacement.before / "checkpoint").read_bytes()
     for _ in range(2):
-        followed = run_command(command, mine, *asking, *once, "--genesis", border.genesis)
+        followed = run_command(command, mine, *asking, *once, "--genesis", replacement.genesis)
         assert followed.exit_code == EXIT_OK, followed.output
-    assert (mine / "checkpoint").read_bytes() == (border.after / "checkpoint").read_bytes()
-    assert (mine / POLICY).read_bytes() == border.present
+    assert (mine / "checkpoint").read_bytes() == (replacement.after / "checkpoint").read_bytes()
+    assert (mine / POLICY).read_bytes() == replacement.present
 
 
 def test_a_mirror_reloads_a_new_policy_file(
-    border: Border, gateway: Gateway, asking: tuple[str | Path, ...], tmp_path: Path
+    replacement: Replacement, gateway: Gateway, asking: tuple[str | Path, ...], tmp_path: Path
 ) -> None:
     def put_in_place(path: str) -> int | None:
         if path == "/v1/membership":
-            border.policy.write_bytes(border.present)
+            replacement.policy.write_bytes(replacement.present)
         return None
 
-    gateway.folder, gateway.before = border.after, put_in_place
+    gateway.folder, gateway.before = replacement.after, put_in_place
     found = run_command("mirror", tmp_path / "mine", *asking, "--once")
     assert found.exit_code == EXIT_OK, found.output
     assert "has changed: using the new file" in found.output
@@ -132,20 +137,20 @@ def test_a_mirror_reloads_a_new_policy_file(
 # --- everybody else: gates, devices, browsers ------------------------------------------------------------------------
 
 
-def test_an_old_policy_file_is_updated_to_accept_the_new_validators(border: Border, tmp_path: Path) -> None:
+def test_an_old_policy_file_is_updated_to_accept_the_new_validators(replacement: Replacement, tmp_path: Path) -> None:
     out = tmp_path / "new.policy"
-    options = ("--genesis", border.genesis, "--changes", border.notes, "--out", out)
-    result = run_command("membership", "policy", *border.options, *options)
+    options = ("--genesis", replacement.genesis, "--changes", replacement.notes, "--out", out)
+    result = run_command("membership", "policy", *replacement.options, *options)
     assert result.exit_code == EXIT_OK, result.output
-    chain = border.exchanged.world.chain
-    checkpoint = verify_checkpoint(border.exchanged.note(), parse_policy(out.read_bytes()))
+    chain = replacement.exchanged.world.chain
+    checkpoint = verify_checkpoint(replacement.exchanged.note(), parse_policy(out.read_bytes()))
     assert checkpoint == Checkpoint(ORIGIN, chain.size, chain.root)
     for wrong in (("--authority", "kz-kgd"), ("--majority",)):
-        assert run_command("membership", "policy", *border.options, *wrong, *options).exit_code == EXIT_USAGE
+        assert run_command("membership", "policy", *replacement.options, *wrong, *options).exit_code == EXIT_USAGE
     assert run_command("membership", "policy", *options).exit_code == EXIT_USAGE
 
 
-def test_reading_an_archive_with_an_old_policy_file_explains_how_to_update_it(border: Border) -> None:
-    found = run_command("dwell", border.after, *border.options)
+def test_reading_an_archive_with_an_old_policy_file_explains_how_to_update_it(replacement: Replacement) -> None:
+    found = run_command("dwell", replacement.after, *replacement.options)
     assert found.exit_code == EXIT_FAILED
     assert found.output.count("comity trust update") == 1

@@ -35,7 +35,7 @@ from tests.interop import go
 from tests.interop.witness_support import HERE, VKEY, signer_key
 from tests.nodes.cli_support import run_light
 from tests.nodes.finality.extra_cosignatures_support import THIRD, URL, HonestWitness
-from tests.nodes.network import Processes, Signer, all_final, gateway_of, make_network, until, wait_ready
+from tests.nodes.network import Border, all_final, gateway_of, make_network, until, wait_ready
 from tests.waiting import PATIENCE_S
 
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
@@ -160,20 +160,18 @@ def done(*arguments: str | Path, status: int = 0) -> Result:
     return result
 
 
-class Border:
+class WitnessedBorder(Border):
     """One validator and one gateway of each authority, and what each side has on its disks."""
 
     def __init__(self, directory: Path, witness: Witness) -> None:
         self.directory, self.witness = directory, witness
-        self.processes: Processes = make_network(directory / "net", validators_per_authority=1)
-        self.network = self.processes.network
-        self.signer = Signer(self.network)
+        super().__init__(make_network(directory / "net", validators_per_authority=1))
         self.policies = {each.name: each.directory / "further.policy" for each in self.network.authorities}
         self._follow_the_page()
 
     def _follow_the_page(self) -> None:
         lines, configuration = blocks_of_the_page()
-        made = {name: done("validator", "ml-dsa-key", self._config(name)).stdout.split("\n")[0] for name in (KZ, CN)}
+        made = {name: done("validator", "ml-dsa-key", self.config(name)).stdout.split("\n")[0] for name in (KZ, CN)}
         for name, line in made.items():
             vkey = line.split(" ")[2]
             assert line == f"witness {BY[name]} {vkey}"
@@ -182,23 +180,20 @@ class Border:
         lines = lines.replace("witness.example/w1+<id>+<key> https://witness.example/", self._third())
         assert "<" not in lines
         lines = "".join(
-            done("validator", "further-key", self._config(name), "--alg", alg).stdout.split("\n")[0] + "\n"
+            done("validator", "further-key", self.config(name), "--alg", alg).stdout.split("\n")[0] + "\n"
             for name, alg in NATIONAL.items()
         ) + lines.replace("group further all", f"group further all {' '.join(BY_LAW)}")
         keys, further = configuration.replace("interval_s = 30", "interval_s = 1").split("\n\n")
         for authority, validator in zip(self.network.authorities, (KZ, CN), strict=True):
             policy = authority.policy.read_text().replace("quorum both\n", "")
             self.policies[authority.name].write_text(policy + lines)
-            config = self._config(validator)
+            config = self.config(validator)
             shutil.copy(self.policies[authority.name], config.parent / "further.policy")
             national = f'{keys}\n{NATIONAL[validator]} = "{NATIONAL[validator]}.key"\n'
             config.write_text(config.read_text().replace("[keys]", national) + f"\n{further}")
 
     def _third(self) -> str:
         return f"{self.witness.vkey} {self.witness.url}"
-
-    def _config(self, name: str) -> Path:
-        return self.processes.validator(name).config
 
     def log_vkey(self) -> str:
         return format_vkey(parse_policy(self.network.authorities[0].policy.read_bytes()).logs[0].key)
@@ -213,19 +208,15 @@ class Border:
             await all_final(self.network, validator, [statement.id])
         return path
 
-    def asking(self) -> list[str | Path]:
-        """Who asks for what is not open."""
-        return ["--as", "kz-kgd/registrar", "--key", self.network.authorities[0].key("registrar")]
-
     def prove(self, statement: Path, url: str, *options: str, status: int = 0) -> Path:
         out = statement.with_suffix(".tlog-proof")
         out.unlink(missing_ok=True)
-        done("proof", statement, "--gateway", url, *self.asking(), *options, "--out", out, status=status)
+        done("proof", statement, "--gateway", url, *self.as_registrar("kz-kgd"), *options, "--out", out, status=status)
         return out
 
 
 @asynccontextmanager
-async def running(border: Border) -> AsyncIterator[dict[str, str]]:
+async def running(border: WitnessedBorder) -> AsyncIterator[dict[str, str]]:
     """The network and a gateway of each side, by its authority."""
     border.witness.start(border.log_vkey())
     border.processes.start()
@@ -263,7 +254,7 @@ def altered(note: bytes, vkey: str, at: int) -> bytes:
     return made
 
 
-def tampered(border: Border, note: bytes) -> dict[str, bytes]:
+def tampered(border: WitnessedBorder, note: bytes) -> dict[str, bytes]:
     """What no policy of both sides, all their keys and the witness may take."""
     policy = parse_policy(border.policies["kz-kgd"].read_bytes())
     vkeys = {each.name: format_vkey(each.key) for each in policy.witnesses}
@@ -285,7 +276,7 @@ def note_of(proof: bytes) -> bytes:
 async def test_what_both_sides_their_ml_dsa_keys_and_a_witness_signed_verifies_and_nothing_less(
     tmp_path: Path, witness: Witness
 ) -> None:
-    border = Border(tmp_path, witness)
+    border = WitnessedBorder(tmp_path, witness)
     async with running(border) as gateways:
         first = await border.crossing(gateways["kz-kgd"], "first")
         for authority, url in gateways.items():
@@ -307,7 +298,7 @@ async def test_what_both_sides_their_ml_dsa_keys_and_a_witness_signed_verifies_a
         await _without_the_witness(border, gateways)
 
 
-def _follow_the_page_of_proofs(border: Border, url: str, statement: Path) -> None:
+def _follow_the_page_of_proofs(border: WitnessedBorder, url: str, statement: Path) -> None:
     out = statement.with_suffix(".tlog-proof")
     out.unlink()
     here = {
@@ -324,12 +315,13 @@ def _follow_the_page_of_proofs(border: Border, url: str, statement: Path) -> Non
         done(*(here.get(word, word) for word in words[1:]))
 
 
-def _archives(border: Border, gateways: dict[str, str]) -> None:
+def _archives(border: WitnessedBorder, gateways: dict[str, str]) -> None:
     """What an auditor exports and mirrors with that policy holds under it, and less does not."""
     policy = border.policies["kz-kgd"]
     archive, mirror = border.directory / "archive", border.directory / "mirror"
-    done("export", archive, "--gateway", gateways["kz-kgd"], "--policy", policy, *border.asking())
-    done("mirror", mirror, "--gateway", gateways["cn-gacc"], "--policy", border.policies["cn-gacc"], *border.asking(),
+    done("export", archive, "--gateway", gateways["kz-kgd"], "--policy", policy, *border.as_registrar("kz-kgd"))
+    signer = border.as_registrar("kz-kgd")
+    done("mirror", mirror, "--gateway", gateways["cn-gacc"], "--policy", border.policies["cn-gacc"], *signer,
          "--once")  # fmt: skip
     for each, by in ((archive, policy), (mirror, border.policies["cn-gacc"])):
         held = run_light("audit", each, "--policy", by, "--jobs", "1")
@@ -341,7 +333,7 @@ def _archives(border: Border, gateways: dict[str, str]) -> None:
         assert refused.exit_code == EXIT_FAILED, (what, refused.output)
 
 
-async def _without_the_witness(border: Border, gateways: dict[str, str]) -> None:
+async def _without_the_witness(border: WitnessedBorder, gateways: dict[str, str]) -> None:
     """Nothing waits for it; what it has not signed is told; and back, it is asked again."""
     url = gateways["kz-kgd"]
     border.witness.kill()
@@ -386,7 +378,7 @@ async def _without_the_witness(border: Border, gateways: dict[str, str]) -> None
     await until(quiet, what="nobody is behind")
 
 
-async def metrics_of(border: Border) -> dict[str, float]:
+async def metrics_of(border: WitnessedBorder) -> dict[str, float]:
     """What the Kazakh validator tells Prometheus, by name and labels."""
     address = load_validator_config(border.processes.validator(KZ).config).http_address
     async with httpx.AsyncClient(timeout=PATIENCE_S) as http:

@@ -30,7 +30,7 @@ from comity.ledger.tlog.proof_check import check_proof
 from comity.nodes.membership.member_policy import policy_of_members
 from comity.nodes.storage.checksummed_stores import open_checksummed
 from comity.nodes.transport import certificates
-from tests.nodes.network import Client, Processes, Signer, accepted, all_final, make_network, until, wait_ready
+from tests.nodes.network import Border, Client, accepted, all_final, make_network, until, wait_ready
 from tests.nodes.statesync.catch_up_processes_support import TAIL_ENTRIES, keep_a_short_order, said
 from tests.waiting import PATIENCE_S
 
@@ -42,27 +42,20 @@ PROPOSAL = "kz-kgd/keys"
 OVERLAP_S = 6
 
 
-class Border:
-    """The network, and what its operators do by hand."""
+class RotatingBorder(Border):
+    """A border whose operators replace kz-kgd's log key and certificate authority by hand."""
 
     def __init__(self, directory: Path, *, validators_per_authority: int = 1) -> None:
         options: dict[str, Any] = {"parameters": {"effect_lead_blocks": 2}}
-        self.processes: Processes = make_network(
-            directory, validators_per_authority=validators_per_authority, **options
-        )
-        self.network = self.processes.network
+        super().__init__(make_network(directory, validators_per_authority=validators_per_authority, **options))
         self.genesis = Genesis.decode(self.network.genesis.read_bytes())
         now = datetime.datetime.now(datetime.UTC)
         self.ca = certificates.create_authority("kz-kgd", "KZ", now)
         self.new_certificate, self.new_key = certificates.issue(self.ca, KZ, now)
         self.log_key = NoteSigner.generate()
-        self.signer = Signer(self.network)
         self.old_policy = self.network.authorities[0].policy.read_bytes()
         voters = MembershipRegister.of_genesis(self.genesis).of(Role.VOTER)
         self.new_policy = policy_of_members(self.genesis, "kz-kgd", voters, self.log_key.public_key).encode()
-
-    def home(self, name: str) -> Path:
-        return self.processes.validator(name).config.parent
 
     def put_in_place_what_is_new(self) -> None:
         """Before the height: the log key beside the present one, and the new CA in everybody's file."""
@@ -93,9 +86,8 @@ class Border:
             (self.home(KZ) / name).write_bytes(data)
 
     def decision(self, side: str, event: str, payload: dict[str, Any]) -> Statement:
-        entry = next(each for each in self.network.authorities if each.name == side)
         return sign_statement(
-            PrivateKey.from_pem(entry.key("registrar").read_bytes()),
+            PrivateKey.from_pem(self.registrar_key(side).read_bytes()),
             kind=f"governance.{event}",
             iss=f"{side}/registrar",
             sub=PROPOSAL,
@@ -150,7 +142,7 @@ def log_lines(proof: bytes, origin: str) -> int:
 
 
 async def test_log_key_and_ca_are_replaced_on_a_running_network(tmp_path: Path) -> None:
-    border = Border(tmp_path / "net")
+    border = RotatingBorder(tmp_path / "net")
     processes, network = border.processes, border.network
     origin = border.genesis.origin
     border.put_in_place_what_is_new()
@@ -197,7 +189,7 @@ async def test_log_key_and_ca_are_replaced_on_a_running_network(tmp_path: Path) 
     assert {fault.check for fault in old.faults} == {AuditCheck.LOG_SIGNATURE}
 
 
-async def refused_with_the_old_certificate(border: Border) -> None:
+async def refused_with_the_old_certificate(border: RotatingBorder) -> None:
     """Whoever comes with a certificate of the CA before is nobody, and is told so in words."""
     processes, network = border.processes, border.network
     processes.stop(KZ)
@@ -233,7 +225,7 @@ async def test_a_validator_offline_for_the_whole_overlap_recovers_by_a_snapshot_
     tmp_path: Path,
 ) -> None:
     """With the policy file of before, and the new log key beside the old one."""
-    border = Border(tmp_path / "net", validators_per_authority=2)
+    border = RotatingBorder(tmp_path / "net", validators_per_authority=2)
     processes, network, away = border.processes, border.network, "kz-kgd-2"
     keep_a_short_order(processes)
     for name in (KZ, away):

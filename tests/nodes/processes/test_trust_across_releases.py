@@ -16,7 +16,7 @@ from comity.contracts.kernel.parameters import PARAMETERS
 from comity.ledger.algorithms import PrivateKey
 from tests.commands import run_command
 from tests.nodes.membership.operators import Operators, demote, promote
-from tests.nodes.network import Processes, gateway_of, sources_in, until, wait_ready
+from tests.nodes.network import Border, Processes, gateway_of, sources_in, until, wait_ready
 from tests.nodes.releases_support import network_made_by, sources
 from tests.waiting import PATIENCE_S
 
@@ -25,26 +25,20 @@ pytestmark = pytest.mark.processes
 KZ, CN = "kz-kgd", "cn-gacc"
 
 
-class Border:
+class UpgradingBorder(Border):
     """The operators, the registrars and a verifier, with KZ's gateway of this release."""
 
     def __init__(self, operators: Operators, url: str, old: Path, folder: Path) -> None:
-        self.operators, self.processes, self.url, self.old, self.folder = (
-            operators,
-            operators.processes,
-            url,
-            old,
-            folder,
-        )
-        network = self.processes.network
-        self.keys = {each.name: each.key("registrar") for each in network.authorities}
+        super().__init__(operators.processes)
+        self.operators, self.url, self.old, self.folder = operators, url, old, folder
+        network = self.network
+        self.keys = {side: self.registrar_key(side) for side in (KZ, CN)}
         self.genesis = ("--genesis", network.genesis, "--gateway", url)
         self.trust = network.authorities[0].policy.with_suffix(".trust")
         self.count = 0
 
     async def new(self, *arguments: object, status: int = 0) -> str:
-        result = await asyncio.to_thread(run_command, *arguments)
-        assert result.exit_code == status, (arguments, result.output, result.exception)
+        result = await asyncio.to_thread(run_command, *arguments, status=status)
         return result.output
 
     async def released(self, *arguments: object) -> str:
@@ -53,7 +47,7 @@ class Border:
         assert done.returncode == 0, (arguments, done.stdout, done.stderr)
         return done.stdout
 
-    def signer(self, side: str) -> tuple[object, ...]:
+    def through_gateway_as(self, side: str) -> tuple[object, ...]:
         return "--gateway", self.url, "--as", f"{side}/registrar", "--key", self.keys[side]
 
     async def enrol(self) -> str:
@@ -61,10 +55,10 @@ class Border:
         key = self.folder / f"{self.count}.key"
         await self.new("keys", "new", key)
         truck = ("--participant", f"kz/truck/{self.count}", "--public-key", f"{key}.pub", "--role", "truck")
-        return json.loads(await self.new("enrol", *self.signer(KZ), *truck, "--json"))["id"]
+        return json.loads(await self.new("enrol", *self.through_gateway_as(KZ), *truck, "--json"))["id"]
 
     def history_file(self, name: str) -> Path:
-        return self.processes.validator(name).config.parent / "data" / "key-history"
+        return self.home(name) / "data" / "key-history"
 
     async def all_have_the_history(self) -> bool:
         files = [self.history_file(name) for name in self.processes.running]
@@ -103,7 +97,7 @@ class Border:
         )
 
 
-async def retire_a_registrar_key(border: Border) -> None:
+async def retire_a_registrar_key(border: UpgradingBorder) -> None:
     new, stolen = border.folder / "registrar-2.key", border.keys[KZ]
     for key in (new, border.folder / "cn.key"):
         await border.new("keys", "new", key)
@@ -113,14 +107,16 @@ async def retire_a_registrar_key(border: Border) -> None:
         "--replaces",
         PrivateKey.from_pem(stolen.read_bytes()).public.kid.hex(),
     )
-    said = await border.new("governance", "propose", f"{KZ}/1", *border.signer(KZ), "--title", "stolen", *replaces)
-    said += await border.new("governance", "approve", f"{KZ}/1", *border.signer(CN))
+    said = await border.new(
+        "governance", "propose", f"{KZ}/1", *border.through_gateway_as(KZ), "--title", "stolen", *replaces
+    )
+    said += await border.new("governance", "approve", f"{KZ}/1", *border.through_gateway_as(CN))
     assert said.count("--retire-keys") == 2
     for _ in range(PARAMETERS["effect_lead_blocks"].default - 1):
         await border.enrol()
     await border.new(
         "enrol",
-        *border.signer(CN),
+        *border.through_gateway_as(CN),
         "--participant",
         "cn/truck/1",
         "--public-key",
@@ -149,7 +145,7 @@ async def retire_a_registrar_key(border: Border) -> None:
 
 
 @pytest.fixture
-async def border(tmp_path: Path) -> AsyncIterator[Border]:
+async def border(tmp_path: Path) -> AsyncIterator[UpgradingBorder]:
     """A network that release 0.3.0 has made and runs."""
     old = sources("215a4bf7", tmp_path / "program", "comity")
     (old / "sitecustomize.py").write_text("import comity")  # as its `.pth` file does
@@ -158,15 +154,15 @@ async def border(tmp_path: Path) -> AsyncIterator[Border]:
     try:
         await wait_ready(processes.network, processes.running)
         async with gateway_of(processes, KZ) as url:
-            yield Border(Operators(processes), url, old, tmp_path)
+            yield UpgradingBorder(Operators(processes), url, old, tmp_path)
     finally:
         processes.kill(*processes.running)
 
 
-async def test_ends_stay_and_keys_retire_during_an_upgrade(border: Border) -> None:
+async def test_ends_stay_and_keys_retire_during_an_upgrade(border: UpgradingBorder) -> None:
     assert "--max-age" not in await border.released("trust", "update", "--help")
     proof = border.folder / "first.tlog-proof"
-    await border.released("proof", await border.enrol(), *border.signer(KZ), "--out", proof)
+    await border.released("proof", await border.enrol(), *border.through_gateway_as(KZ), "--out", proof)
     await border.operators.change("kz-kgd-1", demote("kz-kgd-2"))
     first = await border.update()
 

@@ -10,7 +10,6 @@ import asyncio
 import json
 import secrets
 import time
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -25,28 +24,21 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.audit.run import audit_archive
 from comity.ledger.statement import sign_statement
 from comity.nodes.provisioning.rehearsal_network import Network, policy_text
-from tests.api import tales
 from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.contracts import large
 from tests.contracts.crossings import registrar_of
 from tests.nodes import under_way
-from tests.nodes.governed_execution_support import Governed, _archive
+from tests.nodes.governed_execution_support import GovernedCorridor, _archive
 from tests.nodes.network import ORIGIN, gateway_of, running
 from tests.nodes.under_way import AFTER, BEFORE, Line, Story
 
 
-class Border(Governed):
+class LedgerOfOldVersions(GovernedCorridor):
     """The corridor's people on a ledger of the whole program, with every contract in its old version."""
 
     def __init__(self) -> None:
-        super().__init__()
-        self.world.genesis = replace(self.world.genesis, contracts=BEFORE)
-        self.node = self.world.node()
-        for name, (_, roles) in c.CAST.items():
-            self.keys[name] = tales.key_of(name)
-            enrol: dict[str | int, Any] = {"key": self.keys[name].public.cose_key, "roles": list(roles)}
-            self.must(registrar_of(name), "registry.enrol", name, enrol)
+        super().__init__(BEFORE)
 
     def say(self, lines: tuple[Line, ...]) -> None:
         for kind, subject, who, payload in lines:
@@ -66,7 +58,7 @@ def changes() -> list[dict[str, Any]]:
 
 
 def test_all_work_in_progress_completes_and_the_archive_passes_the_audit(tmp_path: Path) -> None:
-    border = Border()
+    border = LedgerOfOldVersions()
     stories = [*under_way.movements(), *under_way.declarations(), under_way.certificate(31, border.world.time_ms)]
     for story in stories:
         border.say(story.before)
