@@ -55,3 +55,12 @@ def restore_log_settings():
     before = structlog.get_config()
     yield
     structlog.configure(**before)
+
+
+@pytest.fixture
+async def clock():
+    """Stop the time of the test's event loop. The test moves it with `clock.advance` or `clock.advance_until`."""
+    from tests.clock import Clock  # it imports gRPC, which most tests do not need
+
+    with Clock() as clock:
+        yield clock

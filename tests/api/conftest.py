@@ -14,7 +14,7 @@ import jwt
 import pytest
 from fastapi import FastAPI
 
-from comity.api.gateway._server import serve
+from comity.api.gateway._server import connections, serve
 from comity.api.gateway._server.http import create_app
 from comity.api.gateway._server.serve import ListenAddresses, serve_gateway
 from comity.api.gateway.config import AttachmentLimits, GatewayConfig, RequestLimits, ValidatorEndpoint
@@ -27,18 +27,31 @@ from comity.api.runtime.logs import configure_logs
 from comity.ledger.algorithms import PrivateKey
 from tests.api.fakes import ORIGIN, FakeLedger, FakeValidator
 from tests.api.people import enrol_people
-from tests.waiting import PATIENCE_S, until
+from tests.clock import Clock
+from tests.waiting import PATIENCE_MS, PATIENCE_S, until
+
+PATIENT = RequestLimits(submit_timeout_ms=PATIENCE_MS, final_timeout_ms=PATIENCE_MS, request_timeout_ms=PATIENCE_MS)
 
 
 @pytest.fixture(autouse=True)
 def short_times(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Shorten the gateway's delays, and log as in production."""
+    """Shorten the gateway's pauses, which pass in real time too, and log as in production."""
     configure_logs("warning")
-    monkeypatch.setattr(serve, "GRACE_S", 2.0)
     monkeypatch.setattr(validators_module, "HEALTH_INTERVAL_S", 0.1)
-    monkeypatch.setattr(validators_module, "HEALTH_TIMEOUT_S", 0.8)
     monkeypatch.setattr(channel, "BACKOFF_MAX_S", 0.3)
-    monkeypatch.setattr(streams, "STREAMS_DOWN_TIMEOUT_S", 0.6)
+
+
+@pytest.fixture
+def patient_gateway(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Keep the fixed time-outs from firing on uvloop, whose clock cannot be stopped. `PATIENT` has the others."""
+    for module, name in (
+        (validators_module, "HEALTH_TIMEOUT_S"),
+        (streams, "CONNECT_TIMEOUT_S"),
+        (streams, "STREAMS_DOWN_TIMEOUT_S"),
+        (connections, "HEAD_TIMEOUT_S"),
+        (connections, "STALLED_TIMEOUT_S"),
+    ):
+        monkeypatch.setattr(module, name, PATIENCE_S)
 
 
 @pytest.fixture
@@ -47,8 +60,8 @@ async def ledger() -> FakeLedger:
 
 
 @pytest.fixture
-async def validators(ledger: FakeLedger) -> AsyncIterator[list[FakeValidator]]:
-    """Two validators of one authority; the first leads."""
+async def validators(ledger: FakeLedger, clock: Clock) -> AsyncIterator[list[FakeValidator]]:
+    """Two validators of one authority; the first leads. Whatever uses them runs on the stopped clock."""
     both = [FakeValidator("kz-kgd-1", ledger), FakeValidator("kz-kgd-2", ledger, leader="kz-kgd-1")]
     for validator in both:
         await validator.start()
@@ -65,12 +78,7 @@ async def settled(pool: ValidatorPool) -> None:
 @pytest.fixture
 async def pool(validators: list[FakeValidator]) -> AsyncIterator[ValidatorPool]:
     endpoints = [(v.name, "127.0.0.1", v.port) for v in validators]
-    pool = ValidatorPool(
-        [ValidatorEndpoint(*endpoint) for endpoint in endpoints],
-        None,
-        submit_timeout_s=3.0,
-        request_timeout_s=2.0,
-    )
+    pool = ValidatorPool([ValidatorEndpoint(*endpoint) for endpoint in endpoints], None)
     await pool.start()
     await settled(pool)
     yield pool
@@ -110,7 +118,7 @@ def bearer(
 
 @pytest.fixture
 async def running(
-    ledger: FakeLedger, validators: list[FakeValidator], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+    ledger: FakeLedger, validators: list[FakeValidator], clock: Clock, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> AsyncIterator[Running]:
     """Run a complete gateway on real sockets."""
     config = GatewayConfig(
@@ -118,9 +126,7 @@ async def running(
         authority="kz-kgd",
         origin=ORIGIN,
         validators=tuple(ValidatorEndpoint(v.name, "127.0.0.1", v.port) for v in validators),
-        limits=RequestLimits(
-            submit_timeout_ms=3_000, request_timeout_ms=2_000, sequence_max_bytes=64 * 1024, sequence_max_statements=20
-        ),
+        limits=RequestLimits(sequence_max_bytes=64 * 1024, sequence_max_statements=20),
         metrics_port=0,
         attachments=AttachmentLimits(tmp_path / "attachments", participant_quota_bytes=200_000),
     )
@@ -147,4 +153,4 @@ async def running(
     async with httpx.AsyncClient(base_url=url, timeout=PATIENCE_S) as http:
         yield Running(url, metrics_url, f"127.0.0.1:{where.grpc_port}", ledger, validators, http, people, made[0])
     stop.set()
-    await serving
+    await clock.advance_until(serving)

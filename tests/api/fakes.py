@@ -34,6 +34,7 @@ from comity.ledger.tlog.note import Note, NoteSigner, format_note
 from comity.ledger.tlog.tiles import parse_tile_path, tile_path
 from comity.nodes.execution.record_index import LISTED
 from comity.nodes.intake.service import MAX_KEYS
+from tests.waiting import until
 
 ORIGIN = "comity.example/bakhty-baketu"
 BLOCK_TIME_MS = 1_795_312_800_000
@@ -147,6 +148,7 @@ class FakeValidator(service.ValidatorServicer):
         self.ready = True
         self.silent = False  # takes statements, orders them, says nothing
         self.deaf = False  # answers no status
+        self.ignored = 0  # the number of status queries that arrived while it was deaf
         self.keeps_finality_to_itself = False  # tells its followers nothing
         self.followers = 0
         self.no_leader = False
@@ -156,7 +158,7 @@ class FakeValidator(service.ValidatorServicer):
         self.refuses = ""  # to sign anything, with this code
         self.indexed: int | None = None  # still making its index, so far
         self.behind_at: int | None = None  # answers as if the log ended there
-        self.answer_delay_s = 0.0
+        self.holds_answers = False  # orders statements, and answers them when this is unset
         self.break_after: int | None = (
             None  # ends the submit stream once it has ordered so many, answering none of them
         )
@@ -224,8 +226,7 @@ class FakeValidator(service.ValidatorServicer):
             if self.break_after is not None and self.ordered >= self.break_after:
                 self.break_after = None
                 await context.abort(grpc.StatusCode.INTERNAL, "broken on purpose")
-            if self.answer_delay_s:
-                await asyncio.sleep(self.answer_delay_s)
+            await until(lambda: not self.holds_answers)
             answered = [result for result in results if result is not None]
             if answered:
                 yield wire.SubmitReply(results=answered)
@@ -492,8 +493,8 @@ class FakeValidator(service.ValidatorServicer):
         return wire.TileReply(found=has and request.path in known, data=request.path.encode())
 
     async def GetStatus(self, request: wire.StatusQuery, context: Any) -> wire.ValidatorStatus:
-        if self.deaf:
-            await asyncio.sleep(3600)
+        self.ignored += self.deaf
+        await until(lambda: not self.deaf)
         missing = self.ledger.missing
         authorities = [
             wire.AuthorityStatus(

@@ -51,11 +51,12 @@ from tests.api.client.http_support import signer
 from tests.api.conftest import Running
 from tests.api.fakes import pass_at, signed_statement
 from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
+from tests.clock import Clock
 from tests.contracts.corridor import MRN
 from tests.contracts.crossings import crossed
 from tests.contracts.proving import started
 from tests.ledger import corridor
-from tests.waiting import PATIENCE_S
+from tests.waiting import PATIENCE_S, until
 
 PROBLEM_TYPE = {"content-type": "application/problem+json"}
 RECEIPT = {
@@ -547,12 +548,12 @@ async def test_every_operation_through_the_blocking_client(running: Running) -> 
     await asyncio.to_thread(work)
 
 
-async def test_an_outage_only_delays_the_client(running: Running, client: AsyncClient) -> None:
+async def test_an_outage_only_delays_the_client(running: Running, client: AsyncClient, clock: Clock) -> None:
     running.ledger.missing = ("cn-gacc",)
     submitting = asyncio.create_task(client.submit(signed_statement().raw))
-    await asyncio.sleep(0.2)
+    await until(lambda: running.ledger.submissions)
     running.ledger.missing = ()
-    assert (await asyncio.wait_for(submitting, PATIENCE_S)).index == 1
+    assert (await clock.advance_until(submitting)).index == 1
     rejected = wire.Rejected(code=300, name="movement_unknown")
     running.ledger.decide = lambda raw: wire.Result(rejected=rejected)
     with pytest.raises(RejectedStatement) as caught:

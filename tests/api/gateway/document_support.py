@@ -16,7 +16,7 @@ from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS
 from comity.api.attachments.sealing import seal_content
 from comity.api.gateway._server import serve
-from comity.api.gateway.config import AttachmentLimits, GatewayConfig, RequestLimits, ValidatorEndpoint
+from comity.api.gateway.config import AttachmentLimits, GatewayConfig, ValidatorEndpoint
 from comity.api.gateway.core import Gateway
 from comity.api.problems import code_of
 from comity.contracts.declaration.private_fields import every_private_field
@@ -99,7 +99,8 @@ class Lodged:
 
 
 class Corridor:
-    def __init__(self, ledger, validators, directory, monkeypatch):
+    def __init__(self, ledger, validators, clock, directory, monkeypatch):
+        self.clock = clock
         self.ledger, self.directory, self._validators, self._monkeypatch = ledger, directory, validators, monkeypatch
         self.people = enrol_people(ledger)
         self.enrol(CN_OFFICER, "customs.officer")
@@ -163,7 +164,6 @@ class Corridor:
             authority,
             ORIGIN,
             tuple(ValidatorEndpoint(each.name, "127.0.0.1", each.port) for each in self._validators),
-            limits=RequestLimits(request_timeout_ms=30_000),  # a stalled test loop also stalls the fake validators
             attachments=AttachmentLimits(self.directory / name, **(limits or {})),
             **{"envelope_keys": (PRIVATE_KEYS[authority],), **settings},
         )
@@ -182,12 +182,12 @@ class Corridor:
                 yield Side(self, made[0], url, http)
         finally:
             stop.set()
-            await serving
+            await self.clock.advance_until(serving)
 
 
 @pytest.fixture
-def corridor(ledger, validators, tmp_path, monkeypatch):
-    return Corridor(ledger, validators[:1], tmp_path, monkeypatch)
+def corridor(ledger, validators, clock, tmp_path, monkeypatch):
+    return Corridor(ledger, validators[:1], clock, tmp_path, monkeypatch)
 
 
 @pytest.fixture

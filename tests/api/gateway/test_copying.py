@@ -35,7 +35,6 @@ from tests.api.gateway.document_support import (
     sha,
 )
 from tests.api.people import MRNS, OTHER_UCR, UCR
-from tests.waiting import until
 
 __all__ = ["corridor", "home"]  # fixtures
 COPIER, GATE = f"{CN}/gateway-1", "kz/terminal/gate-1"
@@ -106,14 +105,14 @@ async def test_earlier_and_later_files_are_copied_once(corridor, home, link):
     before = await corridor.lodge(home)
     async with partner_of(corridor, home.url) as partner:
         after = await corridor.lodge(home, ucr=OTHER_UCR, documents=[SCAN])
-        await until(lambda: has_all(partner, before)() and has_all(partner, after)())
+        await corridor.clock.advance_until(lambda: has_all(partner, before)() and has_all(partner, after)())
         assert (await partner.get(CN_OFFICER, before.path())).content == INVOICE.data
         assert (await partner.get(DECLARANT, after.path())).content == SCAN.data
         assert len(link.requests) == len(set(link.requests))
-        await until(lambda: partner.metric("copy_files_total", kind="document") == 2)
+        await corridor.clock.advance_until(lambda: partner.metric("copy_files_total", kind="document") == 2)
         assert partner.metric("copy_bytes_total") == sum(len(data) for _, data in before.files + after.files)
         assert partner.metric("copy_source_up", url=home.url) == 1
-        await until(lambda: not partial_files(corridor))
+        await corridor.clock.advance_until(lambda: not partial_files(corridor))
         # A copy is still the declarant's: erasing the declarant finds it, erasing the copier does not.
         assert await partner.erase(CN_OFFICER, COPIER) == []
         assert await partner.erase(CN_OFFICER, DECLARANT) == [200] * 4
@@ -124,12 +123,12 @@ async def test_a_large_file_is_resumed_after_a_restart(corridor, home, link):
     raw = lodged.documents[0].raw
     link.cut_at(6 * PART_BYTES)
     async with partner_of(corridor, home.url) as partner:
-        await until(lambda: link.offsets(raw).count(6 * PART_BYTES) >= 2)
+        await corridor.clock.advance_until(lambda: link.offsets(raw).count(6 * PART_BYTES) >= 2)
         assert problem(await partner.get(CN_OFFICER, lodged.path())) == (404, "attachment_not_copied")
     link.requests.clear()
     link.cut_at(len(raw))
     async with partner_of(corridor, home.url) as partner:
-        await until(has_all(partner, lodged))
+        await corridor.clock.advance_until(has_all(partner, lodged))
         assert (await partner.get(CN_OFFICER, lodged.path())).content == SCAN.data
     assert link.offsets(raw) == list(range(6 * PART_BYTES, len(raw), PART_BYTES))
 
@@ -138,12 +137,12 @@ async def test_a_partial_file_that_a_crash_has_torn_is_fetched_anew(corridor, ho
     lodged = await corridor.lodge(home, documents=[SCAN])
     link.cut_at(6 * PART_BYTES)
     async with partner_of(corridor, home.url):
-        await until(lambda: 6 * PART_BYTES in link.offsets(lodged.documents[0].raw))
+        await corridor.clock.advance_until(lambda: 6 * PART_BYTES in link.offsets(lodged.documents[0].raw))
     for path in partial_files(corridor):
         path.write_bytes(bytes(5000))
     link.cut_at(1 << 30)
     async with partner_of(corridor, home.url) as partner:
-        await until(has_all(partner, lodged))
+        await corridor.clock.advance_until(has_all(partner, lodged))
         assert (await partner.get(CN_OFFICER, lodged.path())).content == SCAN.data
 
 
@@ -160,29 +159,33 @@ async def test_a_lying_source_gets_nothing_stored_and_does_not_stop_an_honest_on
     lodged = await corridor.lodge(home, documents=[SCAN])
     link.alter = lambda url, sha256, offset, answer: lie(*answer) if url.startswith(home.url) else answer
     async with corridor.gateway(KZ, name="honest") as honest, partner_of(corridor, home.url, honest.url) as partner:
-        await until(lambda: partner.metric("copy_failures_total", reason="bad_copy") >= 4)
+        await corridor.clock.advance_until(lambda: partner.metric("copy_failures_total", reason="bad_copy") >= 4)
         assert len(partner.gateway.attaching.store) == 0
         await honest.upload(lodged)
-        await until(has_all(partner, lodged))
+        await corridor.clock.advance_until(has_all(partner, lodged))
 
 
 async def test_a_file_that_comes_after_its_statement_is_copied_when_it_is_there(corridor, home, link):
     name_photo(corridor)
     async with partner_of(corridor, home.url) as partner:
-        await until(lambda: len(link.requests) >= 2 and partner.metric("copy_queued", kind="photo") == 1)
+        await corridor.clock.advance_until(
+            lambda: len(link.requests) >= 2 and partner.metric("copy_queued", kind="photo") == 1
+        )
         await home.put(GATE, PHOTO, PICTURE)
-        await until(lambda: partner.has(PICTURE) and partner.metric("copy_queued", kind="photo") == 0)
+        await corridor.clock.advance_until(
+            lambda: partner.has(PICTURE) and partner.metric("copy_queued", kind="photo") == 0
+        )
 
 
 async def test_a_file_that_was_given_up_is_fetched_when_a_reader_asks(corridor, home, monkeypatch):
     monkeypatch.setattr(copying, "_GIVE_UP_MS", -1)
     lodged = corridor.commit(corridor.prepare())
     async with partner_of(corridor, home.url) as partner:
-        await until(lambda: partner.metric("copy_failures_total", reason="abandoned") == 2)
-        await until(lambda: not partner.gateway.copier._active)
+        await corridor.clock.advance_until(lambda: partner.metric("copy_failures_total", reason="abandoned") == 2)
+        await corridor.clock.advance_until(lambda: not partner.gateway.copier._active)
         await home.upload(lodged)
         assert problem(await partner.get(CN_OFFICER, lodged.path())) == (404, "attachment_not_copied")
-        await until(lambda: partner.has(lodged.documents[0].raw))
+        await corridor.clock.advance_until(lambda: partner.has(lodged.documents[0].raw))
         assert partner.gateway.attaching.store.entry(lodged.documents[0].sha256).by == DECLARANT
 
 
@@ -192,17 +195,17 @@ async def test_copying_waits_for_a_source_that_is_away_and_gives_nothing_up(corr
     async with corridor.gateway(KZ, http_port=port) as source:
         lodged = await corridor.lodge(source)
     async with partner_of(corridor, source.url) as partner:
-        await until(lambda: partner.metric("copy_queued", kind="document") == 1)
+        await corridor.clock.advance_until(lambda: partner.metric("copy_queued", kind="document") == 1)
         assert partner.metric("copy_source_up", url=source.url) == 0
         async with corridor.gateway(KZ, http_port=port):
-            await until(has_all(partner, lodged))
+            await corridor.clock.advance_until(has_all(partner, lodged))
 
 
 async def test_an_erased_file_is_not_copied_back_and_its_parts_go_too(corridor, home, link):
     lodged = await corridor.lodge(home, documents=[SCAN])
     link.cut_at(6 * PART_BYTES)
     async with partner_of(corridor, home.url) as partner:
-        await until(lambda: 6 * PART_BYTES in link.offsets(lodged.documents[0].raw))
+        await corridor.clock.advance_until(lambda: 6 * PART_BYTES in link.offsets(lodged.documents[0].raw))
         assert await partner.erase(CN_OFFICER, UCR) == [200, 200]
         assert partial_files(corridor) == []
     link.cut_at(1 << 30)
@@ -210,7 +213,7 @@ async def test_an_erased_file_is_not_copied_back_and_its_parts_go_too(corridor, 
     (corridor.directory / f"{CN}-gateway" / "copying.sqlite").unlink()  # so that the whole log is read again
     later = await corridor.lodge(home, ucr=OTHER_UCR)
     async with partner_of(corridor, home.url) as partner:
-        await until(has_all(partner, later))
+        await corridor.clock.advance_until(has_all(partner, later))
         assert problem(await partner.get(CN_OFFICER, lodged.path())) == (410, "attachment_deleted")
     assert {digest for digest, _ in link.requests} == {sha(data) for _, data in later.files}
 
@@ -219,30 +222,30 @@ async def test_files_sealed_to_an_earlier_key_are_copied(corridor, home):
     lodged = await corridor.lodge(home)
     corridor.publish(CN, PUBLIC_KEYS[CN], EnvelopePrivateKey.generate().public)
     async with partner_of(corridor, home.url) as partner:
-        await until(has_all(partner, lodged))
+        await corridor.clock.advance_until(has_all(partner, lodged))
         assert (await partner.get(CN_OFFICER, lodged.path())).content == INVOICE.data
 
 
 async def test_a_full_gateway_keeps_its_queue(corridor, home):
     lodged = await corridor.lodge(home)
     async with partner_of(corridor, home.url, limits={"quota_bytes": 1}) as partner:
-        await until(lambda: partner.metric("copy_failures_total", reason="no_room") == 2)
+        await corridor.clock.advance_until(lambda: partner.metric("copy_failures_total", reason="no_room") == 2)
     async with partner_of(corridor, home.url) as partner:
-        await until(has_all(partner, lodged))
+        await corridor.clock.advance_until(has_all(partner, lodged))
 
 
 async def test_the_gateway_asks_to_be_enrolled_and_sends_no_token_that_could_do_more_than_read(corridor, home, link):
     lodged, key = await corridor.lodge(home), PrivateKey.generate(EDDSA)
     async with partner_of(corridor, home.url, key=key) as partner:
-        await until(lambda: bool(partner.gateway.asking.waiting()))
+        await corridor.clock.advance_until(lambda: bool(partner.gateway.asking.waiting()))
         (asked,) = partner.gateway.asking.waiting()
         assert (asked.participant, asked.key.kid, asked.roles) == (COPIER, key.public.kid, ("auditor",))
         corridor.enrol(COPIER, "auditor", "customs.officer", key=key)
-        await until(lambda: "auditor alone" in partner.gateway.copier._sources[0].last_error)
+        await corridor.clock.advance_until(lambda: "auditor alone" in partner.gateway.copier._sources[0].last_error)
         assert link.requests == []
         assert home.metric("requests_total", operation="getParticipant", status="200") == 0
         corridor.enrol(COPIER, "auditor", key=key)
-        await until(has_all(partner, lodged))
+        await corridor.clock.advance_until(has_all(partner, lodged))
         assert home.metric("requests_total", operation="getParticipant", status="200") > 0
         for side in (home, partner):
             deleted = await side.http.delete(f"/v1/attachments/{sha(lodged.files[0][1])}", headers=side.auth(COPIER))
@@ -274,10 +277,12 @@ async def test_files_cross_both_ways_when_only_one_gateway_may_dial(corridor, mo
     async with partner_of(corridor) as partner, pushing_to(corridor, partner) as dialling:
         ours = await corridor.lodge(dialling, documents=[SCAN])
         theirs = await corridor.lodge(partner, ucr=OTHER_UCR)
-        await until(lambda: has_all(partner, ours)() and has_all(dialling, theirs)())
+        await corridor.clock.advance_until(lambda: has_all(partner, ours)() and has_all(dialling, theirs)())
         assert (await partner.get(CN_OFFICER, ours.path())).content == SCAN.data
-        await until(lambda: dialling.metric("copy_pushed_bytes_total") == sum(len(data) for _, data in ours.files))
-        await until(lambda: not partial_files(corridor))
+        await corridor.clock.advance_until(
+            lambda: dialling.metric("copy_pushed_bytes_total") == sum(len(data) for _, data in ours.files)
+        )
+        await corridor.clock.advance_until(lambda: not partial_files(corridor))
         assert await partner.erase(CN_OFFICER, f"{KZ}/gateway-1") == []
 
 
@@ -293,7 +298,7 @@ async def test_a_gateway_pushes_no_file_that_no_statement_names(corridor, monkey
     async with partner_of(corridor) as partner, pushing_to(corridor, partner) as dialling:
         dialling.gateway.attaching.store.put(hashlib.sha256(PICTURE).digest(), PHOTO, GATE, PICTURE)
         lists.clear()
-        await until(lambda: len(lists) > 4)
+        await corridor.clock.advance_until(lambda: len(lists) > 4)
         assert not dialling.metric("copy_failures_total", reason="push")
         assert not dialling.metric("copy_pushed_bytes_total")
 
@@ -310,7 +315,7 @@ async def test_pushed_parts_are_resumed_and_only_a_wanted_file_with_the_right_ha
 
         assert await refusal("honest", digest, 0, size, PICTURE) == "not_found"
         name_photo(corridor)
-        await until(lambda: copier._queue.find(digest))
+        await corridor.clock.advance_until(lambda: copier._queue.find(digest))
         assert await copier.wanted(b"") == [digest]
         assert await copier.receive("honest", digest, 0, size, PICTURE[:5]) == 5
         assert await refusal("liar", digest, 0, size, bytes(size)) == "attachment_differs"
@@ -329,7 +334,7 @@ async def test_every_byte_is_charged_against_the_rate_limit(corridor, home, monk
     monkeypatch.setattr(copying, "RateLimiter", lambda rate: RateLimiter(rate, lambda: time.now_s, time.sleep))
     lodged = await corridor.lodge(home, documents=[SCAN])
     async with partner_of(corridor, home.url, rate_bytes_per_s=2048) as partner:
-        await until(has_all(partner, lodged))
+        await corridor.clock.advance_until(has_all(partner, lodged))
     # The last part of each file is paid for afterwards.
     assert time.now_s >= (sum(len(data) for _, data in lodged.files) - 2 * 2048) / 2048
 

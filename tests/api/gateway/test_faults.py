@@ -21,6 +21,7 @@ from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import type_of
 from comity.api.proto import gateway_pb2 as wire
 from tests.api.fakes import ORIGIN, signed_statement
+from tests.clock import Clock
 from tests.waiting import PATIENCE_S
 
 ALERTS = Path(comity.__file__).parents[1] / "docker" / "watch" / "alerts.yaml"
@@ -67,16 +68,20 @@ class Hanging:
         return ask
 
 
-async def test_every_wait_of_a_request_times_out_without_refusing_the_statement(gateway: Gateway) -> None:
+async def test_every_wait_of_a_request_times_out_without_refusing_the_statement(gateway: Gateway, clock: Clock) -> None:
     for lane in gateway.pool.lanes:
         lane.stub = Hanging()
     raws = [signed_statement(kind="declaration.lodge", payload=LODGED).raw for _ in range(12)]
     async with asyncio.timeout(PATIENCE_S), client_of(gateway) as client:
-        many = await client.post(
-            "/v1/statements?timeout_ms=200", content=b"".join(raws), headers={"content-type": "application/cbor-seq"}
+        many = await clock.advance_until(
+            client.post(
+                "/v1/statements?timeout_ms=200",
+                content=b"".join(raws),
+                headers={"content-type": "application/cbor-seq"},
+            )
         )
-        one = await client.post(
-            "/v1/statements?timeout_ms=200", content=raws[0], headers={"content-type": "application/cose"}
+        one = await clock.advance_until(
+            client.post("/v1/statements?timeout_ms=200", content=raws[0], headers={"content-type": "application/cose"})
         )
     assert [result["state"] for result in many.json()["results"]] == ["unavailable"] * 12
     assert (one.status_code, one.json()["type"]) == (503, type_of("validators_unreachable"))

@@ -80,9 +80,13 @@ async def test_erasing_a_gate_or_an_officer_leaves_what_they_uploaded_about_othe
         assert await partner.erase(CN_OFFICER, CN_OFFICER) == []
 
 
-async def test_nothing_is_listed_for_erasure_while_the_validators_cannot_say_whose_it_is(corridor, home, validators):
+async def test_nothing_is_listed_for_erasure_while_the_validators_cannot_say_whose_it_is(
+    corridor, home, validators, clock
+):
     await evidence(corridor, home)
     corridor.record(*BORROWERS[PHOTO](hashlib.sha256(PICTURE).digest()))
     validators[0].indexed = 1
-    home.gateway.pool._request_timeout_s = 2
-    assert problem(await home.get(KZ_OFFICER, f"/v1/attachments?about={MRNS[1]}")) == (503, "index_incomplete")
+    assert problem(await clock.advance_until(home.get(KZ_OFFICER, f"/v1/attachments?about={MRNS[1]}"))) == (
+        503,
+        "index_incomplete",
+    )

@@ -13,8 +13,10 @@ import uvloop
 from comity.api.gateway._server import connections, http
 from comity.api.gateway._server.serve import ListenAddresses, serve_gateway
 from comity.api.gateway.config import GatewayConfig
+from tests.api.conftest import PATIENT, Running
 from tests.api.fakes import ORIGIN, FakeLedger, FakeValidator
-from tests.waiting import PATIENCE_S
+from tests.clock import Clock
+from tests.waiting import PATIENCE_S, until
 
 ALIVE = b"GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n"
 LONG = b"GET /openapi.json HTTP/1.1\r\nhost: a\r\n\r\n"
@@ -22,7 +24,7 @@ STATUS = b"GET /v1/status HTTP/1.1\r\nhost: a\r\n\r\n"
 
 
 @pytest.fixture(params=[asyncio.new_event_loop, uvloop.new_event_loop], ids=["asyncio", "uvloop"])
-def run(request: pytest.FixtureRequest) -> Callable[..., None]:
+def run(request: pytest.FixtureRequest, patient_gateway: None) -> Callable[..., None]:
     """Runs a test against the port of a gateway, on either event loop."""
 
     async def against_gateway(test: Callable[[int], Awaitable[None]]) -> None:
@@ -30,7 +32,7 @@ def run(request: pytest.FixtureRequest) -> Callable[..., None]:
         endpoint = await validator.start()
         stop = asyncio.Event()
         listening: asyncio.Future[ListenAddresses] = asyncio.get_running_loop().create_future()
-        config = GatewayConfig("g", "kz-kgd", ORIGIN, (endpoint,))
+        config = GatewayConfig("g", "kz-kgd", ORIGIN, (endpoint,), limits=PATIENT)
         serving = asyncio.create_task(serve_gateway(config, stop=stop, on_listening=listening.set_result))
         try:
             async with asyncio.timeout(PATIENCE_S):
@@ -109,11 +111,13 @@ def test_a_client_that_never_completes_a_request_is_disconnected(
 
 async def _poll_until(port: int, status: bytes) -> None:
     reader, writer = await asyncio.open_connection("127.0.0.1", port)
-    with closing(writer):
+
+    async def has_status() -> bool:
         writer.write(STATUS)
-        while await _status(reader) != status:
-            await asyncio.sleep(0.02)
-            writer.write(STATUS)
+        return await _status(reader) == status
+
+    with closing(writer):
+        await until(has_status)
 
 
 async def _send_without_reading(port: int, requests: bytes) -> socket.socket:
@@ -186,17 +190,32 @@ def test_pipelined_requests_are_limited(run: Run, extra: int, is_served: bool) -
     run(test)
 
 
-def test_a_slow_reader_gets_the_complete_response(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(connections, "STALLED_TIMEOUT_S", 2.0)
+async def test_a_slow_reader_gets_the_complete_response(
+    running: Running, clock: Clock, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """It reads a little in each period of the time-out, so the response takes many periods."""
+    opened, made = [], connections.BoundedConnection.connection_made
 
-    async def test(port: int) -> None:
-        loop = asyncio.get_running_loop()
-        with await _send_without_reading(port, LONG * 20 + ALIVE) as sock:
-            tail = b""
-            while b'"alive"' not in tail:
-                piece = await loop.sock_recv(sock, 65536)
-                assert piece
-                tail = (tail + piece)[-200:]
-                await asyncio.sleep(0.001)
+    def with_a_small_buffer(connection, transport):
+        transport.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 4096)
+        opened.append(transport)
+        made(connection, transport)
 
-    run(test)
+    monkeypatch.setattr(connections.BoundedConnection, "connection_made", with_a_small_buffer)
+    loop, received = asyncio.get_running_loop(), b""
+    with await _send_without_reading(running.http.base_url.port, LONG + ALIVE) as sock:
+        (transport,) = await until(lambda: opened)
+        await until(transport.get_write_buffer_size)
+        for _ in range(3):
+            unread_bytes = transport.get_write_buffer_size()
+            assert unread_bytes > transport.get_write_buffer_limits()[1], "the gateway is waiting for the reader"
+            while transport.get_write_buffer_size() == unread_bytes:
+                received += await loop.sock_recv(sock, 1024)
+                await clock.rest()
+            clock.advance(connections.STALLED_TIMEOUT_S)
+            await clock.rest()
+            assert not transport.is_closing()
+        while b'"alive"' not in received[-200:]:
+            piece = await loop.sock_recv(sock, 65536)
+            assert piece
+            received += piece

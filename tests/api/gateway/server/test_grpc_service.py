@@ -33,6 +33,7 @@ from comity.api.proto import validator_pb2
 from comity.ledger.merkle import leaf_hash
 from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN, signed_statement
+from tests.clock import Clock
 from tests.waiting import PATIENCE_S, until
 
 
@@ -92,14 +93,14 @@ async def test_garbage_and_rejections_are_definite_and_do_not_disturb_the_rest(
         await device.submit(bytes(40_000))
 
 
-async def test_an_absent_authority_only_delays(running: Running, device: DeviceClient) -> None:
+async def test_an_absent_authority_only_delays(running: Running, device: DeviceClient, clock: Clock) -> None:
     running.ledger.missing = ("cn-gacc",)
     raws = [signed_statement().raw for _ in range(20)]
     submissions = [await device.submit(raw) for raw in raws]
-    await asyncio.sleep(0.2)
+    await until(lambda: set(running.ledger.submissions) == set(raws))
     assert device.unanswered == raws
     running.ledger.missing = ()
-    receipts = await asyncio.wait_for(asyncio.gather(*(s.final() for s in submissions)), PATIENCE_S)
+    receipts = await clock.advance_until(asyncio.gather(*(s.final() for s in submissions)))
     assert len({receipt.index for receipt in receipts}) == 20
     assert len(running.ledger.entries) == 41
 
@@ -125,9 +126,10 @@ async def test_a_statement_that_is_not_answered_can_be_kept_by_the_device(runnin
         await submission.final()
 
 
-async def test_the_next_gateway_is_tried_when_one_is_unavailable(running: Running) -> None:
+async def test_the_next_gateway_is_tried_when_one_is_unavailable(running: Running, clock: Clock) -> None:
     async with DeviceClient(["127.0.0.1:1", running.grpc_target]) as device:
         device_submission = await device.submit(signed_statement().raw)
+        await clock.advance_until(lambda: running.ledger.submissions)
         assert (await asyncio.wait_for(device_submission.final(), PATIENCE_S)).final
 
 
@@ -159,36 +161,35 @@ async def test_each_statement_beyond_the_message_limit_is_refused_by_its_id(runn
 class _Unread:
     """Return a session that nobody reads from, with a limit on pending statements."""
 
-    def __init__(self, running: Running, unanswered_max: int) -> None:
+    def __init__(self, running: Running, clock: Clock, unanswered_max: int) -> None:
+        self._clock = clock
         self.session = SubmitSession(running.gateway, unanswered_max)
 
     async def take(self, request: wire.SubmitRequest) -> bool:
         """Return whether the session accepted the complete message."""
         taking = asyncio.create_task(self.session.take(request))
-        await asyncio.wait({taking}, timeout=0.5)
+        await self._clock.rest()
         done = taking.done()
         taking.cancel()
         await asyncio.gather(taking, return_exceptions=True)
         return done
 
 
-async def test_unread_refusals_do_not_accumulate_without_limit(running: Running) -> None:
-    unread = _Unread(running, 1_000)
+async def test_unread_refusals_do_not_accumulate_without_limit(running: Running, clock: Clock) -> None:
+    unread = _Unread(running, clock, 1_000)
     assert not await unread.take(wire.SubmitRequest(statements=[b""] * 50_000))
     assert len(unread.session._outbox) < 1_000 + INTAKE_BATCH_STATEMENTS
 
 
-async def test_an_anonymous_caller_uses_little_memory_however_much_it_sends(running: Running) -> None:
-    unread = _Unread(running, running.gateway.config.limits.stream_unanswered_max_statements)
+async def test_an_anonymous_caller_uses_little_memory_however_much_it_sends(running: Running, clock: Clock) -> None:
+    unread = _Unread(running, clock, running.gateway.config.limits.stream_unanswered_max_statements)
     for _ in range(20):
         if not await unread.take(wire.SubmitRequest(statements=[b""] * REQUEST_MAX_STATEMENTS)):
             break
     assert len(unread.session._outbox) <= UNFETCHED_MAX_STATUSES + INTAKE_BATCH_STATEMENTS
 
 
-async def test_an_unread_stream_releases_its_slot(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("comity.api.gateway._server.grpc_service.UNREAD_TIMEOUT_S", 0.3)
-
+async def test_an_unread_stream_releases_its_slot(running: Running, clock: Clock) -> None:
     def is_open() -> bool:
         return b'comity_gateway_streams{kind="submit"} 1.0' in running.gateway.metrics.exposition()
 
@@ -202,13 +203,13 @@ async def test_an_unread_stream_releases_its_slot(running: Running, monkeypatch:
         sending = asyncio.create_task(send_for_ever())
         try:
             await until(is_open)
-            await until(lambda: not is_open())
+            await clock.advance_until(lambda: not is_open(), step_s=10)
         finally:
             sending.cancel()
             await asyncio.gather(sending, return_exceptions=True)
 
 
-async def test_committed_statements_that_are_not_final_slow_the_sender(running: Running) -> None:
+async def test_committed_statements_that_are_not_final_slow_the_sender(running: Running, clock: Clock) -> None:
     running.ledger.finalise_at_once = False
     raws = [signed_statement().raw for _ in range(30)]
     session = SubmitSession(running.gateway, 10)
@@ -226,7 +227,8 @@ async def test_committed_statements_that_are_not_final_slow_the_sender(running: 
         session.end_input()
 
     fetching, sending = asyncio.create_task(fetch()), asyncio.create_task(send())
-    await asyncio.wait({sending}, timeout=1)
+    await until(lambda: len(seen) >= 10)
+    await clock.rest()
     assert not sending.done()
     assert {status.state for status in seen} == {wire.STATE_COMMITTED}
     assert len(seen) == len(session._finals) == 10

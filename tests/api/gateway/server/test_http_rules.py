@@ -15,6 +15,7 @@ from comity.api.problems import type_of
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement
 from tests.api.people import MRNS, movement, put_movement
+from tests.clock import Clock
 
 
 async def test_every_get_route_supports_head(running: Running) -> None:
@@ -115,7 +116,7 @@ async def test_an_internal_error_is_logged_by_route_without_personal_data(
 
 
 @pytest.mark.usefixtures("fresh_log")
-async def test_a_disconnect_during_an_upload_is_not_an_internal_error(running: Running) -> None:
+async def test_a_disconnect_during_an_upload_is_not_an_internal_error(running: Running, clock: Clock) -> None:
     with capture_logs() as lines:
         _, writer = await asyncio.open_connection("127.0.0.1", int(running.url.rpartition(":")[2]))
         lines_sent = (
@@ -126,8 +127,8 @@ async def test_a_disconnect_during_an_upload_is_not_an_internal_error(running: R
         )
         writer.write("\r\n".join((*lines_sent, "", "one byte of 500")).encode())
         await writer.drain()
-        await asyncio.sleep(0.2)
+        await clock.rest()
         writer.close()
-        await asyncio.sleep(0.2)
+        await clock.rest()
         assert (await running.http.get("/healthz")).status_code == 200
     assert [each for each in lines if each["event"] == "request_failed"] == []

@@ -6,6 +6,7 @@ import asyncio
 import datetime
 import ipaddress
 import socket
+from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -22,8 +23,10 @@ from cryptography.x509.oid import NameOID
 from comity.api.gateway._server import serve
 from comity.api.gateway._server.serve import ListenAddresses, serve_gateway
 from comity.api.gateway.config import GatewayConfig, RequestLimits, TlsPaths, ValidatorEndpoint
+from tests.api.conftest import PATIENT
 from tests.api.fakes import ORIGIN, FakeLedger, FakeValidator, signed_statement
-from tests.waiting import PATIENCE_S
+from tests.clock import Clock
+from tests.waiting import PATIENCE_S, until
 
 COSE = {"content-type": "application/cose"}
 
@@ -71,20 +74,20 @@ def write_tls(folder: Path, ca: Ca, trusted: Ca, name: str) -> TlsPaths:
     return paths
 
 
-async def submit_through(config: GatewayConfig) -> int:
-    """The status of one submission through a gateway that runs for it alone."""
+async def submit_through(config: GatewayConfig, wait: Callable[..., Any] = asyncio.ensure_future) -> int:
+    """The status of one submission through a gateway that runs for it alone. `wait` awaits the response."""
     stop = asyncio.Event()
     listening: asyncio.Future[ListenAddresses] = asyncio.get_running_loop().create_future()
     serving = asyncio.create_task(serve_gateway(config, stop=stop, on_listening=listening.set_result))
     where = await listening
     async with httpx.AsyncClient(base_url=f"http://127.0.0.1:{where.http_port}", timeout=PATIENCE_S) as http:
-        response = await http.post("/v1/statements?wait=final", content=signed_statement().raw, headers=COSE)
+        response = await wait(http.post("/v1/statements?wait=final", content=signed_statement().raw, headers=COSE))
     stop.set()
     await asyncio.wait_for(serving, PATIENCE_S)
     return response.status_code
 
 
-async def with_validator(presented: str, issuer: Ca, tls: TlsPaths) -> int:
+async def with_validator(presented: str, issuer: Ca, tls: TlsPaths, *wait: Callable[..., Any]) -> int:
     """Submits to a validator that shows a certificate for `presented`, where `kz-kgd-1` is expected."""
     pair = issuer.issue(presented)
     credentials = grpc.ssl_server_credentials([pair], tls.authority_ca.read_bytes(), require_client_auth=True)
@@ -92,33 +95,39 @@ async def with_validator(presented: str, issuer: Ca, tls: TlsPaths) -> int:
     endpoint = await validator.start(credentials)
     config = GatewayConfig("kz-kgd-gateway-1", "kz-kgd", ORIGIN, (endpoint,), tls=tls)
     try:
-        return await submit_through(config)
+        return await submit_through(config, *wait)
     finally:
         await validator.stop()
 
 
-async def test_mutual_tls_with_the_right_names_serves(tmp_path: Path) -> None:
+async def test_mutual_tls_with_the_right_names_serves(tmp_path: Path, clock: Clock) -> None:
     ca = Ca("kz-kgd")
     assert await with_validator("kz-kgd-1", ca, write_tls(tmp_path / "tls", ca, ca, "kz-kgd-gateway-1")) == 200
 
 
-async def test_a_validator_with_the_wrong_name_is_not_used(tmp_path: Path) -> None:
+async def test_a_validator_with_the_wrong_name_is_not_used(tmp_path: Path, clock: Clock) -> None:
     ca = Ca("kz-kgd")
-    assert await with_validator("kz-kgd-2", ca, write_tls(tmp_path / "tls", ca, ca, "kz-kgd-gateway-1")) == 503
+    assert (
+        await with_validator(
+            "kz-kgd-2", ca, write_tls(tmp_path / "tls", ca, ca, "kz-kgd-gateway-1"), clock.advance_until
+        )
+        == 503
+    )
 
 
-async def test_a_validator_of_another_authority_is_not_used(tmp_path: Path) -> None:
+async def test_a_validator_of_another_authority_is_not_used(tmp_path: Path, clock: Clock) -> None:
     ca = Ca("kz-kgd")
     tls = write_tls(tmp_path / "tls", ca, ca, "kz-kgd-gateway-1")
-    assert await with_validator("kz-kgd-1", Ca("kz-kgd"), tls) == 503
+    assert await with_validator("kz-kgd-1", Ca("kz-kgd"), tls, clock.advance_until) == 503
 
 
+@pytest.mark.usefixtures("patient_gateway")
 def test_it_runs_on_uvloop() -> None:
     async def run() -> int:
         validator = FakeValidator("kz-kgd-1", FakeLedger())
         endpoint = await validator.start()
         try:
-            return await submit_through(GatewayConfig("g", "kz-kgd", ORIGIN, (endpoint,)))
+            return await submit_through(GatewayConfig("g", "kz-kgd", ORIGIN, (endpoint,), limits=PATIENT))
         finally:
             await validator.stop()
 
@@ -140,14 +149,14 @@ async def test_an_address_in_use_is_an_error_and_leaves_nothing_open() -> None:
 
 
 @pytest.mark.parametrize("limits", [RequestLimits(in_flight_max_bytes=100), RequestLimits(in_flight_max_statements=0)])
-async def test_the_gateway_uses_the_configured_limits(limits: RequestLimits) -> None:
+async def test_the_gateway_uses_the_configured_limits(limits: RequestLimits, clock: Clock) -> None:
     validator = FakeValidator("kz-kgd-1", FakeLedger())
     endpoint = await validator.start()
     assert await submit_through(GatewayConfig("g", "kz-kgd", ORIGIN, (endpoint,), limits=limits)) == 429
     await validator.stop()
 
 
-async def test_metrics_are_not_served_unless_an_address_is_given() -> None:
+async def test_metrics_are_not_served_unless_an_address_is_given(clock) -> None:
     config = GatewayConfig("g", "kz-kgd", ORIGIN, (ValidatorEndpoint("kz-kgd-1", "127.0.0.1", 1),))
     stop = asyncio.Event()
     listening: asyncio.Future[ListenAddresses] = asyncio.get_running_loop().create_future()
@@ -160,7 +169,7 @@ async def test_metrics_are_not_served_unless_an_address_is_given() -> None:
     await asyncio.wait_for(serving, PATIENCE_S)
 
 
-async def test_stopping_ends_open_streams_soon_and_answers_in_flight_statements() -> None:
+async def test_stopping_ends_open_streams_soon_and_answers_in_flight_statements(clock) -> None:
     ledger = FakeLedger()
     validator = FakeValidator("kz-kgd-1", ledger)
     validator.silent = True
@@ -173,9 +182,9 @@ async def test_stopping_ends_open_streams_soon_and_answers_in_flight_statements(
     async with httpx.AsyncClient(base_url=f"http://127.0.0.1:{where.http_port}", timeout=PATIENCE_S) as http:
         request = http.post("/v1/statements", content=signed_statement().raw, headers=COSE)
         waiting = asyncio.create_task(request)
-        await asyncio.sleep(0.3)
+        await until(lambda: validator.ordered)
         stop.set()
-        response = await asyncio.wait_for(waiting, PATIENCE_S)
+        response = await clock.advance_until(waiting)
     assert response.status_code == 503
     assert "retry-after" in response.headers
     await asyncio.wait_for(serving, PATIENCE_S)

@@ -23,7 +23,7 @@ from comity.api.gateway.files._storage.retention import announced_retentions
 from comity.api.gateway.files._transfer.move_in import move_in
 from comity.api.gateway.files._transfer.shared_state import SharedState
 from comity.api.gateway.files._transfer.source_folder import locked_folder
-from comity.api.gateway.upstream import _read_barrier, pool
+from comity.api.gateway.upstream import pool
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from tests.api.fakes import signed_statement
 from tests.api.gateway.document_support import (
@@ -41,7 +41,7 @@ from tests.api.gateway.document_support import (
 )
 from tests.api.gateway.storage.relay_support import relay_to
 from tests.api.people import MRNS, OTHER_UCR, UCR, movement, put_movement
-from tests.waiting import PATIENCE_S, scaled, until
+from tests.waiting import PATIENCE_S, until
 
 __all__ = ["corridor", "home"]  # fixtures
 COSE = {"content-type": "application/cose"}
@@ -53,13 +53,6 @@ YEARS_S = 3_650 * 86_400
 
 def sharing(corridor, shared, number, authority=KZ, **settings):
     return corridor.gateway(authority, name=f"{authority}-gateway-{number}", limits={"shared": shared}, **settings)
-
-
-@pytest.fixture(autouse=True)
-def patience(short_times, monkeypatch):
-    """A busy machine must not make a validator seem dead."""
-    monkeypatch.setattr(pool, "HEALTH_TIMEOUT_S", 60)
-    monkeypatch.setattr(_read_barrier, "TIMEOUT_S", 60)
 
 
 @pytest.fixture
@@ -102,10 +95,11 @@ async def listed(side, name, who=KZ_OFFICER):
 
 
 async def eventually(request, accept=lambda response: response.status_code < 300):
-    async with asyncio.timeout(PATIENCE_S):
-        while not accept(response := await request()):  # noqa: ASYNC110
-            await asyncio.sleep(0.05)
-    return response
+    async def attempt():
+        response = await request()
+        return [response] if accept(response) else []
+
+    return (await until(attempt))[0]
 
 
 async def storage_up(side):
@@ -144,10 +138,10 @@ async def test_what_one_gateway_took_the_other_has_and_neither_keeps_on_its_disk
 
 
 async def test_a_gateway_whose_validator_lags_shows_what_the_other_has_answered(
-    ledger, validators, shared, tmp_path, monkeypatch
+    ledger, validators, clock, shared, tmp_path, monkeypatch
 ):
     monkeypatch.setattr(pool, "HEALTH_INTERVAL_S", 3600)  # so that nothing but the read reveals the lag
-    corridor, preferred = Corridor(ledger, validators, tmp_path, monkeypatch), validators[0]
+    corridor, preferred = Corridor(ledger, validators, clock, tmp_path, monkeypatch), validators[0]
     ledger.append(signed_statement().raw)
     async with sharing(corridor, shared, 1) as side:
         await until(lambda: side.gateway.pool.finality.size == ledger.final_size)
@@ -261,7 +255,7 @@ def execute(side, sql):
 
 async def until_holder_is_able(side, job):
     sql = f"SELECT 1 FROM leases WHERE name = '{job}' AND is_able = 1"
-    await eventually(lambda: asyncio.to_thread(execute, side, sql), bool)
+    await side.corridor.clock.advance_until(eventually(lambda: asyncio.to_thread(execute, side, sql), bool))
 
 
 async def test_copying_runs_once_and_moves_to_a_gateway_that_is_able_to(corridor, home, shared, monkeypatch):
@@ -282,8 +276,8 @@ async def test_copying_runs_once_and_moves_to_a_gateway_that_is_able_to(corridor
 
     async def copied(side, ucr):
         lodged = await corridor.lodge(home, ucr=ucr)
-        await eventually(lambda: side.get(CN_OFFICER, lodged.path()))
-        await eventually(lambda: side.get(CN_OFFICER, f"/v1/declarations/{ucr}/content"))
+        await corridor.clock.advance_until(eventually(lambda: side.get(CN_OFFICER, lodged.path())))
+        await corridor.clock.advance_until(eventually(lambda: side.get(CN_OFFICER, f"/v1/declarations/{ucr}/content")))
         return [sha(data) for _, data in lodged.files]
 
     monkeypatch.setattr(AsyncClient, "attachment_part", counted_fetch)
@@ -403,7 +397,7 @@ async def test_erasure_requests_that_race_do_not_pass_their_limit(corridor, shar
 
     monkeypatch.setattr(erasures, "OPEN_MAX", 1)
     monkeypatch.setattr(erasures.ErasureRequests, "keep", keep_together)
-    async with AsyncExitStack() as stack, asyncio.timeout(scaled(240)):
+    async with AsyncExitStack() as stack, asyncio.timeout(PATIENCE_S):
         one = await stack.enter_async_context(sharing(corridor, shared if is_shared else None, 1))
         two = await stack.enter_async_context(sharing(corridor, shared, 2)) if is_shared else one
         answers = await asyncio.gather(ask(one, UCR), ask(two, OTHER_UCR))

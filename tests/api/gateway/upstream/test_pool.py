@@ -12,7 +12,7 @@ import pytest
 from comity.api.gateway.config import ValidatorEndpoint
 from comity.api.gateway.upstream import submit_streams
 from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX
-from comity.api.gateway.upstream.pool import ValidatorPool
+from comity.api.gateway.upstream.pool import HEALTH_TIMEOUT_S, ValidatorPool
 from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected, Unavailable
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
@@ -20,6 +20,7 @@ from comity.ledger.merkle import leaf_hash
 from comity.nodes.intake.service import MAX_KEYS
 from tests.api.fakes import FakeLedger, FakeValidator, signed_statement
 from tests.api.gateway.upstream.pool_support import submit
+from tests.clock import Clock
 from tests.waiting import PATIENCE_S, until
 
 
@@ -124,23 +125,30 @@ async def test_a_failing_callback_does_not_block_other_waiters(pool: ValidatorPo
 
 
 async def test_statements_are_batched_while_a_response_is_slow(
-    pool: ValidatorPool, validators: list[FakeValidator], ledger: FakeLedger, monkeypatch: pytest.MonkeyPatch
+    pool: ValidatorPool,
+    validators: list[FakeValidator],
+    ledger: FakeLedger,
+    monkeypatch: pytest.MonkeyPatch,
+    clock: Clock,
 ) -> None:
-    gathered, sleep = asyncio.Event(), asyncio.sleep
     await submit(pool, signed_statement().raw)
-    monkeypatch.setattr(submit_streams, "BATCH_DELAY_FRACTION", 1e9)
-    monkeypatch.setattr(submit_streams, "BATCH_DELAY_MAX_S", 77)
-    monkeypatch.setattr(asyncio, "sleep", lambda seconds: gathered.wait() if seconds == 77 else sleep(seconds))
-    for validator in validators:
-        validator.answer_delay_s = 0.2
-    answers = []
+    monkeypatch.setattr(submit_streams, "BATCH_DELAY_FRACTION", 1.0)
+    monkeypatch.setattr(submit_streams, "BATCH_DELAY_MAX_S", 3600.0)
+    monkeypatch.setattr(pool.streams, "_timeout_s", 3 * 3600.0)
+    validators[0].holds_answers = True
+    answers = [asyncio.create_task(submit(pool, signed_statement().raw))]
+    await until(lambda: len(ledger.submissions) == 2)
+    await clock.rest()
+    clock.advance(3600)  # the next message is followed by a delay as long as this statement has waited
     for _ in range(6):
         answers.append(asyncio.create_task(submit(pool, signed_statement().raw)))
-        await until(lambda: len(ledger.submissions) > 1)
-        await sleep(0.01)
-    gathered.set()
+        await clock.rest()
+    validators[0].holds_answers = False
+    await until(lambda: len(ledger.submissions) >= 3)
+    await clock.rest()
+    clock.advance(3600)
     assert all(isinstance(each, Accepted) for each in await asyncio.gather(*answers))
-    assert [count for validator in validators for count in validator.batches] == [1, 1, 5]
+    assert [count for validator in validators for count in validator.batches] == [1, 1, 1, 5]
 
 
 async def test_many_statements_travel_in_few_messages(pool: ValidatorPool, validators: list[FakeValidator]) -> None:
@@ -200,12 +208,18 @@ async def test_a_validator_that_is_killed_is_replaced_and_found_again_when_it_is
 
 
 async def test_a_validator_that_hangs_with_its_connection_open_is_abandoned(
-    pool: ValidatorPool, validators: list[FakeValidator], ledger: FakeLedger
+    pool: ValidatorPool, validators: list[FakeValidator], ledger: FakeLedger, clock: Clock
 ) -> None:
     await submit(pool, signed_statement().raw)
-    pool.streams._timeout_s = 60.0  # failover happens before this, however slow the machine is
     validators[0].silent = validators[0].deaf = True
-    answer = await asyncio.wait_for(submit(pool, signed_statement().raw), PATIENCE_S)
+    submitting = asyncio.create_task(submit(pool, signed_statement().raw))
+    await until(lambda: validators[0].ordered == 2)
+    for misses in range(HEALTH_MISSES_MAX):
+        await until(lambda misses=misses: validators[0].ignored > misses and not pool.lanes[1].misses)
+        assert (pool.lanes[0].misses, submitting.done()) == (misses, False)
+        clock.advance(HEALTH_TIMEOUT_S)
+        await until(lambda misses=misses: pool.lanes[0].misses > misses)
+    answer = await submitting
     # The hanging validator had committed it, so the other one already has it.
     assert isinstance(answer, Accepted)
     assert answer.duplicate
@@ -246,20 +260,19 @@ async def test_an_unreachable_authority_is_named_with_a_retry_time(pool: Validat
 
 
 async def test_the_response_is_quick_when_all_validators_are_down(
-    pool: ValidatorPool, validators: list[FakeValidator]
+    pool: ValidatorPool, validators: list[FakeValidator], clock: Clock
 ) -> None:
     for validator in validators:
         await validator.stop()
     await until(lambda: not any(lane.up for lane in pool.lanes))
-    pool.streams._timeout_s = 600.0  # nobody waits for that
-    answer = await asyncio.wait_for(submit(pool, signed_statement().raw), PATIENCE_S)
+    answer = await clock.advance_until(submit(pool, signed_statement().raw))
     assert isinstance(answer, Unavailable)
     assert answer.code == "validators_unreachable"
     with pytest.raises(Problem, match="validators_unreachable"):
         await pool.statement(bytes(32))
 
 
-async def test_a_statement_submitted_before_any_connection_waits_for_one(ledger: FakeLedger) -> None:
+async def test_a_statement_submitted_before_any_connection_waits_for_one(ledger: FakeLedger, clock: Clock) -> None:
     validator = FakeValidator("kz-kgd-1", ledger)
     await validator.start()
     pool = ValidatorPool([ValidatorEndpoint("kz-kgd-1", "127.0.0.1", validator.port)], None)
@@ -271,16 +284,22 @@ async def test_a_statement_submitted_before_any_connection_waits_for_one(ledger:
         await validator.stop()
 
 
-async def test_an_unanswered_statement_times_out(pool: ValidatorPool, validators: list[FakeValidator]) -> None:
+async def test_an_unanswered_statement_times_out(
+    pool: ValidatorPool, validators: list[FakeValidator], clock: Clock
+) -> None:
     for validator in validators:
         validator.silent = True
-    pool.streams._timeout_s = 0.5
-    answer = await asyncio.wait_for(submit(pool, signed_statement().raw), PATIENCE_S)
-    assert answer == Unavailable("not_ordered_in_time", "no answer within 0.5 s", 1000)
+    submitting = asyncio.create_task(submit(pool, signed_statement().raw))
+    await clock.rest()
+    clock.advance(9)
+    await clock.rest()
+    assert not submitting.done()
+    clock.advance(1)
+    assert await submitting == Unavailable("not_ordered_in_time", "no answer within 10 s", 1000)
     assert pool.streams.in_flight == 0
 
 
-async def test_statements_beyond_the_in_flight_limit_are_refused_immediately(ledger: FakeLedger) -> None:
+async def test_statements_beyond_the_in_flight_limit_are_refused_immediately(ledger: FakeLedger, clock: Clock) -> None:
     validator = FakeValidator("kz-kgd-1", ledger)
     validator.silent = True
     await validator.start()
@@ -297,7 +316,9 @@ async def test_statements_beyond_the_in_flight_limit_are_refused_immediately(led
     await validator.stop()
 
 
-async def test_bytes_beyond_the_in_flight_limit_are_refused_until_some_are_answered(ledger: FakeLedger) -> None:
+async def test_bytes_beyond_the_in_flight_limit_are_refused_until_some_are_answered(
+    ledger: FakeLedger, clock: Clock
+) -> None:
     validator = FakeValidator("kz-kgd-1", ledger)
     await validator.start()
     small = [signed_statement() for _ in range(3)]
@@ -324,21 +345,22 @@ async def test_bytes_beyond_the_in_flight_limit_are_refused_until_some_are_answe
 
 
 async def test_a_late_response_does_not_affect_a_resubmission_of_the_same_statement(
-    ledger: FakeLedger,
+    ledger: FakeLedger, clock: Clock
 ) -> None:
     validator = FakeValidator("kz-kgd-1", ledger)
-    validator.answer_delay_s = 0.6
+    validator.holds_answers = True
     await validator.start()
     endpoint = ValidatorEndpoint("kz-kgd-1", "127.0.0.1", validator.port)
-    pool = ValidatorPool([endpoint], None, submit_timeout_s=0.4)
+    pool = ValidatorPool([endpoint], None)
     await pool.start()
     await until(lambda: pool.lanes[0].up)
     raw = signed_statement().raw
-    late = await submit(pool, raw)
+    late = await clock.advance_until(submit(pool, raw))
     assert isinstance(late, Unavailable)
     answers: list[Answer] = []
     for _ in range(2):
         pool.streams.submit(leaf_hash(raw), raw, answers.append)
+    validator.holds_answers = False
     await until(lambda: len(answers) == 2)
     assert (pool.streams.in_flight, pool.streams.in_flight_bytes) == (0, 0)
     await pool.close()
@@ -381,19 +403,19 @@ async def test_a_lagging_validator_cannot_make_a_final_statement_disappear(
 
 
 async def test_a_validator_without_the_cosignatures_cannot_downgrade_a_final_statement(
-    pool: ValidatorPool, validators: list[FakeValidator], ledger: FakeLedger
+    pool: ValidatorPool, validators: list[FakeValidator], ledger: FakeLedger, clock: Clock
 ) -> None:
     statement_id = await _final(pool)
     ledger.final_size = 1  # all have executed it, none has it final
     with pytest.raises(Problem) as caught:
-        await pool.statement(statement_id)
+        await clock.advance_until(pool.statement(statement_id))
     assert caught.value.code == "validators_unreachable"
     ledger.final_size = len(ledger.entries)
     assert (await pool.statement(statement_id)).final
 
 
 async def test_if_all_validators_lag_the_result_is_retry_later_and_never_not_found(
-    pool: ValidatorPool, validators: list[FakeValidator]
+    pool: ValidatorPool, validators: list[FakeValidator], clock: Clock
 ) -> None:
     statement_id = await _final(pool)
     for validator in validators:
@@ -405,14 +427,14 @@ async def test_if_all_validators_lag_the_result_is_retry_later_and_never_not_fou
         pool.tile("tile/0/000.p/3"),
         pool.entries(1, 10),
     )
-    for answer in await asyncio.gather(*questions, return_exceptions=True):
+    for answer in await clock.advance_until(asyncio.gather(*questions, return_exceptions=True)):
         assert isinstance(answer, Problem)
         assert "behind the 3 entries that are final" in str(answer)
 
 
 @pytest.mark.parametrize("shown_by", ["the statement", "a page of entries"])
 async def test_a_statement_reported_as_final_stays_visible_before_its_checkpoint_arrives(
-    pool: ValidatorPool, validators: list[FakeValidator], shown_by: str
+    pool: ValidatorPool, validators: list[FakeValidator], shown_by: str, clock: Clock
 ) -> None:
     """The validator that reported it stopped before sending the checkpoint, and the other does not have it yet."""
     statement_id = await _final(pool)
@@ -424,7 +446,7 @@ async def test_a_statement_reported_as_final_stays_visible_before_its_checkpoint
     for validator in validators:
         validator.behind_at = 1
     with pytest.raises(Problem, match="are behind the") as caught:
-        await pool.statement(statement_id)
+        await clock.advance_until(pool.statement(statement_id))
     assert caught.value.code == "validators_unreachable"
 
 
@@ -477,9 +499,8 @@ async def test_finality_is_followed_only_at_the_validator_that_receives_statemen
 
 
 async def test_a_second_validator_is_followed_while_the_best_one_reports_no_checkpoints(
-    pool: ValidatorPool, validators: list[FakeValidator], monkeypatch: pytest.MonkeyPatch
+    pool: ValidatorPool, validators: list[FakeValidator], clock: Clock
 ) -> None:
-    monkeypatch.setattr("comity.api.gateway.upstream.pool.FOLLOW_AHEAD_S", 1.0)
     best, other = validators[:2]
     await until(lambda: (best.followers, other.followers) == (1, 0))
     best.keeps_finality_to_itself = True
@@ -487,7 +508,7 @@ async def test_a_second_validator_is_followed_while_the_best_one_reports_no_chec
     assert best.ordered == 1
     assert await asyncio.wait_for(pool.finality.beyond(answer.index), PATIENCE_S) > answer.index
     best.keeps_finality_to_itself = False
-    await until(lambda: (best.followers, other.followers) == (1, 0))
+    await clock.advance_until(lambda: (best.followers, other.followers) == (1, 0), step_s=1)
 
 
 async def test_finality_is_followed_again_when_streams_open_before_the_status_is_answered(
@@ -501,7 +522,7 @@ async def test_finality_is_followed_again_when_streams_open_before_the_status_is
         validator.deaf = True  # like a validator that is busy with recovery
         await validator.start()
     await until(lambda: all(lane.up for lane in pool.lanes))
-    await asyncio.sleep(0.1)
+    await until(lambda: all(validator.ignored for validator in validators))
     for validator in validators:
         validator.deaf = False
     answer = await submit(pool, signed_statement().raw)

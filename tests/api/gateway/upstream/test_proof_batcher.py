@@ -8,14 +8,14 @@ from contextlib import suppress
 
 import pytest
 
-from comity.api.gateway.upstream import pool as validators_module
-from comity.api.gateway.upstream.pool import ValidatorPool
+from comity.api.gateway.upstream.pool import PROOFS_TIMEOUT_S, ValidatorPool
 from comity.api.gateway.upstream.proof_batcher import ProofBatcher
 from comity.api.gateway.upstream.submit_results import MAX_PROOFS, Accepted
 from comity.api.proto import validator_pb2 as wire
 from comity.ledger.merkle import leaf_hash
 from tests.api.fakes import FakeLedger, FakeValidator, signed_statement
 from tests.api.gateway.upstream.pool_support import submit
+from tests.clock import Clock
 from tests.waiting import PATIENCE_S, until
 
 
@@ -29,9 +29,8 @@ async def _final(pool: ValidatorPool, count: int) -> list[bytes]:
 
 
 async def test_requests_that_arrive_during_a_batch_are_sent_in_the_next(
-    pool: ValidatorPool, validators: list[FakeValidator], monkeypatch: pytest.MonkeyPatch
+    pool: ValidatorPool, validators: list[FakeValidator]
 ) -> None:
-    monkeypatch.setattr(validators_module, "PROOFS_TIMEOUT_S", 60.0)
     raws = await _final(pool, MAX_PROOFS + 9)
     validators[0].holds_proofs = asyncio.Event()
     first = asyncio.create_task(pool.proof(leaf_hash(raws[0])))
@@ -56,10 +55,7 @@ async def test_an_unprovable_statement_does_not_affect_the_rest_of_its_batch(poo
 
 @pytest.mark.parametrize("why", ["of the release before", "hangs", "is behind"])
 async def test_proofs_are_requested_separately_if_the_validator_cannot_batch(
-    pool: ValidatorPool,
-    ledger: FakeLedger,
-    validators: list[FakeValidator],
-    why: str,
+    pool: ValidatorPool, ledger: FakeLedger, validators: list[FakeValidator], why: str, clock: Clock
 ) -> None:
     raws = await _final(pool, 5)
     if why == "of the release before":
@@ -68,7 +64,11 @@ async def test_proofs_are_requested_separately_if_the_validator_cannot_batch(
         validators[0].holds_proofs = validators[1].holds_proofs = asyncio.Event()
     else:
         validators[0].behind_at = 1
-    replies = await asyncio.gather(*(pool.proof(leaf_hash(raw)) for raw in raws))
+    asking = asyncio.gather(*(pool.proof(leaf_hash(raw)) for raw in raws))
+    if why == "hangs":
+        await until(lambda: validators[0].proofs_asked)
+        clock.advance(PROOFS_TIMEOUT_S)
+    replies = await asking
     assert [reply.statement for reply in replies] == raws
     assert all(reply.final and reply.proof for reply in replies)
 

@@ -29,6 +29,7 @@ from tests.api.people import (
     put_movement,
     with_key_state,
 )
+from tests.clock import Clock
 from tests.waiting import PATIENCE_S, until
 
 OFFICER = "kz-kgd/officer"
@@ -91,13 +92,13 @@ async def test_resuming_after_any_event_gives_exactly_the_rest(running: Running)
     assert events[0].index == 15
 
 
-async def test_statements_that_are_not_final_are_not_sent(running: Running) -> None:
+async def test_statements_that_are_not_final_are_not_sent(running: Running, clock: Clock) -> None:
     running.ledger.append(signed_statement().raw)
     running.ledger.finalise_at_once = False
     late = signed_statement().raw
     running.ledger.append(late)
     listening = asyncio.create_task(listen(running, 2))
-    await asyncio.sleep(0.2)
+    await clock.rest()
     assert not listening.done()
     running.ledger.finalise()
     events, _ = await listening
@@ -172,10 +173,7 @@ async def test_a_stream_can_be_filtered_by_subject(running: Running) -> None:
     assert [event.raw for event in events] == [statement.raw for statement in about]
 
 
-async def test_an_idle_stream_sends_heartbeats_with_its_position(
-    running: Running, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    running.gateway.heartbeat_s = 0.05
+async def test_an_idle_stream_sends_heartbeats_with_its_position(running: Running, clock: Clock) -> None:
     running.ledger.append(signed_statement().raw)
     text = ""
     async with running.http.stream("GET", "/v1/events", headers=running.auth(OFFICER)) as response:
@@ -183,12 +181,13 @@ async def test_an_idle_stream_sends_heartbeats_with_its_position(
             text += chunk
             if text.count(": final up to 2") > 2:
                 break
+            await clock.rest()
+            clock.advance(core.HEARTBEAT_S)
     assert "id: 2\n\n" in text
     assert text.startswith("retry: ")
 
 
 async def test_a_stream_that_starts_at_the_end_reports_its_position_immediately(running: Running) -> None:
-    running.gateway.heartbeat_s = 3600.0
     running.ledger.append(signed_statement().raw)
     await until(lambda: running.gateway.pool.finality.size == 3)
     query = {"from": 3, "subject": "26KZAAAAAAAAAAAAK4"}
@@ -204,7 +203,7 @@ async def test_a_stream_that_starts_at_the_end_reports_its_position_immediately(
 
 
 async def test_a_read_that_failed_after_its_listener_left_is_retried_for_the_next(
-    running: Running, monkeypatch: pytest.MonkeyPatch
+    running: Running, monkeypatch: pytest.MonkeyPatch, clock: Clock
 ) -> None:
     running.ledger.append(signed_statement().raw)
     await until(lambda: running.gateway.pool.finality.size == 3)
@@ -217,10 +216,9 @@ async def test_a_read_that_failed_after_its_listener_left_is_retried_for_the_nex
     with monkeypatch.context() as away:
         away.setattr(running.gateway.pool, "entries", fails)
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(0.01):
-                await feed.page(0, "")
+            await clock.advance_until(asyncio.wait_for(feed.page(0, ""), 1))
         goes_on.set()
-        await asyncio.sleep(0.01)
+        await clock.rest()
     assert len((await feed.page(0, "")).entries) == 1
 
 
@@ -288,7 +286,7 @@ async def test_invalid_positions_are_refused(running: Running) -> None:
     assert (await running.http.get("/v1/events")).status_code == 401
 
 
-async def test_a_stream_ends_when_its_key_becomes_invalid(running: Running) -> None:
+async def test_a_stream_ends_when_its_key_becomes_invalid(running: Running, clock: Clock) -> None:
     who = "kz/carrier/sary"
     running.gateway.recheck_s = running.gateway.heartbeat_s = 0.05
     running.gateway.pool.finality.advance(1, b"")
@@ -298,7 +296,7 @@ async def test_a_stream_ends_when_its_key_becomes_invalid(running: Running) -> N
         running.http.stream("GET", "/v1/events", headers=running.auth(who)) as response,
     ):
         enrol(running.ledger, with_key_state(person, REVOKED))
-        text = "".join([chunk async for chunk in response.aiter_text()])
+        text = (await clock.advance_until(response.aread())).decode()
     assert "event: problem" in text
     assert type_of("token_untrusted") in text
 
@@ -312,8 +310,7 @@ async def test_streams_beyond_the_limit_are_asked_to_retry_later(
     assert response.headers["retry-after"] == "5"
 
 
-async def test_a_lagging_validator_causes_no_gap(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(core, "LAGGING_PAUSE_S", 0.01)
+async def test_a_lagging_validator_causes_no_gap(running: Running, clock: Clock) -> None:
     raws = [signed_statement().raw for _ in range(3)]
     for raw in raws:
         running.ledger.append(raw)
@@ -321,7 +318,7 @@ async def test_a_lagging_validator_causes_no_gap(running: Running, monkeypatch: 
     running.ledger.final_size = 3
     running.gateway.pool.finality.advance(7, b"note")
     listening = asyncio.create_task(listen(running, 3))
-    await asyncio.sleep(0.2)
+    await clock.rest()
     running.ledger.final_size = 7
     events, _ = await listening
     assert [event.raw for event in events] == raws

@@ -11,12 +11,14 @@ import httpx
 import pytest
 
 from comity.api.gateway._models.records import ProblemDocument, SequenceResult, StatementResult
+from comity.api.gateway.routes.common import BODY_TIMEOUT_S
 from comity.api.problems import PROBLEMS, type_of
 from comity.api.proto import validator_pb2 as wire
 from comity.ledger import cbor
 from comity.ledger.statement import MAX_STATEMENT_BYTES, parse_statement
 from tests.api.conftest import Running
 from tests.api.fakes import KEYS, signed_statement
+from tests.clock import Clock
 from tests.waiting import until
 
 COSE = {"content-type": "application/cose"}
@@ -29,6 +31,11 @@ def _rejecting(rejected: wire.Rejected, raw: bytes) -> wire.Result:
 
 async def post(running: Running, raw: bytes, headers: dict[str, str] = COSE, **query: Any) -> httpx.Response:
     return await running.http.post("/v1/statements", content=raw, headers=headers, params=query)
+
+
+async def committed(running: Running) -> None:
+    """Wait until the gateway has heard that the one statement is committed."""
+    await until(lambda: running.ledger.by_id and not running.gateway.pool.streams.in_flight)
 
 
 def assert_problem(response: httpx.Response, code: str) -> dict[str, Any]:
@@ -49,28 +56,33 @@ async def test_a_statement_becomes_committed_then_final(running: Running) -> Non
     assert StatementResult.model_validate(again.json()) == result.model_copy(update={"duplicate": True})
 
 
-async def test_a_time_out_before_finality_gives_committed_with_202(running: Running) -> None:
+async def test_a_time_out_before_finality_gives_committed_with_202(running: Running, clock: Clock) -> None:
     running.ledger.finalise_at_once = False
-    response = await post(running, signed_statement().raw, wait="final", timeout_ms=100)
+    waiting = asyncio.create_task(post(running, signed_statement().raw, wait="final", timeout_ms=100))
+    await committed(running)
+    response = await clock.advance_until(waiting)
     assert response.status_code == 202
     result = StatementResult.model_validate(response.json())
     assert (result.state, result.missing_authorities) == ("committed", None)
 
 
-async def test_a_committed_statement_that_cannot_become_final_names_the_missing_authority(running: Running) -> None:
+async def test_a_committed_statement_that_cannot_become_final_names_the_missing_authority(
+    running: Running, clock: Clock
+) -> None:
     running.ledger.finalise_at_once = False
     waiting = asyncio.create_task(post(running, signed_statement().raw, wait="final", timeout_ms=3_000))
-    await until(lambda: len(running.ledger.entries) >= 2)
+    await committed(running)
     running.ledger.missing = ("cn-gacc",)
-    response = await waiting
+    await until(running.gateway.pool.missing_authorities)
+    response = await clock.advance_until(waiting)
     assert response.status_code == 202
     assert response.json()["missing_authorities"] == ["cn-gacc"]
 
 
-async def test_a_time_out_without_any_response_asks_to_send_again(running: Running) -> None:
+async def test_a_time_out_without_any_response_asks_to_send_again(running: Running, clock: Clock) -> None:
     for validator in running.validators:
         validator.silent = True
-    response = await post(running, signed_statement().raw, timeout_ms=100)
+    response = await clock.advance_until(post(running, signed_statement().raw, timeout_ms=100))
     assert_problem(response, "not_ordered_in_time")
     assert int(response.headers["retry-after"]) >= 1
 
@@ -183,10 +195,11 @@ async def test_overload_is_429_with_a_retry_time(running: Running) -> None:
     assert response.headers["retry-after"] == "1"
 
 
-async def test_no_reachable_validator_is_503(running: Running) -> None:
+async def test_no_reachable_validator_is_503(running: Running, clock: Clock) -> None:
     for validator in running.validators:
         await validator.stop()
-    response = await post(running, signed_statement().raw)
+    await until(lambda: not any(lane.up for lane in running.gateway.pool.lanes))
+    response = await clock.advance_until(post(running, signed_statement().raw))
     assert_problem(response, "validators_unreachable")
     assert "retry-after" in response.headers
 
@@ -236,14 +249,12 @@ async def test_the_same_statement_twice_in_a_sequence_is_one_entry(running: Runn
     assert len(running.ledger.entries) == 3
 
 
-async def test_a_body_that_never_arrives_releases_its_slot(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("comity.api.gateway.routes.common.BODY_TIMEOUT_S", 0.1)
-
+async def test_a_body_that_never_arrives_releases_its_slot(running: Running, clock: Clock) -> None:
     async def never() -> AsyncIterator[bytes]:
         yield b"\xd2"
-        await asyncio.sleep(3)
+        await asyncio.sleep(2 * BODY_TIMEOUT_S)
 
-    response = await running.http.post("/v1/statements", content=never(), headers=COSE)
+    response = await clock.advance_until(running.http.post("/v1/statements", content=never(), headers=COSE), step_s=1)
     assert_problem(response, "body_too_slow")
 
 

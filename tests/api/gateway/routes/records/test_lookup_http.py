@@ -24,6 +24,7 @@ from tests.api.client.http_support import signer
 from tests.api.conftest import Running
 from tests.api.gateway.routes.records.records_http_support import mrns
 from tests.api.people import MRNS, OTHER_UCR, UCR, declaration, movement, put_declaration, put_movement
+from tests.clock import Clock
 from tests.commands import run_command
 
 OFFICER = "kz-kgd/officer"
@@ -210,14 +211,14 @@ async def test_a_cursor_is_valid_only_for_its_own_identifier(running: Running) -
     assert response.json()["type"] == type_of("bad_cursor")
 
 
-async def test_a_validator_that_is_indexing_is_skipped_and_reported_if_all_are(
-    running: Running,
-) -> None:
+async def test_a_validator_that_is_indexing_is_skipped_and_reported_if_all_are(running: Running, clock: Clock) -> None:
     fill(running)
     running.validators[0].indexed = 17
     assert len((await ask(running, container=BOX))["found"]) == 2
     running.validators[1].indexed = 17
-    response = await running.http.get("/v1/lookup", params={"container": BOX}, headers=running.auth(OFFICER))
+    response = await clock.advance_until(
+        running.http.get("/v1/lookup", params={"container": BOX}, headers=running.auth(OFFICER)), step_s=0.5
+    )
     assert (response.status_code, response.json()["type"]) == (503, type_of("index_incomplete"))
     assert response.json()["detail"] == "17 of 1 entries are indexed"
     assert response.headers["retry-after"] == "5"

@@ -6,8 +6,6 @@ import time
 from dataclasses import replace
 from typing import Any, get_args
 
-import pytest
-
 from comity.api.gateway._models.records import (
     BeginningsDocument,
     CountsDocument,
@@ -26,6 +24,7 @@ from comity.ledger.cbor import encode
 from tests.api.conftest import Running
 from tests.api.gateway.routes.records.records_http_support import mrns
 from tests.api.people import UCR, declaration, movement, put_declaration, put_movement
+from tests.clock import Clock
 
 OFFICER, PARTNER = "kz-kgd/officer", "cn-gacc/system"
 
@@ -124,15 +123,14 @@ async def test_allowed_actions_are_shown_to_callers_who_may_see_the_record(runni
     assert (await running.http.get("/v1/statistics/now", headers=running.auth("kz/truck/t-001"))).status_code == 404
 
 
-async def test_lists_that_are_being_built_are_reported_as_incomplete(
-    running: Running, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(running.gateway.pool, "_request_timeout_s", 0.3)
+async def test_lists_that_are_being_built_are_reported_as_incomplete(running: Running, clock: Clock) -> None:
     for validator in running.validators:
         validator.indexed = 7
-    response = await running.http.get("/v1/work", headers=running.auth(OFFICER))
+    response = await clock.advance_until(running.http.get("/v1/work", headers=running.auth(OFFICER)), step_s=0.5)
     assert (response.status_code, response.json()["type"]) == (503, type_of("index_incomplete"))
-    assert (await get(running, "/v1/movements"))["movements"] == [], "looked for among all records, as before"
+    assert (await clock.advance_until(get(running, "/v1/movements"), step_s=0.5))["movements"] == [], (
+        "looked for among all records, as before"
+    )
 
 
 def test_the_filter_values_match_the_contracts_states() -> None:

@@ -10,6 +10,7 @@ from comity.api.proto import validator_pb2 as wire
 from comity.contracts.queries import dwell
 from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN, signed_statement
+from tests.clock import Clock
 from tests.waiting import until
 
 OFFICER = "kz-kgd/officer"
@@ -63,7 +64,7 @@ async def test_days_post_and_size_are_passed_to_the_validator(running: Running) 
     )
 
 
-async def test_days_may_use_a_utc_offset(running: Running) -> None:
+async def test_days_may_use_a_utc_offset(running: Running, clock: Clock) -> None:
     await measure(running)
     own = {"utc_offset_min": 300}
     response = await running.http.get("/v1/statistics/dwell", params=own, headers=running.auth(OFFICER))
@@ -72,8 +73,9 @@ async def test_days_may_use_a_utc_offset(running: Running) -> None:
     assert DwellTimes.model_validate(response.json()).utc_offset_min == 300
     # Older validators ignore the offset, so their figures must not be returned.
     running.ledger.has_lists = False
-    running.gateway.pool._request_timeout_s = 0.3
-    response = await running.http.get("/v1/statistics/dwell", params=own, headers=running.auth(OFFICER))
+    response = await clock.advance_until(
+        running.http.get("/v1/statistics/dwell", params=own, headers=running.auth(OFFICER))
+    )
     assert response.json()["type"] == type_of("validators_unreachable")
     assert (await running.http.get("/v1/statistics/dwell", headers=running.auth(OFFICER))).status_code == 200
 
@@ -127,8 +129,10 @@ async def test_an_invalid_query_gets_a_specific_error(running: Running) -> None:
         assert detail in response.json()["detail"]
 
 
-async def test_while_the_index_is_built_the_caller_is_asked_to_retry(running: Running) -> None:
+async def test_while_the_index_is_built_the_caller_is_asked_to_retry(running: Running, clock: Clock) -> None:
     for validator in running.validators:
         validator.indexed = 1
-    response = await running.http.get("/v1/statistics/dwell", headers=running.auth(OFFICER))
+    response = await clock.advance_until(
+        running.http.get("/v1/statistics/dwell", headers=running.auth(OFFICER)), step_s=0.5
+    )
     assert (response.status_code, response.json()["type"]) == (503, type_of("index_incomplete"))
