@@ -1,4 +1,4 @@
-"""A pytest plugin with the rules of the test suite: which tests are slow, may be retried, or may be skipped."""
+"""A pytest plugin with the rules of the test suite: which tests are slow, and which may be skipped."""
 
 from __future__ import annotations
 
@@ -41,14 +41,12 @@ def pytest_ignore_collect(collection_path, config):
 
 @pytest.hookimpl(tryfirst=True)  # before `-m` selects
 def pytest_collection_modifyitems(items):
-    slow, quarantined = map(read_list, ("slow.txt", "quarantine.txt"))
+    slow = read_list("slow.txt")
     for item in items:
         if item.get_closest_marker("processes") or is_listed(item.nodeid, slow):
             item.add_marker(pytest.mark.slow)
         if lacks_reference_data(item):
             item.add_marker(pytest.mark.skip(reason=f"the reference data is not in {REFERENCE_DATA}"))
-        if is_listed(item.nodeid, quarantined):
-            item.add_marker(pytest.mark.flaky(reruns=1))
     # Tests on real processes mostly wait, and a long one that starts last leaves a core idle.
     items.sort(key=lambda item: item.get_closest_marker("processes") is None)
 
