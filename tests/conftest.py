@@ -9,11 +9,10 @@ import pytest
 import structlog
 from hypothesis import HealthCheck, settings
 
-from comity.nodes.provisioning import rehearsal_network
+from tests.ports import own_block
 from tests.waiting import scaled
 
 pytest_plugins = ["tests.policy"]
-LOWEST_PORT = 10_000
 
 # Shared machines stall for seconds: a deadline per example would test the machine, not the code.
 # Examples are seeded, so that a run can be repeated. `make soak` searches with fresh ones.
@@ -29,14 +28,6 @@ def pytest_addoption(parser):
     parser.addini("faulthandler_timeout", "seconds after which a test counts as hanging", default=scaled(480))
 
 
-def pytest_configure():
-    """Give each parallel worker ports of its own, below those that the commands in subprocesses choose."""
-    if worker := os.environ.get("PYTEST_XDIST_WORKER"):
-        size = (rehearsal_network.FREE_PORT_RANGE[0] - LOWEST_PORT) // int(os.environ["PYTEST_XDIST_WORKER_COUNT"])
-        low = LOWEST_PORT + size * int(worker.removeprefix("gw"))
-        rehearsal_network.FREE_PORT_RANGE = (low, low + size)
-
-
 @pytest.hookimpl(wrapper=True)
 def pytest_collection():
     """Keep the modules and the collected tests out of garbage collection, which took a tenth of a run."""
@@ -47,6 +38,12 @@ def pytest_collection():
         gc.freeze()
         gc.set_threshold(10_000)
         gc.enable()
+
+
+@pytest.fixture(scope="session", autouse=True)
+def own_ports():
+    with own_block():
+        yield
 
 
 @pytest.fixture(autouse=True)

@@ -10,7 +10,7 @@ from comity.api.bridge._lane.intake import ReadingServer
 from comity.api.connect._config import Listener
 from comity.api.connect._transports.webhook_listener import WebhookListener
 from tests.api.connect.receiver_support import SECRET
-from tests.api.connect.world_support import free_port
+from tests.ports import free_port
 from tests.waiting import PATIENCE_S
 
 

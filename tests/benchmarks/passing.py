@@ -29,8 +29,8 @@ from comity.ledger.algorithms import PrivateKey
 from comity.nodes.demo.processes import comity_command
 from comity.nodes.demo.traffic import TrafficTiming, Trip
 from comity.nodes.demo.up import DemoNetwork, demonstration
-from tests.api.bridge.fleet.fleets import free_port
 from tests.benchmarks.machine import describe_commit, describe_machine, percentiles
+from tests.ports import free_port
 
 AT_ONCE = 8
 PATIENCE_S = 180

@@ -3,21 +3,19 @@
 from __future__ import annotations
 
 import http.client
-import socket
 import subprocess
 import sys
 from contextlib import closing
 
 from comity.api.gateway.routes._pages.verify import pages
 from tests.docs.documented_commands_support import ROOT, documented_commands
+from tests.ports import free_port
 from tests.waiting import PATIENCE_S, wait_until
 
 
 def test_the_page_is_served_by_the_command_that_the_document_gives() -> None:
     (words,) = documented_commands(ROOT / "docs" / "proofs.md", "In the browser")
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        port = probe.getsockname()[1]
+    port = free_port()
     command = [sys.executable, *(str(port) if word == "8090" else word for word in words[1:])]
     server = subprocess.Popen(command, cwd=ROOT, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import random
 import re
 import shlex
-import socket
 import subprocess
 import sys
 from collections.abc import Collection, Iterator
@@ -18,7 +16,6 @@ from tests.waiting import PATIENCE_S, wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGES = [ROOT / "docs" / name for name in ("install.md", "repair.md", "audit.md", "members.md")]
-PORTS_A_NETWORK = 16
 # What two real authorities do, each at home: followed in test_ceremony_processes.
 # Followed in test_recovery_processes: after it nothing on these pages is as it was.
 RECOVERY = "When an authority has lost all its validators"
@@ -36,20 +33,6 @@ def documented_commands(page: Path, *sections: str, without: Collection[str] = (
         text = "".join(found[section] for section in sections)
     blocks = re.findall(r"```sh\n(.*?)```", text, re.DOTALL)
     return [shlex.split(line, comments=True) for block in blocks for line in block.splitlines() if line.strip()]
-
-
-def free_base_port() -> int:
-    """Return the first of a range of free ports, chosen at random because parallel tests also search."""
-    rows = range(20_000, 31_000, PORTS_A_NETWORK)
-    for base in random.SystemRandom().sample(rows, len(rows)):
-        try:
-            for port in range(base, base + PORTS_A_NETWORK):
-                with socket.socket() as probe:
-                    probe.bind(("127.0.0.1", port))
-        except OSError:
-            continue
-        return base
-    raise RuntimeError("no row of free ports")
 
 
 def comity(arguments: list[str], cwd: Path) -> subprocess.CompletedProcess[str]:

@@ -21,10 +21,11 @@ import pytest
 from comity.api.client.http import Client, TokenSigner
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.provisioning.rehearsal_network import Network
-from tests.api.bridge.fleet.fleets import free_port, mosquitto
+from tests.api.bridge.fleet.fleets import mosquitto
 from tests.contracts import corridor as c
 from tests.docs.client_page_support import DOCUMENTED_GATEWAY, TRUCK, start_movement
 from tests.nodes.network import ORIGIN, gateway_of, running
+from tests.ports import free_port
 from tests.waiting import PATIENCE_S, wait_until
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "devices.md"

@@ -16,8 +16,9 @@ import pytest
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli._enrol_request import key_digits
 from tests.commands import run_command
-from tests.docs.documented_commands_support import ROOT, free_base_port, start_node
+from tests.docs.documented_commands_support import ROOT, start_node
 from tests.docs.documented_commands_support import processes as processes
+from tests.ports import free_base_port
 from tests.waiting import PATIENCE_S, wait_until
 
 PAGE = (ROOT / "docs" / "first-crossing.md").read_text()

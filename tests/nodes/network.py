@@ -150,6 +150,22 @@ class Client:
     async def statement(self, id_: bytes) -> Any:
         return await self.stub.GetStatement(validator_pb2.StatementQuery(id=id_), timeout=PATIENCE_S)
 
+    async def wait_ready(self, timeout_s: float) -> None:
+        """Wait until the validator is ready. If it never is, the error quotes its state and the end of its log."""
+        state, log = "none", self.validator.config.with_name("log.jsonl")
+
+        async def is_ready() -> bool:
+            nonlocal state
+            status = await self.status()
+            state = status.state
+            return bool(status.ready)
+
+        def describe() -> str:
+            tail = log.read_text(errors="replace")[-2000:] if log.exists() else ""
+            return f"{self.validator.name} to be ready (last state: {state}; end of its log: {tail})"
+
+        await until(is_ready, describe, timeout_s=timeout_s)
+
     async def close(self) -> None:
         await self.channel.close()
 
@@ -167,11 +183,7 @@ until = partial(waiting.until, retry_on=grpc.aio.AioRpcError)
 async def wait_ready(network: Network, names: Iterable[str], *, timeout_s: float = PATIENCE_S) -> None:
     for name in names:
         async with Client(network, name) as client:
-
-            async def ready(client: Client = client) -> bool:
-                return bool((await client.status()).ready)
-
-            await until(ready, timeout_s=timeout_s, what=f"{name} ready")
+            await client.wait_ready(timeout_s)
 
 
 async def wait_indexed(network: Network, names: Iterable[str], *, timeout_s: float = PATIENCE_S) -> None:

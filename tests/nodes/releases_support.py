@@ -14,6 +14,7 @@ import pytest
 
 from comity.nodes.provisioning.rehearsal_network import Network, load_network
 from tests.nodes.network import AUTHORITIES, ORIGIN, sources_in
+from tests.ports import free_base_port
 from tests.unpacking import take_out
 from tests.waiting import PATIENCE_S
 
@@ -29,7 +30,9 @@ def install_old_names(program: Path) -> None:
 
 def network_made_by(program: Path | None, directory: Path, contracts: dict[str, int] | None = None) -> Network:
     """Create a network with the sources in `program`, or with those of this checkout."""
-    options = json.dumps({"origin": ORIGIN, "authorities": AUTHORITIES, "contracts": contracts})
+    options = json.dumps(
+        {"origin": ORIGIN, "authorities": AUTHORITIES, "contracts": contracts, "base_port": free_base_port()}
+    )
     subprocess.run(
         [sys.executable, "-c", MAKE, str(directory), options], **sources_in(program), check=True, timeout=PATIENCE_S
     )

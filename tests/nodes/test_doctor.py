@@ -14,7 +14,7 @@ from comity.nodes.config import load_validator_config
 from comity.nodes.provisioning.rehearsal_network import init_network
 from comity.nodes.transport.certificates import NODE_LIFETIME, issue, load_authority
 from tests.commands import run_command
-from tests.docs.documented_commands_support import free_base_port
+from tests.ports import free_base_port
 
 
 @pytest.fixture

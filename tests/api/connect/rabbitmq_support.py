@@ -6,7 +6,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from comity.nodes.demo.processes import NodeProcess, NodeProcesses, Port, is_listening
-from tests.api.connect.world_support import free_port
+from tests.ports import free_port
 from tests.waiting import wait_until
 
 # Where .ci/run puts conda-forge's build, and where Debian has its own.

@@ -30,10 +30,11 @@ from comity.nodes.demo._national_systems import ChineseSystem, KazakhSystem
 from tests.api.connect import rabbitmq_support
 from tests.api.connect.forked_support import run_connector
 from tests.api.connect.receiver_support import SECRET, receiver
-from tests.api.connect.world_support import BASIS, CN, EXAMPLES, KZ, TRADER, World, free_port, responds
+from tests.api.connect.world_support import BASIS, CN, EXAMPLES, KZ, TRADER, World, responds
 from tests.api.tables.postgres_support import running_postgres
 from tests.commands import run_command
 from tests.contracts import corridor as c
+from tests.ports import free_port
 from tests.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.processes

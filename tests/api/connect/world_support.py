@@ -13,7 +13,7 @@ from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.keys.loader import private_key
 from comity.ledger.statement import sign_statement
 from comity.nodes.demo.processes import NodeProcess, NodeProcesses, comity_command
-from comity.nodes.provisioning.rehearsal_network import contracts_of, document_statements, free_ports, init_network
+from comity.nodes.provisioning.rehearsal_network import contracts_of, document_statements, init_network
 from tests.api.tales import key_of
 from tests.commands import run_command
 from tests.contracts import corridor as c
@@ -24,14 +24,6 @@ KZ, CN = "kz-kgd", "cn-gacc"
 TRADER = "kz/declarant/agro"
 EXAMPLES = Path(__file__).parents[3] / "docs" / "examples"
 BASIS = 'legal_basis = { agreement = "Smart Customs pilot", article = "4", effective = 2025-07-01 }'
-
-
-# Not from the system's own range: any outgoing connection could take such a port before its server has started.
-_PORTS = free_ports(None, "127.0.0.1")
-
-
-def free_port():
-    return next(_PORTS)
 
 
 def responds(url):

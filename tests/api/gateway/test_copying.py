@@ -29,12 +29,12 @@ from tests.api.gateway.document_support import (
     KZ_OFFICER,
     PUBLIC_KEYS,
     corridor,
-    free_port,
     home,
     problem,
     sha,
 )
 from tests.api.people import MRNS, OTHER_UCR, UCR
+from tests.ports import free_port
 
 __all__ = ["corridor", "home"]  # fixtures
 COPIER, GATE = f"{CN}/gateway-1", "kz/terminal/gate-1"

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from comity.nodes.demo.processes import Port, is_listening
-from tests.api.connect.world_support import free_port
+from tests.ports import free_port
 from tests.waiting import PATIENCE_S, wait_until
 
 

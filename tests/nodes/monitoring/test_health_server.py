@@ -8,19 +8,21 @@ import pytest
 
 from comity.nodes.config import Address
 from comity.nodes.monitoring.health_server import HealthServer
+from tests.ports import free_port
 from tests.waiting import PATIENCE_S
 
 
 @pytest.fixture
-async def port(unused_tcp_port: int) -> int:
+async def port() -> int:
+    port = free_port()
     server = HealthServer(
-        Address("127.0.0.1", unused_tcp_port),
+        Address("127.0.0.1", port),
         lambda: (False, "waiting for cn-gacc"),
         lambda: b"comity_x 1\n",
         lambda: {"trouble": None},
     )
     await server.start()
-    return unused_tcp_port
+    return port
 
 
 async def ask(port: int, request: bytes) -> bytes:

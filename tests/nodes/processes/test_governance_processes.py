@@ -15,13 +15,8 @@ from click.testing import Result
 
 from comity.nodes.provisioning.rehearsal_network import load_network
 from tests.commands import run_command
-from tests.docs.documented_commands_support import (
-    documented_commands,
-    free_base_port,
-    processes,
-    start_nodes,
-    wait_until_ready,
-)
+from tests.docs.documented_commands_support import documented_commands, processes, start_nodes, wait_until_ready
+from tests.ports import free_base_port
 
 __all__ = ["processes"]
 

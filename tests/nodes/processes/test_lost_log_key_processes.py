@@ -17,12 +17,12 @@ from tests.docs.documented_commands_support import (
     LOST_LOG_KEY,
     PAGES,
     documented_commands,
-    free_base_port,
     processes,
     start_node,
     start_nodes,
     wait_until_ready,
 )
+from tests.ports import free_base_port
 from tests.waiting import PATIENCE_S
 
 __all__ = ["processes"]

@@ -17,13 +17,13 @@ from tests.docs.documented_commands_support import (
     RECOVERY,
     ROOT,
     documented_commands,
-    free_base_port,
     processes,
     start_node,
     start_nodes,
     wait_until_ready,
     wait_until_started,
 )
+from tests.ports import free_base_port
 from tests.waiting import PATIENCE_S
 
 __all__ = ["processes"]

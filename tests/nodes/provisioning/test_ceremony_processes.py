@@ -17,8 +17,9 @@ from comity.ledger.tlog.proof import parse_proof, verify_proof
 from comity.nodes.exit_status import EXIT_OK
 from comity.nodes.provisioning.rehearsal_network import load_network
 from tests.commands import run_command
-from tests.docs.documented_commands_support import CEREMONY, PAGES, documented_commands, free_base_port
+from tests.docs.documented_commands_support import CEREMONY, PAGES, documented_commands
 from tests.nodes.network import Client, Processes, Signer, all_final, gateway_of, until, wait_ready
+from tests.ports import free_base_port
 from tests.waiting import PATIENCE_S
 
 SIDES = ("kz-kgd", "cn-gacc")

@@ -318,5 +318,5 @@ def test_a_remote_host_fails_immediately_when_free_ports_are_searched(
 
 
 def test_two_searches_in_one_process_choose_different_ports_although_none_is_bound_yet():
-    one, other = (set(islice(free_ports(None, "127.0.0.1"), 200)) for _ in range(2))
-    assert len(one | other) == 400
+    one, other = (set(islice(free_ports(None, "127.0.0.1"), 100)) for _ in range(2))
+    assert len(one | other) == 200

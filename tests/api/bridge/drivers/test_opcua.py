@@ -23,8 +23,8 @@ from comity.api.bridge._drivers.barrier import BarrierFailed
 from comity.api.bridge.config import LaneConfig
 from comity.nodes.config import ConfigError
 from comity.nodes.config._lane import load_lane_config
-from tests.api.bridge.fleet.fleets import free_port
 from tests.api.bridge.lane.lane_support import LANE_FILE
+from tests.ports import free_port
 from tests.waiting import PATIENCE_S
 
 NAMESPACE, PASSWORD = "urn:gate:plc", "hunter2"

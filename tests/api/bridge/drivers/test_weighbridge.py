@@ -19,7 +19,8 @@ from comity.api.bridge._drivers.indicators.driver import Weighing
 from comity.api.bridge._drivers.weighbridge import OpcUaSource, TcpLineSource, Weighbridge, try_weighbridge
 from comity.api.bridge._health import DeviceHealth
 from comity.compat._removed import mass_in
-from tests.api.bridge.fleet.fleets import free_port, held_port
+from tests.api.bridge.fleet.fleets import held_port
+from tests.ports import free_port
 from tests.waiting import until
 
 KILOGRAM = int.from_bytes(b"KGM", "big")

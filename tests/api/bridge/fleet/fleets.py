@@ -131,12 +131,6 @@ def held_port() -> socket.socket:
     return held
 
 
-def free_port() -> int:
-    with socket.socket() as found:
-        found.bind(("127.0.0.1", 0))
-        return int(found.getsockname()[1])
-
-
 class Mosquitto:
     """A mosquitto broker with its own session store."""
 

@@ -35,11 +35,12 @@ from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.cbor import encode
 from comity.ledger.statement import parse_statement
 from tests.api.connect.receiver_support import SECRET
-from tests.api.connect.world_support import EXAMPLES, free_port
+from tests.api.connect.world_support import EXAMPLES
 from tests.api.tables.log_support import KEYS
 from tests.api.tales import key_of
 from tests.contracts import corridor as c
 from tests.contracts import today
+from tests.ports import free_port
 from tests.waiting import PATIENCE_S
 
 TRANSPORTS = ("folder", "webhook", "amqp")

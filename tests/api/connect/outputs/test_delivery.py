@@ -24,7 +24,7 @@ from comity.api.connect._transports.webhook_listener import WebhookListener
 from comity.api.connect._transports.webhooks import WebhookSender
 from comity.api.connect._workers import Worker
 from tests.api.connect.receiver_support import SECRET, receiver
-from tests.api.connect.world_support import free_port
+from tests.ports import free_port
 from tests.waiting import wait_until
 
 DAY_S = 86_400

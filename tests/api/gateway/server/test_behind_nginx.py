@@ -6,7 +6,6 @@ import asyncio
 import datetime
 import re
 import shutil
-import socket
 import ssl
 import subprocess
 from collections.abc import AsyncIterator, Callable
@@ -22,6 +21,7 @@ from comity.nodes.transport.certificates import create_authority, issue
 from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN, signed_statement
 from tests.api.gateway.nginx_support import start_nginx
+from tests.ports import free_port
 from tests.waiting import PATIENCE_S, until
 
 PAGE = Path(__file__).resolve().parents[4] / "docs" / "gateways.md"
@@ -49,8 +49,7 @@ async def nginx(running: Running, tmp_path: Path) -> AsyncIterator[tuple[Serve, 
     started: list[subprocess.Popen[bytes]] = []
 
     def serve(site: str) -> str:
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            address = f"127.0.0.1:{probe.getsockname()[1]}"
+        address = f"127.0.0.1:{free_port()}"
         for before, after in (
             ("listen 443", f"listen {address}"),
             ("/etc/comity", str(tmp_path)),

@@ -9,7 +9,7 @@ import pytest
 from comity.api.attachments.documents import seal_document
 from comity.api.attachments.kinds import DOCUMENT
 from comity.ledger.algorithms import EDDSA, PrivateKey
-from comity.nodes.provisioning.rehearsal_network import document_statements, free_ports
+from comity.nodes.provisioning.rehearsal_network import document_statements
 from tests.api.gateway.document_support import CN, DECLARANT, INVOICE, KZ, KZ_OFFICER
 from tests.api.gateway.nginx_support import start_nginx
 from tests.api.gateway.storage.load_support import GATE, REGISTRAR, Callers, Listener, Load
@@ -17,6 +17,7 @@ from tests.api.gateway.storage.seaweed_support import configure_sharing
 from tests.browser.console_support import Computers, browsing, go, settled
 from tests.contracts.declaration.v3.samples import wheat
 from tests.nodes.network import make_network, start_gateway
+from tests.ports import free_port
 from tests.waiting import PATIENCE_S, wait_until
 
 UCR, PERSON = "KZ26/000412", f"{KZ}/officer-17"
@@ -92,7 +93,7 @@ def border(tmp_path, shared):
         processes.start()
         for gateway in gateways:
             gateway.wait_ready()
-        port = next(free_ports(None, "127.0.0.1"))
+        port = free_port()
         nginx = stack.enter_context(start_nginx(tmp_path, SITE.format(*(each.address for each in gateways), port=port)))
         stack.callback(nginx.terminate)
         yield processes.network, gateways, f"http://127.0.0.1:{port}"

@@ -31,9 +31,9 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.nodes._doctor import gateway as doctor
 from comity.nodes._doctor import shared_storage as checks
 from comity.nodes.config import load_gateway_config
-from tests.api.gateway.document_support import free_port
 from tests.commands import run_command
 from tests.docs.documented_commands_support import documented_commands
+from tests.ports import free_port
 
 PAGE = Path(__file__).resolve().parents[4] / "docs" / "shared-storage.md"
 KEY = PrivateKey.generate(EDDSA)
