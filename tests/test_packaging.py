@@ -20,6 +20,7 @@ from packaging.version import Version
 from tests import installed
 from tests.installed import ROOT
 from tests.unpacking import take_out
+from tests.waiting import PATIENCE_S
 
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
 GENERATED = sorted(path for folder in ("api", "nodes") for path in (ROOT / folder / "proto").glob("*_pb2*.py"))
@@ -70,8 +71,8 @@ def contents(wheel: Path) -> dict[str, bytes]:
         return {name: archive.read(name) for name in archive.namelist()}
 
 
-def run(command: list[str | Path], folder: Path, limit_s: int = 120) -> str:
-    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=limit_s, check=False)
+def run(command: list[str | Path], folder: Path) -> str:
+    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
     assert done.returncode == 0, (command, done.stdout[-3000:], done.stderr)
     return done.stdout
 

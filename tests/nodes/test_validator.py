@@ -76,7 +76,7 @@ async def test_blocks_that_cannot_be_read_for_a_moment_are_waited_for(
 
     validator.applying._ordering = Unreadable()  # type: ignore[assignment]
     task = asyncio.create_task(validator._apply())
-    await asyncio.wait({task}, timeout=1)
+    await until(lambda: len(trouble) > 2 or task.done())
     assert trouble == [None, *["no file descriptor is left"] * 2]
     task.cancel()
 
@@ -97,7 +97,7 @@ async def test_compaction_is_retried_when_the_raft_log_cannot_be_read(
     monkeypatch.setattr(validator.snapshots, "compactable", compactable)
     monkeypatch.setattr(validator.versions, "speak", lambda _: True)
     task = asyncio.create_task(validator._run_periodic_tasks())
-    await asyncio.wait({task}, timeout=0.5)
+    await until(lambda: asked > 1 or task.done())
     assert asked > 1
     task.cancel()
 

@@ -21,6 +21,7 @@ from comity.nodes.demo.delivery import PermanentFailure, Receipt, StatementDeliv
 from comity.nodes.demo.devices import DeliveryLog, Device
 from comity.nodes.demo.gateway_links import HttpSender, _meaning_of
 from tests.api.fakes import signed_statement
+from tests.waiting import until
 
 NAME = "kz/truck/t-001"
 MRN, OTHER_MRN = "19GBCKKCQSXV2FGVA8", "26KZBKT000000001J8"
@@ -84,7 +85,7 @@ async def test_statements_about_different_things_do_not_wait_for_each_other(tmp_
     device, _ = _device(tmp_path, office)
     device.sign("escort.position", MRN, HERE)
     device.sign("escort.position", OTHER_MRN, HERE)
-    await asyncio.sleep(0.01)
+    await until(lambda: len(office.sent) >= 2)
     assert {statement.sub for statement in office.sent} == {MRN, OTHER_MRN}
     device.close()
 
@@ -108,7 +109,7 @@ async def test_lost_power_in_mid_sending_sends_the_same_bytes_again(tmp_path: Pa
     office.open.clear()
     device, records = _device(tmp_path, office)
     delivery = device.sign("escort.position", MRN, HERE)
-    await asyncio.sleep(0.01)
+    await until(lambda: office.sent)
     assert device.lose_power() == 1
     await asyncio.sleep(0.01)
     office.open.set()

@@ -129,9 +129,9 @@ async def test_trucks_keep_signing_during_an_outage_and_survive_a_power_cut(ship
     await until(lambda: stage.trucks_driving() >= 2)
     ledger.missing = ("cn-gacc",)
     size, signed = len(ledger.accepted), stage.records.signed
+    await until(lambda: stage.records.signed > signed)
     await asyncio.sleep(0.5)
     assert len(ledger.accepted) == size
-    assert stage.records.signed > signed
     waiting = {name: device.waiting for name, device in stage.devices.items() if device.waiting}
     assert waiting
     for name, count in waiting.items():

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+
 import pytest
 
 from comity.contracts.declaration.record import declaration_key, decode_declaration
@@ -23,9 +25,12 @@ from tests.waiting import until
 
 
 @pytest.fixture(autouse=True)
-def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(attesting, "ANSWER_TIMEOUT_S", 0.2)
+async def passing_time(clock, monkeypatch):
+    """Advance the clock whenever nothing else can happen, so that only a query without an answer times out."""
     monkeypatch.setattr("comity.nodes.finality.final_state.WAIT_S", 0.1)
+    advancing = asyncio.create_task(clock.advance_until(asyncio.Event().wait()))
+    yield
+    advancing.cancel()
 
 
 def final_network(movement: str = "started") -> tuple[Network, Checkpoint, bytes]:

@@ -39,6 +39,7 @@ from tests.nodes.network import Border, all_final, gateway_of, make_network, unt
 from tests.waiting import PATIENCE_S
 
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
+PROOF_WAIT_S = str(min(PATIENCE_S, 600))  # the most that the command accepts
 
 PAGE = Path(__file__).resolve().parents[3] / "docs" / "configuration.md"
 KZ, CN = "kz-kgd-1", "cn-gacc-1"
@@ -280,7 +281,7 @@ async def test_what_both_sides_their_ml_dsa_keys_and_a_witness_signed_verifies_a
     async with running(border) as gateways:
         first = await border.crossing(gateways["kz-kgd"], "first")
         for authority, url in gateways.items():
-            proof = border.prove(first, url, "--further", "--wait", "60")
+            proof = border.prove(first, url, "--further", "--wait", PROOF_WAIT_S)
             for policy in border.policies.values():
                 held = run_light("verify", proof, "--policy", policy)
                 assert held.returncode == EXIT_OK, (authority, held.stdout, held.stderr)
@@ -364,7 +365,7 @@ async def _without_the_witness(border: WitnessedBorder, gateways: dict[str, str]
     assert run_command("verify", plain, "--policy", border.network.authorities[0].policy).exit_code == EXIT_OK
     border.witness.start(border.log_vkey())
     for authority, gateway in gateways.items():
-        proof = border.prove(second, gateway, "--further", "--wait", "60")
+        proof = border.prove(second, gateway, "--further", "--wait", PROOF_WAIT_S)
         assert run_light("verify", proof, "--policy", border.policies[authority]).returncode == EXIT_OK
     assert {each["trouble"] for each in (await cosigners(url)).values()} == {""}
     metrics = await metrics_of(border)

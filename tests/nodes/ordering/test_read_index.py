@@ -21,6 +21,13 @@ from tests.waiting import PATIENCE_S, until
 FOUR = Membership(Configuration({"a-1": "a", "a-2": "a", "b-1": "b", "b-2": "b"}))
 
 
+@pytest.fixture(autouse=True)
+def patient(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let a read time out only in the tests that shorten its limit."""
+    for name in ("CONFIRM_TIMEOUT_S", "EXECUTE_TIMEOUT_S", "CONSISTENT_READ_TIMEOUT_S"):
+        monkeypatch.setattr(reading, name, PATIENCE_S)
+
+
 def disks() -> dict[str, Disk]:
     return {name: Disk() for name in FOUR.electors}
 
@@ -63,15 +70,7 @@ async def test_a_partitioned_leader_returns_no_stale_state_while_another_commits
         with pytest.raises(ReadNotConfirmed):
             await reads_of(old).confirm()
         made.cut.clear()
-
-        async def confirmed() -> int:
-            while True:
-                with contextlib.suppress(ReadNotConfirmed):
-                    return await reads_of(old).confirm()
-                await asyncio.sleep(0.01)
-
-        async with asyncio.timeout(PATIENCE_S):
-            assert await confirmed() >= index
+        assert await until(reads_of(old).confirm, retry_on=ReadNotConfirmed) >= index
 
 
 async def test_a_node_waiting_for_its_disk_drops_reads_instead_of_queueing_them(
@@ -108,7 +107,7 @@ async def test_a_read_waits_until_its_index_is_executed_locally(monkeypatch: pyt
         reads = ReadBarrier(leader, lambda: executed[0], lambda: None)
         with pytest.raises(ReadNotConfirmed, match="still to be executed"):
             await reads.confirm()
-        monkeypatch.setattr("comity.nodes.ordering.read_index.EXECUTE_TIMEOUT_S", 20)
+        monkeypatch.setattr("comity.nodes.ordering.read_index.EXECUTE_TIMEOUT_S", PATIENCE_S)
         asked = asyncio.create_task(reads.confirm())
         await asyncio.sleep(0.05)
         assert not asked.done()

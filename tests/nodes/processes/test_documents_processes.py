@@ -15,7 +15,7 @@ from comity.nodes.cli.files.envelope import json_view
 from tests.commands import run_command
 from tests.contracts.declaration.v3.samples import wheat
 from tests.nodes.network import gateway_of, running
-from tests.waiting import wait_until
+from tests.waiting import PATIENCE_S, wait_until
 
 UCR = "KZ26/000412"
 PDF = b"%PDF-1.7\n" + random.Random(1).randbytes(700_000) + b"\n%%EOF\n"
@@ -90,7 +90,7 @@ def read_on_the_other_side(kz, cn):
     officer = ("--gateway", cn, *customs("cn-gacc", "officer"))
     # Nothing is asked for before it has arrived, so the gateway has copied it by itself.
     wait_until(lambda: "absent" not in run("erase", UCR, "--list", *officer, status=1))
-    run("document", "get", UCR, *officer, "--out", "inbox", "--wait", "60")
+    run("document", "get", UCR, *officer, "--out", "inbox", "--wait", f"{PATIENCE_S:.0f}")
     assert {path.name: path.read_bytes() for path in Path("inbox").iterdir()} == {
         "счёт 412.pdf": PDF,
         "cmr.xml": b"<cmr/>",

@@ -221,7 +221,17 @@ def test_the_first_days_trust_file_and_one_update_verify_every_period(corridor: 
     corridor.keep_files()
     corridor.replace_validators(2)
     corridor.keep_files()
-    comity("trust", "update", first_day, "--from", corridor.url, "--out", tmp_path / "midway.trust", "--wait", 60)
+    comity(
+        "trust",
+        "update",
+        first_day,
+        "--from",
+        corridor.url,
+        "--out",
+        tmp_path / "midway.trust",
+        "--wait",
+        f"{PATIENCE_S:.0f}",
+    )
     # Once the documented step, which stopped the validator: a plain policy that names the newcomers, in their folder.
     genesis = ("--genesis", corridor.network.genesis, "--gateway", corridor.url)
     comity(
@@ -246,7 +256,7 @@ def test_the_first_days_trust_file_and_one_update_verify_every_period(corridor: 
     # The verifier: one update, in the light install.
     trust.write_bytes(first_day.read_bytes())
     assert "comity trust update" in comity("verify", corridor.kept[-3], "--policy", trust, status=1)
-    updated = light("trust", "update", trust, "--from", corridor.url, "--wait", 60)
+    updated = light("trust", "update", trust, "--from", corridor.url, "--wait", f"{PATIENCE_S:.0f}")
     topics = sorted(each["topic"] for each in updated["decisions"])
     assert topics == [f"log_key/{CN}"] * 3 + [f"log_key/{KZ}"] * 3 + [f"registrar_key/{CN}"]
     offline = light("verify", *corridor.kept, "--policy", trust)

@@ -76,7 +76,10 @@ class UpgradingBorder(Border):
     async def update(self) -> list[dict]:
         """Update a copy of the verifier's file with this release, then the file itself with 0.3.0. Return its ends."""
         self.count += 1
-        copy, source = self.folder / f"{self.count}.trust", ("--from", self.url, "--wait", 60, "--json")
+        copy, source = (
+            self.folder / f"{self.count}.trust",
+            ("--from", self.url, "--wait", f"{PATIENCE_S:.0f}", "--json"),
+        )
         ours = json.loads(await self.new("trust", "update", self.trust, *source, "--out", copy, "--max-age", 3600))
         theirs = json.loads(await self.released("trust", "update", self.trust, *source))
         assert (ours["membership"], ours["pins"]) == (self.operators.register.number, theirs["pins"])
@@ -130,7 +133,7 @@ async def retire_a_registrar_key(border: UpgradingBorder) -> None:
         assert "the membership still trusts it" in (await http.get(f"{validator}/readyz")).text
         metrics = (await http.get(f"{validator}/metrics")).text.splitlines()
         assert [line.split()[-1] for line in metrics if line.startswith("comity_retired_signers")] == ["1.0"]
-    submit = ("--gateway", border.url, "--wait", 60)
+    submit = ("--gateway", border.url, "--wait", f"{PATIENCE_S:.0f}")
     theft = await border.signed("theft.change", "--demote", "kz-kgd-1")
     assert "signer_retired" in await border.new("membership", "submit", theft, *submit, status=1)
     await border.new("membership", "submit", await border.signed("retire.change", "--retire-keys"), *submit)
@@ -179,6 +182,8 @@ async def test_ends_stay_and_keys_retire_during_an_upgrade(border: UpgradingBord
 
     await retire_a_registrar_key(border)
     await border.upgrade("cn-gacc-1")
-    last = json.loads(await border.new("trust", "update", border.trust, "--from", border.url, "--wait", 60, "--json"))
+    last = json.loads(
+        await border.new("trust", "update", border.trust, "--from", border.url, "--wait", f"{PATIENCE_S:.0f}", "--json")
+    )
     assert (last["membership"], last["pins"][:3], len(last["pins"])) == (5, third, 4)
     await border.new("verify", proof, "--policy", border.trust, "--against", border.url)

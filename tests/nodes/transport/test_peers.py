@@ -530,7 +530,9 @@ async def test_a_gateway_of_the_other_authority_is_not_answered(network: Network
                 await other.status()
             assert error.value.code() is grpc.StatusCode.UNAVAILABLE  # TLS: another CA
             with pytest.raises(grpc.aio.AioRpcError):
-                await other.stub.GetRecords(validator_pb2.RecordsQuery(keys=["registry/kz-kgd/registrar"]), timeout=2)
+                await other.stub.GetRecords(
+                    validator_pb2.RecordsQuery(keys=["registry/kz-kgd/registrar"]), timeout=PATIENCE_S
+                )
     finally:
         await validator.stop()
 

@@ -103,7 +103,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 async def test_a_secured_controller_is_checked_opened_and_read(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(barriers, "RESPONSE_TIMEOUT_S", 60)
+    monkeypatch.setattr(barriers, "RESPONSE_TIMEOUT_S", PATIENCE_S)
     monkeypatch.setattr(barriers, "_RISE_TIMEOUT_S", 0)
     async with controller(folder) as (url, nodes):
         config = lane(folder, url)

@@ -21,7 +21,7 @@ from comity.api.bridge._health import DeviceHealth
 from comity.compat._removed import mass_in
 from tests.api.bridge.fleet.fleets import held_port
 from tests.ports import free_port
-from tests.waiting import until
+from tests.waiting import PATIENCE_S, until
 
 KILOGRAM = int.from_bytes(b"KGM", "big")
 
@@ -232,7 +232,7 @@ async def test_check_detects_a_weighbridge_with_an_unknown_format(data: bytes, t
 async def test_check_detects_a_silent_weighbridge(monkeypatch: pytest.MonkeyPatch) -> None:
     async def silent(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         monkeypatch.setattr(weighbridge, "RESPONSE_TIMEOUT_S", 0.05)  # from here on: nobody waits longer
-        await asyncio.sleep(60)
+        await asyncio.sleep(PATIENCE_S)
 
     server = await asyncio.start_server(silent, "127.0.0.1", 0)
     port = server.sockets[0].getsockname()[1]
@@ -266,8 +266,8 @@ async def test_an_indicator_that_falls_silent_counts_as_disconnected(
         writer.write(b"\r\n" + b"ST,GS,+0033400kg\r\n" * lines)
         await (asyncio.sleep(0.1) if is_watched else until(lambda: "unwatched" in told))
         writer.write(b"ST,GS,+0033400kg\r\nST,GS,+0044000kg\r\n")
-        monkeypatch.setattr(weighbridge, "SILENCE_S", 60)  # the silence that follows is not under test
-        await asyncio.sleep(60)
+        monkeypatch.setattr(weighbridge, "SILENCE_S", PATIENCE_S)  # the silence that follows is not under test
+        await asyncio.sleep(PATIENCE_S)
 
     server = await asyncio.start_server(indicator, "127.0.0.1", 0)
     source = TcpLineSource("127.0.0.1", server.sockets[0].getsockname()[1])

@@ -295,7 +295,7 @@ async def test_a_gateway_working_through_a_backlog_does_not_count_as_offline(
     gate.see_all()
     await gate.go(1)
     assert gate.barrier.opened == 0
-    monkeypatch.setattr(alerts, "RESPONSE_TIMEOUT_S", 60)
+    monkeypatch.setattr(alerts, "RESPONSE_TIMEOUT_S", PATIENCE_S)
     await gate.go()
     assert (link.said, gate.barrier.opened) == (["offer"], 1)
     assert not (tmp_path / "let-through.jsonl").exists()

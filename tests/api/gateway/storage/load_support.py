@@ -18,7 +18,7 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import sign_statement
 from tests.api.conftest import bearer
 from tests.api.gateway.document_support import INVOICE, KZ, KZ_OFFICER
-from tests.waiting import PATIENCE_S
+from tests.waiting import PATIENCE_S, wait_until
 
 COSE = "application/cose"
 GATE, REGISTRAR = "kz/terminal/gate-1", f"{KZ}/registrar"
@@ -110,13 +110,15 @@ class Load:
 
     def expect(self, refused=()):
         """Wait until each kind of work has been done twice more, or refused for want of storage."""
-        before, deadline_s = Counter(dict(self.outcomes)), time.monotonic() + PATIENCE_S
+        before = Counter(dict(self.outcomes))
         wanted = [(kind, "storage_unavailable" if kind in refused else "done") for kind in KINDS]
-        while any(self.outcomes[each] < before[each] + 2 for each in wanted):
+
+        def has_progressed():
             for worker in self._workers:
                 assert not worker.done(), worker.result()
-            assert time.monotonic() < deadline_s, (wanted, before, self.outcomes)
-            time.sleep(0.05)
+            return all(self.outcomes[each] >= before[each] + 2 for each in wanted)
+
+        wait_until(has_progressed, lambda: f"two more of {wanted} than {before} in {self.outcomes}")
         # One may have been under way.
         assert all(self.outcomes[kind, "done"] <= before[kind, "done"] + 1 for kind in refused)
 
