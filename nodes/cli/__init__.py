@@ -20,6 +20,7 @@ from typing import Any, Final, NoReturn
 import click
 
 from comity.nodes.cli._command_table import COMMAND_GROUPS, COMMANDS
+from comity.nodes.cli._garbage_collection import defer_first_collection, skip_final_collection
 from comity.nodes.cli._repeated_options import refuse_repeated_options
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 
@@ -149,6 +150,8 @@ def main() -> None:
     """Run the command line. Expected failures, such as a missing extra, give a message instead of a traceback."""
     from comity.nodes.terminal import escaping_streams
 
+    defer_first_collection()
+    skip_final_collection()
     # Messages printed before a command starts or after it fails may also contain untrusted text.
     with escaping_streams():
         _run()
