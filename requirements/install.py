@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import argparse
 import configparser
+import contextlib
 import fcntl
 import hashlib
 import os
@@ -20,7 +21,7 @@ import sys
 import sysconfig
 import venv
 import zipfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 _ROOT = Path(__file__).resolve().parent.parent
@@ -185,8 +186,17 @@ def _install_with_uv(environment: Path, steps: Sequence[Sequence[str]]) -> None:
         _run([*map(str, command), "--reinstall-package", "comity", *arguments], variables)
 
 
+@contextlib.contextmanager
+def _compiling_checkout(environment: Path) -> Iterator[None]:
+    """Compile Comity's modules while the packages download. Otherwise servers that start together each compile them."""
+    # The folders are named one by one, because compileall follows no links below the folders that it is given.
+    folders = sorted((_ROOT / "comity").iterdir())
+    # A failure does no harm: the module is then compiled when it is imported.
+    with subprocess.Popen([environment / "bin/python", "-S", "-m", "compileall", "-qq", *folders]):
+        yield
+
+
 def _install(environment: Path, steps: Sequence[Sequence[str]]) -> None:
-    _create_environment(environment)
     try:
         _install_with_uv(environment, steps)
     except _InstallFailed as error:
@@ -204,13 +214,15 @@ def _main() -> None:
     parser.add_argument("--checkout", choices=("editable", "copy"), help="also install Comity from this checkout")
     arguments = parser.parse_args()
     steps = [["--require-hashes", *(f"--requirement={lock}" for lock in arguments.locks)]]
+    environment, editable = arguments.environment.absolute(), arguments.checkout == "editable"
     if arguments.checkout:
-        editable = ["--editable"] if arguments.checkout == "editable" else []
-        steps.append(["--no-deps", "--no-build-isolation", *editable, str(_ROOT)])
+        steps.append(["--no-deps", "--no-build-isolation", *(["--editable"] if editable else []), str(_ROOT)])
     try:
         with open(__file__, "rb") as script:
             fcntl.flock(script, fcntl.LOCK_EX)  # `make -j` may run several installs at once
-            _install(arguments.environment.absolute(), steps)
+            _create_environment(environment)
+            with _compiling_checkout(environment) if editable else contextlib.nullcontext():
+                _install(environment, steps)
     except (_InstallFailed, _WrongHash) as error:
         sys.exit(f"{error}\nerror: could not install {', '.join(arguments.locks)}")
 

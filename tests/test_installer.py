@@ -8,6 +8,7 @@ import datetime
 import hashlib
 import http.server
 import os
+import runpy
 import shutil
 import ssl
 import subprocess
@@ -202,6 +203,18 @@ def test_a_file_with_the_wrong_hash_fails_the_install(checkout, package, setting
     assert (done.returncode, checkout.installed_by()) == (1, None)
     assert "sha256" in done.stderr
     assert ("Using pip" in done.stderr) == bool(settings)
+
+
+def test_the_linked_folders_of_the_checkout_are_compiled(checkout, tmp_path):
+    for folder in ("comity", "ledger", "env/bin"):
+        (tmp_path / folder).mkdir(parents=True)
+    (tmp_path / "env/bin/python").symlink_to(sys.executable)
+    (tmp_path / "comity/ledger").symlink_to("../ledger")
+    (tmp_path / "ledger/broken.py").write_text("not Python at all")
+    (tmp_path / "ledger/merkle.py").touch()
+    with runpy.run_path(str(tmp_path / "requirements/install.py"))["_compiling_checkout"](tmp_path / "env"):
+        pass
+    assert [each.name.partition(".")[0] for each in tmp_path.glob("ledger/__pycache__/*")] == ["merkle"]
 
 
 def planned_locks(tmp_path, *arguments):
