@@ -103,10 +103,13 @@ class RunningNetwork:
         deadline_s = time.monotonic() + timeout_s
         while waiting:
             self.processes.check_running(waiting)
-            answers = await asyncio.gather(*(self._ready(name) for name in waiting))
-            waiting = [name for name, ready in zip(waiting, answers, strict=True) if not ready]
+            late = time.monotonic() > deadline_s
+            # Asking every node each time would take the processor from the nodes while they start.
+            if late or await self._ready(waiting[-1]):
+                answers = await asyncio.gather(*(self._ready(name) for name in waiting))
+                waiting = [name for name, ready in zip(waiting, answers, strict=True) if not ready]
             self._refresh()
-            if waiting and time.monotonic() > deadline_s:
+            if waiting and late:
                 tails = "\n".join(f"{name}: {self.processes[name].log_tail()}" for name in waiting)
                 raise CheckFailed(f"not ready after {timeout_s:.0f} s: {', '.join(waiting)}\n{tails}")
             if waiting:

@@ -7,6 +7,7 @@ from typing import Any, Final
 
 from comity.ledger.tlog.entry import Genesis
 from comity.nodes.demo.checks.archive import (
+    _run_together,
     archive_entries,
     archive_size,
     check_exactly_once,
@@ -44,9 +45,9 @@ def _verify_proofs(run: DemoRun, network: Network) -> None:
         run.report["proofs"] = [
             {"file": f"proofs/{file.name}", "statement": f"proofs/{file.with_suffix('.cose').name}"} for file in files
         ]
-        for authority in network.authorities:
-            policy = str(run.places.policy(authority.name))
-            ended = run_comity("verify", *map(str, files), "--policy", policy, "--json")
+        policies = (str(run.places.policy(authority.name)) for authority in network.authorities)
+        results = _run_together(*(("verify", *map(str, files), "--policy", each, "--json") for each in policies))
+        for authority, ended in zip(network.authorities, results, strict=True):
             require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.said()}")
             proofs = ended.report()["proofs"]
             require(all(proof["holds"] for proof in proofs), "a proof is invalid")

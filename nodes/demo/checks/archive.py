@@ -10,6 +10,7 @@ import shutil
 import subprocess
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
@@ -68,6 +69,12 @@ def run_comity(*arguments: str) -> CommandResult:
         done.stdout.decode(errors="replace"),
         done.stderr.decode(errors="replace"),
     )
+
+
+def _run_together(*commands: Sequence[str]) -> list[CommandResult]:
+    """Run independent `comity` commands at the same time, and return their results in the order given."""
+    with ThreadPoolExecutor(len(commands)) as threads:
+        return list(threads.map(lambda arguments: run_comity(*arguments), commands))
 
 
 def archive_size(archive: Path) -> int:

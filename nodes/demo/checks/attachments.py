@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 
 from comity.api.client.errors import NotCopied
 from comity.contracts.telemetry import check_batch
-from comity.nodes.demo.checks.archive import run_comity
+from comity.nodes.demo.checks.archive import _run_together, run_comity
 from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.delivery import StatementDelivery
 from comity.nodes.demo.network import RunningNetwork
@@ -78,12 +78,9 @@ def verify_batches(run: DemoRun) -> None:
     with run.steps.step("tracks", "A track verifies offline against its statement, and an altered one fails") as step:
         file = files[0]
         statement, proof = str(file.with_suffix(".cose")), str(file.with_suffix(".tlog-proof"))
-        for authority in run.scenario.authorities:
-            policy = str(run.places.policy(authority.name))
-            ended = run_comity(
-                "telemetry", "verify", str(file), "--statement", statement, "--proof", proof, "--policy", policy,
-                "--json",
-            )  # fmt: skip
+        verify = ("telemetry", "verify", str(file), "--statement", statement, "--proof", proof, "--json")
+        policies = (str(run.places.policy(authority.name)) for authority in run.scenario.authorities)
+        for ended in _run_together(*((*verify, "--policy", each) for each in policies)):
             require(ended.status == 0, f"comity telemetry verify exited with status {ended.status}: {ended.said()}")
         found = ended.report()
         raw = bytearray(file.read_bytes())

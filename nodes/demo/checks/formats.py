@@ -10,11 +10,10 @@ import asyncio
 import json
 import time
 from importlib.resources import files
-from pathlib import Path
 from typing import Any, Final
 
 from comity.ledger.statement import parse_statement
-from comity.nodes.demo.checks.archive import run_comity
+from comity.nodes.demo.checks.archive import _run_together, run_comity
 from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.delivery import Receipt, StatementDelivery
 from comity.nodes.demo.network import RunningNetwork
@@ -68,19 +67,19 @@ def export_formats(run: DemoRun) -> None:
         run.places.formats.mkdir()
         epcis = run.places.formats / f"{crossing.mrn}.epcis.json"
         wco = run.places.formats / f"{crossing.declarations[0]}.wco.xml".replace("/", "~")
-        _export(run, epcis, "epcis", "--movement", crossing.mrn)
-        _export(run, wco, "wco", "--declaration", crossing.declarations[0])
+        policy = str(run.places.policy(run.scenario.authorities[0].name))
+        export = ("export", str(run.places.archive), "--policy", policy)
+        results = _run_together(
+            (*export, "--format", "epcis", "--movement", crossing.mrn, "--out", str(epcis)),
+            (*export, "--format", "wco", "--declaration", crossing.declarations[0], "--out", str(wco)),
+        )
+        for name, ended in zip(("epcis", "wco"), results, strict=True):
+            require(
+                ended.status == 0, f"comity export --format {name} exited with status {ended.status}: {ended.said()}"
+            )
         events: list[Any] = json.loads(epcis.read_bytes())["epcisBody"]["eventList"]
         entries = {event["comity:entry"] for event in events}
         expected = {mark.index for mark in run.timelines[crossing.mrn] if mark.kind.startswith("escort.")}
         require(entries == expected, f"{crossing.mrn}: EPCIS covers entries {sorted(entries)}, not {sorted(expected)}")
         run.report["formats"] = {"epcis": f"formats/{epcis.name}", "wco": f"formats/{wco.name}"}
         step.detail = f"{len(events)} events of {len(entries)} statements on {crossing.mrn}"
-
-
-def _export(run: DemoRun, out: Path, name: str, *subject: str) -> None:
-    policy = str(run.places.policy(run.scenario.authorities[0].name))
-    ended = run_comity(
-        "export", str(run.places.archive), "--policy", policy, "--format", name, *subject, "--out", str(out)
-    )
-    require(ended.status == 0, f"comity export --format {name} exited with status {ended.status}: {ended.said()}")

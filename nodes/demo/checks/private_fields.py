@@ -20,7 +20,7 @@ from comity.contracts.declaration.commitments import Opening
 from comity.contracts.proofs.disclosure import Disclosure, parse_disclosure
 from comity.ledger.cbor import Value
 from comity.nodes.demo.authoring.story import ScriptStep, Story
-from comity.nodes.demo.checks.archive import run_comity
+from comity.nodes.demo.checks.archive import _run_together, run_comity
 from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.script_player import ScriptPlayer
@@ -195,16 +195,18 @@ def verify_disclosure(run: DemoRun) -> None:
     with run.steps.step("disclosed", "The disclosed field verifies offline, and an altered value fails") as step:
         expected = run.report["disclosure"]
         file = run.places.root / expected["file"]
-        for authority in run.scenario.authorities:
-            policy = str(run.places.policy(authority.name))
-            ended = run_comity("disclosure", "verify", str(file), "--policy", policy, "--json")
-            require(ended.status == 0, f"comity disclosure verify exited with status {ended.status}: {ended.said()}")
-            require(ended.report()["fields"] == expected["fields"], "another field was disclosed")
         genuine = parse_disclosure(file.read_bytes())
         (opening,) = genuine.openings
         other = Opening(opening.name, opening.salt, "somebody else")
         forged = run.places.work / "forged.disclosure"
         forged.write_bytes(Disclosure(genuine.statement, genuine.proof, (other,)).encode())
-        ended = run_comity("disclosure", "verify", str(forged), "--policy", policy)
-        require(ended.status == 1, f"an altered value was accepted for the commitment: status {ended.status}")
+        policies = [str(run.places.policy(authority.name)) for authority in run.scenario.authorities]
+        refused, *accepted = _run_together(
+            ("disclosure", "verify", str(forged), "--policy", policies[-1]),
+            *(("disclosure", "verify", str(file), "--policy", each, "--json") for each in policies),
+        )
+        for ended in accepted:
+            require(ended.status == 0, f"comity disclosure verify exited with status {ended.status}: {ended.said()}")
+            require(ended.report()["fields"] == expected["fields"], "another field was disclosed")
+        require(refused.status == 1, f"an altered value was accepted for the commitment: status {refused.status}")
         step.detail = f"{SHOWN_FIELD} of {expected['subject']}: {expected['fields'][SHOWN_FIELD]}"

@@ -13,7 +13,13 @@ from comity.ledger.statement import Statement, sign_statement
 from comity.ledger.tlog import tiles
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
 from comity.ledger.tlog.note import Note, NoteSigner, format_note
-from comity.nodes.demo.checks.archive import archive_statements, check_exactly_once, flip_one_byte, run_comity
+from comity.nodes.demo.checks.archive import (
+    _run_together,
+    archive_statements,
+    check_exactly_once,
+    flip_one_byte,
+    run_comity,
+)
 from comity.nodes.demo.steps import CheckFailed
 
 KEY = PrivateKey.generate()
@@ -90,3 +96,8 @@ def test_a_command_of_this_installation_is_run_with_its_status_and_output() -> N
     assert run_comity("no-such-command").status == 2
     with pytest.raises(CheckFailed, match="printed no JSON"):
         ended.report()
+
+
+def test_commands_that_run_together_keep_their_order() -> None:
+    results = _run_together(("no-such-command",), ("--version",))
+    assert [(each.arguments[1], each.status) for each in results] == [("no-such-command", 2), ("--version", 0)]
