@@ -1,5 +1,6 @@
 """Public API for verifying proofs, passes, certificates and archives offline. Needs no extra."""
 
+from comity.contracts.proofs._assessment.result import Assessment, Current, InOrder, Remark, Severity
 from comity.contracts.proofs.file_verifier import verify_file
 from comity.contracts.proofs.verifier_types import Context, Verification
 from comity.contracts.replay import ContractReplay
@@ -11,14 +12,19 @@ from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.ledger.tlog.proof_check import Check, Verdict
 
 __all__ = [
+    "Assessment",
     "AuditReport",
     "Check",
     "Context",
     "ContractReplay",
+    "Current",
+    "InOrder",
     "LedgerError",
     "Malformed",
     "Misuse",
     "Policy",
+    "Remark",
+    "Severity",
     "Statement",
     "Untrue",
     "Verdict",

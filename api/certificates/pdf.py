@@ -17,7 +17,7 @@ from functools import partial
 from hashlib import sha256
 from typing import Any
 
-from reportlab.lib.colors import Color, HexColor
+from reportlab.lib.colors import Color
 from reportlab.lib.enums import TA_RIGHT
 from reportlab.lib.units import mm
 from reportlab.platypus import (
@@ -28,6 +28,9 @@ from reportlab.platypus import (
     Table,
 )
 
+from comity.api.certificates._answers import BAD as BAD  # released here
+from comity.api.certificates._answers import GOOD as GOOD
+from comity.api.certificates._answers import answer_texts, answers_table
 from comity.api.certificates._pages import catalogue_texts, chosen_languages, render
 from comity.api.certificates._tables import (
     _BREAK_BEFORE_HEADING,
@@ -82,6 +85,8 @@ from comity.contracts.declaration.commitments import Opening, check_opening
 from comity.contracts.declaration.list_summary import listed_codes
 from comity.contracts.escort.incidents import INCIDENTS, SAME
 from comity.contracts.kernel._corridor import Corridor, countries_mismatch
+from comity.contracts.proofs._assessment.certificate import assess_certificate
+from comity.contracts.proofs._assessment.result import InOrder
 from comity.contracts.proofs._recorded_history import RecordedHistory
 from comity.contracts.proofs.certificate import Certificate
 from comity.contracts.proofs.certificate_check import CertificateReport, check_certificate
@@ -94,7 +99,6 @@ from comity.ledger.tlog.note import encode_base64
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.ledger.tlog.proof_check import Verdict
 
-GOOD, BAD = HexColor("#2c7a4b"), HexColor("#b3261e")
 # The title in the other languages of both sides.
 TITLES = tuple(WORDS["paper.certificate"][1:])
 # The English label for a value that is committed to but not disclosed.
@@ -218,6 +222,7 @@ class _Document:
         self._raw = raw
         self._report = report
         self._story = story
+        self._assessment = assess_certificate(report)
         self._shown = shown
         self._authorities = {each.name: each.country for each in certificate.genesis.authorities}
         self._colors = {
@@ -268,7 +273,7 @@ class _Document:
 
     def texts(self) -> Iterator[str]:
         story, languages = self._story, self._languages
-        yield from (*TITLES, *catalogue_texts(_OWN_WORDS, languages))
+        yield from (*TITLES, *catalogue_texts(_OWN_WORDS, languages), *answer_texts(self._assessment, languages))
         yield from (self._corridor.post_name(story.plan[name], each) for name in _POSTS for each in languages)
         yield from _texts([statement.payload for _, statement in self._certificate.statements])
         yield from _texts([opening.value for openings in self._shown.values() for opening in openings])
@@ -304,7 +309,8 @@ class _Document:
         caption = self._lines(partial(translate, key="paper.code"), 6, color=FAINT, align=TA_RIGHT)
         head = _UnsplitRowTable([[left, [code, *caption]]], colWidths=[WIDTH - QR_SIZE - 2 * mm, QR_SIZE + 2 * mm])
         head.setStyle([("VALIGN", (0, 0), (-1, -1), "TOP"), *_NO_PADDING])
-        return [head, Spacer(0, GAP), *self._abridged(), self._summary(), Spacer(0, GAP)]
+        answers = answers_table(self._assessment, self._languages)
+        return [head, Spacer(0, GAP), *answers, *self._abridged(), self._summary(), Spacer(0, GAP)]
 
     def _abridged(self) -> list[Flowable]:
         """The notice on the first page of an abridged certificate."""
@@ -319,9 +325,7 @@ class _Document:
         return [*notice, Spacer(0, GAP)]
 
     def _state_color(self) -> Color:
-        if isinstance(self._story, RecordedHistory) and self._story.timeline.breaches:
-            return BAD
-        return GOOD if self._story.discharged is not None else INK
+        return {InOrder.YES: GOOD, InOrder.NO: BAD}.get(self._assessment.in_order, INK)
 
     def _summary(self) -> Table:
         story, plan, t = self._story, self._story.plan, self._t

@@ -13,6 +13,11 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from comity.api import _messages
+from comity.api._messages.formatting import _DAY_FIRST, _number
+from comity.api._messages.formatting import labelled as labelled
+from comity.api._messages.formatting import mass as mass
+from comity.api._messages.formatting import translate as translate
+from comity.api._messages.formatting import word as word
 from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity.contracts._corridors.in_force import pilot_corridor
 from comity.contracts.kernel._corridor import Corridor, format_offset
@@ -32,29 +37,11 @@ EVENTS: dict[str, str] = {
 }
 # From `escort` 4 these are recorded whatever they find, so the state that followed is printed too.
 _OPEN_OUTCOME = ("offer", "accept", "unload", "forward", "answer", "resolve", "rule")
-_GRAMS_A_KILOGRAM = 1000
-_THOUSANDS = {"en": ",", "zh": ""}
-_DAY_FIRST = ("ru", "kk")
-
-
-def translate(language: str, key: str, **values: object) -> str:
-    """Translate a key of the catalogue, and fill in its placeholders."""
-    return _messages.render(language, key, values)
 
 
 def join_translations(languages: Sequence[str], said: Callable[[str], str]) -> str:
     """Join a text's translations with slashes, omitting duplicates."""
     return " / ".join(dict.fromkeys(said(language) for language in languages))
-
-
-def word(language: str, prefix: str, name: str) -> str:
-    """Translate a contract term, falling back to its own name."""
-    key = f"{prefix}.{name}"
-    return translate(language, key) if key in WORDS else name.replace("_", " ")
-
-
-def labelled(language: str, label: str, text: str) -> str:
-    return f"{label}：{text}" if language == "zh" else f"{label}: {text}"
 
 
 def utc(at_ms: int) -> str:
@@ -83,26 +70,12 @@ def _moment(at_ms: int) -> datetime:
     return datetime.fromtimestamp(at_ms // 1000, UTC)
 
 
-def mass(mass_g: int, language: str = "en") -> str:
-    """Format a mass in kilograms with gram precision, as both customs services' forms do."""
-    kilograms, grams = divmod(mass_g, _GRAMS_A_KILOGRAM)
-    return translate(language, "unit.kg", n=_number(kilograms, f"{grams:03}".rstrip("0"), language)).replace(
-        " ", "\u00a0"
-    )
-
-
 def money(value: Mapping[str, Any], language: str = "en") -> str:
     """Format an amount of money, which the ledger stores in the currency's minor unit."""
     amount, currency = value["amount"], value["currency"]
     digits = MINOR_UNIT_DIGITS.get(currency, USUAL_MINOR_UNIT_DIGITS)
     whole, rest = divmod(amount, 10**digits)
     return f"{_number(whole, f'{rest:0{digits}}' if digits else '', language)}\u00a0{currency}"
-
-
-def _number(whole: int, fraction: str, language: str) -> str:
-    """Format a number for a language. `fraction` contains its decimal digits, if any."""
-    thousands = f"{whole:,}".replace(",", _THOUSANDS.get(language, "\u00a0"))
-    return f"{thousands}{',' if language in _DAY_FIRST else '.'}{fraction}" if fraction else thousands
 
 
 def duration(took_ms: int, language: str = "en") -> str:

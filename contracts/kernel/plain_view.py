@@ -21,6 +21,17 @@ def hex_view(value: bytes | None) -> str | None:
     return None if value is None else value.hex()
 
 
+def _json_view(value: Any) -> Any:
+    """Convert a value for JSON output. Bytes become {"hex": ...}, which `comity sign` can read back."""
+    if isinstance(value, bytes):
+        return {"hex": value.hex()}
+    if isinstance(value, dict):
+        return {str(name): _json_view(member) for name, member in value.items()}
+    if isinstance(value, list | tuple):
+        return [_json_view(member) for member in value]
+    return value
+
+
 def pending_view(event: str, by: str, role: str) -> View:
     return {"event": event, "by": by, "role": role}
 

@@ -6,6 +6,7 @@ from the real one, so without them the report says that this was not checked.
 
 from __future__ import annotations
 
+from comity.contracts.proofs._assessment.result import NOT_AUTHENTIC
 from comity.contracts.proofs.verifier_types import Context, Verification
 from comity.ledger.tlog.proof_check import Check, Verdict
 
@@ -39,5 +40,5 @@ def check_against_pin(found: Verification, context: Context) -> Verification:
     detail = f"its tree {relation} part of the ledger of {pin.size} entries at which its keys were retired"
     found.checks.append(Check(len(found.checks) + 1, "pin", Verdict.HOLDS if is_prefix else Verdict.FAILS, detail))
     if not is_prefix:
-        found.summary = ""
+        found.summary, found.assessment = "", NOT_AUTHENTIC
     return found

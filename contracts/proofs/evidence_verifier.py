@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from comity.contracts.proofs._assessment.proofs import assess_evidence
 from comity.contracts.proofs.verifier_types import Verification
 from comity.ledger.evidence.check import NOT_CHECKED, check_evidence
 
@@ -22,4 +23,7 @@ def evidence_verification(policies: Sequence[bytes], data: bytes) -> Verificatio
         "signed": [{"names": list(each.names.values()), "final": each.final} for each in report.signers],
         "accused": list(report.accused),
     }
-    return Verification("evidence", report.checks, NOT_CHECKED, facts, report.words)
+    found = Verification("evidence", report.checks, NOT_CHECKED, facts, report.words)
+    if found.holds:
+        found.assessment = assess_evidence(report.accused)
+    return found

@@ -12,11 +12,18 @@ imports what it needs only when it is used, so a single proof is verified quickl
 
 from __future__ import annotations
 
+import json
+import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
+from comity.contracts.proofs._assessment.proofs import assess_statement
 from comity.contracts.proofs._retired_keys import check_against_pin
 from comity.contracts.proofs.verifier_types import CheckList, Context, Verification
+
+if TYPE_CHECKING:
+    from comity.ledger.tlog.proof_check import ProofReport
 
 __all__ = ["KINDS", "CheckList", "Context", "FileKind", "Verification", "all_not_checked", "kind_of", "verify_file"]
 
@@ -48,7 +55,7 @@ def kind_of(data: bytes, name: str = "") -> FileKind | None:
 
 
 def verify_file(data: bytes, name: str, context: Context) -> Verification:
-    """Verify a proof, receipt, status proof, crossing pass, crossing certificate, journey or evidence, offline.
+    """Verify a proof, receipt, status proof, crossing pass, crossing certificate, journey, disclosure or evidence.
 
     An invalid or unrecognised file gives failed checks, never an exception.
 
@@ -58,7 +65,8 @@ def verify_file(data: bytes, name: str, context: Context) -> Verification:
         context: The trusted policy, the current time, and any other input, such as the statement of a proof.
 
     Returns:
-        The checks and the facts in the file. Trust the facts only if `holds` is true.
+        The checks, the facts in the file, and the `assessment`: whether it is authentic, in order and current. Trust
+        the facts only if `holds` is true.
     """
     kind = kind_of(data, name)
     checks = CheckList()
@@ -99,8 +107,13 @@ def _check_tlog_proof(data: bytes, context: Context) -> Verification:
         checks.fails("statement", "a proof needs its statement, which is a separate file: name it")
         return Verification("tlog-proof", checks.made, NOT_CHECKED)
     report = check_proof(context.policy, data, context.statement)
+    return _of_statement(Verification("tlog-proof", report.checks, NOT_CHECKED), report)
+
+
+def _of_statement(found: Verification, report: ProofReport) -> Verification:
+    """Add what the proof of a statement shows."""
     statement = report.statement
-    facts = {
+    found.facts |= {
         "index": report.index,
         "tree_size": report.checkpoint.size if report.checkpoint else None,
         "statement": None
@@ -114,7 +127,28 @@ def _check_tlog_proof(data: bytes, context: Context) -> Verification:
         },
         "cosigned_at_s": report.cosigned_at_s,
     }
-    return Verification("tlog-proof", report.checks, NOT_CHECKED, facts, tree=report.checkpoint, pin=report.pin)
+    found.tree, found.pin = report.checkpoint, report.pin
+    if found.holds and statement is not None:
+        found.assessment = assess_statement(statement, report.cosigned_at_s)
+    return found
+
+
+# --- disclosure of private fields ------------------------------------------------------------------------------------
+
+# An array of four or five, its format, and the start of a statement as a byte string.
+_DISCLOSURE = re.compile(rb"(\x84\x01|\x85\x02)(\x58.|\x59..)\xd2\x84", re.DOTALL)
+_MAX_DISCLOSURE_BYTES = 5 * 1024 * 1024  # a test keeps this equal to that of `contracts.proofs.disclosure`
+
+
+def _check_disclosure(data: bytes, context: Context) -> Verification:
+    from comity.contracts.kernel.plain_view import _json_view
+    from comity.contracts.proofs.disclosure import NOT_CHECKED, check_disclosure
+
+    report = check_disclosure(context.policy, data)
+    fields = {each.name: _json_view(each.value) for each in report.fields} if report.holds else {}
+    summary = "; ".join(f"{name}: {json.dumps(value, ensure_ascii=False)}" for name, value in fields.items())
+    found = Verification("disclosure", report.checks, NOT_CHECKED, {"fields": fields}, summary)
+    return found if report.proof is None else _of_statement(found, report.proof)
 
 
 # --- formats of this project, or of others with a profile of this project's ------------------------------------------
@@ -192,6 +226,7 @@ _MAX_CROSSING_BYTES = 4 * 1024 * 1024
 
 
 def _check_crossing(data: bytes, context: Context) -> Verification:
+    from comity.contracts.proofs._assessment.certificate import assess_certificate
     from comity.contracts.proofs.certificate_check import check_certificate
     from comity.contracts.proofs.certificate_facts import _cited_legs, certificate_facts
 
@@ -203,6 +238,7 @@ def _check_crossing(data: bytes, context: Context) -> Verification:
     not_checked = (*report.not_checked, *cited)
     found = Verification("crossing", report.checks, not_checked, certificate_facts(report), report.summary)
     found.tree, found.pin = report.checkpoint, None if report.quorum is None else report.quorum.pin
+    found.assessment = assess_certificate(report)
     return found
 
 
@@ -283,5 +319,13 @@ KINDS: tuple[FileKind, ...] = (
         _MAX_JOURNEY_BYTES,
         lambda data: data.startswith(_JOURNEY),
         _check_journey,
+    ),
+    FileKind(
+        "disclosure",
+        "a disclosure of private fields",
+        ".disclosure",
+        _MAX_DISCLOSURE_BYTES,
+        lambda data: _DISCLOSURE.match(data) is not None,
+        _check_disclosure,
     ),
 )

@@ -16,6 +16,7 @@ from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn, pars
 from comity.contracts.official_documents.ids import parse_document_id
 from comity.contracts.official_documents.record import OfficialDocument
 from comity.contracts.proofs import crossing_pass
+from comity.contracts.proofs._assessment.proofs import assess_pass, assess_statement, assess_status
 from comity.contracts.proofs.crossing_pass import (
     GOING_BACK,
     MAX_DANGERS,
@@ -39,7 +40,7 @@ from comity.ledger.statement import Statement, parse_statement
 from comity.ledger.tlog.attestation import period_of
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.note import parse_note
-from comity.ledger.tlog.policy import Pin, Policy, QuorumResult, parse_policy
+from comity.ledger.tlog.policy import Policy, QuorumResult, parse_policy
 from comity.ledger.tlog.proof_check import NOT_CHECKED as OF_A_STATEMENT
 from comity.ledger.tlog.proof_check import Verdict
 from comity.ledger.tlog.receipt import (
@@ -100,9 +101,7 @@ def check_transparent(data: bytes, context: Context) -> Verification:
     except Malformed as error:
         without = " (a statement by itself proves nothing: fetch its receipts or its proof)" if _is_bare(data) else ""
         checks.fails("statement", f"{error}{without}")
-    tree, pin = _receipts(checks, transparent, policy)
-    facts = _transparent_facts(transparent)
-    return Verification("transparent-statement", checks.made, RECEIPT_NOT_CHECKED, facts, tree=tree, pin=pin)
+    return _check_receipts("transparent-statement", checks, transparent, policy)
 
 
 def check_receipt(data: bytes, context: Context) -> Verification:
@@ -124,10 +123,7 @@ def check_receipt(data: bytes, context: Context) -> Verification:
         except Malformed as error:
             checks.fails("statement", error)
     transparent = None if receipt is None or statement is None else TransparentStatement(statement, (receipt,))
-    tree, pin = _receipts(checks, transparent, policy)
-    return Verification(
-        "receipt", checks.made, RECEIPT_NOT_CHECKED, _transparent_facts(transparent), tree=tree, pin=pin
-    )
+    return _check_receipts("receipt", checks, transparent, policy)
 
 
 def _describe_statement(statement: Statement) -> str:
@@ -141,14 +137,15 @@ def _is_bare(data: bytes) -> bool:
     return False
 
 
-def _receipts(
-    checks: CheckList, transparent: TransparentStatement | None, policy: Policy | None
-) -> tuple[Checkpoint | None, Pin | None]:
-    """Check the receipts. If retired validators signed them, return their tree and the end of their period."""
+def _check_receipts(
+    kind: str, checks: CheckList, transparent: TransparentStatement | None, policy: Policy | None
+) -> Verification:
+    """Check the receipts. If retired validators signed them, the result has their tree and the end of their period."""
+    found = Verification(kind, checks.made, RECEIPT_NOT_CHECKED, _transparent_facts(transparent))
     if transparent is None or policy is None:
         checks.not_reached("receipts", "a policy and a statement with its receipts")
         checks.not_reached("quorum", "receipts")
-        return None, None
+        return found
     policy, end = period_of(policy, [receipt.kid for receipt in transparent.receipts])
     leaf = leaf_hash(transparent.statement.raw)
     tree = None
@@ -163,7 +160,7 @@ def _receipts(
     except VERIFICATION_ERRORS as error:
         checks.fails("receipts", error)
         checks.not_reached("quorum", "valid receipts")
-        return None, None
+        return found
     signed = [name for name in names if name is not None]
     strangers = names.count(None)
     # Prefer the origin of a known key: a receipt of an unknown key may be for another log.
@@ -173,7 +170,10 @@ def _receipts(
     unknown = f"; {strangers} of unknown keys" if strangers else ""
     checks.holds("receipts", f"by {by}: an entry of {origin}{unknown}")
     _check_quorum(checks, policy, tuple(signed))
-    return tree, end
+    found.tree, found.pin = tree, end
+    if found.holds:
+        found.assessment = assess_statement(transparent.statement, dict.fromkeys(signed, 0))
+    return found
 
 
 def _check_quorum(checks: CheckList, policy: Policy, signed: tuple[str, ...]) -> None:
@@ -246,6 +246,8 @@ def check_status_proof(data: bytes, context: Context) -> Verification:
     found = Verification("status-proof", checks.made, STATUS_NOT_CHECKED, facts)
     if result is not None:
         found.tree, found.pin = result.checkpoint, result.pin
+    if found.holds and proof is not None and result is not None:
+        found.assessment = assess_status(proof, result.timestamps)
     return _with_summary(found, _status_summary(proof, facts) if found.holds else "")
 
 
@@ -418,7 +420,7 @@ def check_pass(data: bytes, context: Context) -> Verification:
         checks.holds("format", f"movement {facts.mrn} on {facts.vehicle}, {facts.exit_post} to {facts.entry_post}")
     except Malformed as error:
         checks.fails("format", error)
-    _pass_signatures(checks, crossing, policy)
+    signers = _pass_signatures(checks, crossing, policy)
     if crossing is None:
         for name in ("time", "movement", "goods"):
             checks.not_reached(name, "a pass")
@@ -428,22 +430,29 @@ def check_pass(data: bytes, context: Context) -> Verification:
     if policy is not None:
         found.tree = Checkpoint(crossing.facts.origin, crossing.facts.size, crossing.facts.root)
         found.pin = period_of(policy, [kid for kid, _ in crossing.signatures])[1]
+    if signers is not None:
+        failed = {check.name for check in checks.made if check.verdict is not Verdict.HOLDS}
+        found.assessment = assess_pass(
+            crossing.facts, signers, is_in_time="time" not in failed, may_pass=failed <= {"time"}
+        )
     return _with_summary(found, _pass_summary(crossing))
 
 
-def _pass_signatures(checks: CheckList, crossing: CrossingPass | None, policy: Policy | None) -> None:
+def _pass_signatures(checks: CheckList, crossing: CrossingPass | None, policy: Policy | None) -> tuple[str, ...] | None:
+    """Return the names of the signers, or None if the signatures are not sufficient."""
     if crossing is None or policy is None:
         checks.not_reached("signatures", "a policy and a pass")
-        return
+        return None
     try:
         names = verify_signatures(crossing, policy)
     except VERIFICATION_ERRORS as error:
         checks.fails("signatures", error)
-        return
+        return None
     facts = crossing.facts
     checks.holds(
         "signatures", f"{policy.quorum}: signed by {', '.join(names)}, from entry {facts.size} of {facts.origin}"
     )
+    return tuple(names)
 
 
 def _check_pass_facts(checks: CheckList, crossing: CrossingPass, context: Context) -> tuple[str, ...]:

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
+from comity.contracts.proofs._assessment.result import NOT_AUTHENTIC, Assessment
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.policy import Pin
 from comity.ledger.tlog.proof_check import Check, Verdict
@@ -41,7 +42,9 @@ class Context:
 
 @dataclass(slots=True)
 class Verification:
-    """The result of verifying one file. `holds` is the overall verdict.
+    """The result of verifying one file.
+
+    `holds` says that every check passed, and not that the news is good. `assessment` says that.
 
     Attributes:
         kind: The detected kind of file, such as `tlog-proof`, `pass` or `crossing`; `unknown` if none was recognised.
@@ -51,6 +54,7 @@ class Verification:
         summary: The content in one sentence; may be empty.
         tree: The checkpoint that the file's signers signed, if known.
         pin: The end of the signers' period, if their keys are retired.
+        assessment: Whether the file is authentic, in order and current.
     """
 
     kind: str
@@ -60,6 +64,7 @@ class Verification:
     summary: str = ""
     tree: Checkpoint | None = None
     pin: Pin | None = None
+    assessment: Assessment = NOT_AUTHENTIC
 
     @property
     def holds(self) -> bool:

@@ -29,6 +29,8 @@ from comity.contracts.escort.timeline import (
 from comity.contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
 from comity.contracts.kernel.notes import Note
 from comity.contracts.official_documents.record import OfficialDocument
+from comity.contracts.proofs._assessment import table
+from comity.contracts.proofs._assessment.result import Severity
 from comity.contracts.proofs.crossing_history import (
     ESCORT,
     IRREVERSIBLE_EVENTS,
@@ -88,6 +90,11 @@ def tables_js() -> str:
         "EXTENSION": [each.name for each in fields(MovementExtension)],
         "DOCUMENT": [each.name for each in fields(OfficialDocument)],
         "EVENTS": EVENTS,
+        "SEVERITIES": list(Severity),
+        "TOPICS": {name: topic._asdict() for name, topic in table.TOPICS.items()},
+        "UNKNOWN_VALUE": table.UNKNOWN_VALUE,
+        "FLAGS": table.FLAGS,
+        "DECISIONS": table.DECISIONS,
     }
     exports = (f"export const {name} = {json.dumps(value, indent=2)};\n" for name, value in tables.items())
     return _HEAD + "\n" + "\n".join(exports)

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity.contracts.kernel.plain_view import _json_view
 from comity.ledger import cbor
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError, Misuse, Untrue
@@ -366,15 +367,7 @@ def _statement(path: Path) -> Statement:
         stop(f"{path}: {error}", EXIT_USAGE)
 
 
-def json_view(value: Any) -> Any:
-    """Convert a value for JSON output. Bytes become {"hex": ...}, which `comity sign` can read back."""
-    if isinstance(value, bytes):
-        return {"hex": value.hex()}
-    if isinstance(value, dict):
-        return {str(name): json_view(member) for name, member in value.items()}
-    if isinstance(value, list | tuple):
-        return [json_view(member) for member in value]
-    return value
+json_view = _json_view  # released here
 
 
 def _fields_as_json(openings: tuple[Opening, ...]) -> dict[str, Any]:

@@ -18,6 +18,7 @@ import click
 from comity.ledger.safe_text import escape_controls
 from comity.ledger.tlog.policy import Pin, is_trust_file
 from comity.nodes.cli.offline import (
+    MAX_SMALL_FILE_BYTES,
     STATEMENT_SUFFIX,
     read_policy,
     read_scanned,
@@ -31,6 +32,9 @@ if TYPE_CHECKING:
     from comity.contracts.proofs.file_verifier import FileKind, Verification
     from comity.ledger.tlog.checkpoint import Checkpoint
     from comity.ledger.tlog.proof_check import Check
+
+_START_BYTES = 64
+_COLOURS = {True: "green", False: "red", None: "yellow"}
 
 
 @click.command()
@@ -54,23 +58,38 @@ if TYPE_CHECKING:
     metavar="URL|FOLDER",
     help="A gateway or an archive. If retired keys signed a FILE, check that it belongs to this ledger's history.",
 )
-@click.option("--json", "as_json", is_flag=True, help="Print the checks as JSON.")
+@click.option(
+    "--require",
+    "required",
+    multiple=True,
+    type=click.Choice(("in-order", "current")),
+    help="Exit with 1 unless this answer is yes too. May be repeated. current needs --against.",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the answers and the checks as JSON.")
 def verify(
     files: tuple[Path, ...],
     policy_path: Path | tuple[Path, ...],
     statement_path: Path | None,
     as_json: bool,
     against: str | None = None,
+    required: tuple[str, ...] = (),
 ) -> None:
-    """Verify proofs, receipts, passes, crossing certificates, journey files and evidence offline.
+    """Say whether files are authentic, in order and current.
 
-    The kind of each FILE is detected. The command prints each check, its result, and what such a file cannot prove.
-    Exit status: 0 every check of every FILE passes, 1 a check fails, 2 usage error, 3 a file cannot be read.
+    A FILE may be a crossing certificate, journey, proof, receipt, pass, disclosure or evidence. The command prints what
+    it is about, the three answers, each check, and what such a file cannot prove. Only --against uses a network.
+
+    An authentic file can record a loss, and still exits with 0. To stop on bad news, add --require in-order.
+
+    Exit status: 0 every check of every FILE passes, 1 a check fails or a --require is not met, 2 usage error, 3 a file
+    or the source cannot be read.
     """
     from comity.contracts.proofs.file_verifier import Context, kind_of, verify_file
 
     if statement_path is not None and len(files) > 1:
         stop("--statement can be used with only one FILE", EXIT_USAGE)
+    if "current" in required and against is None:
+        stop("--require current needs --against: only a gateway or an archive knows of later changes", EXIT_USAGE)
     policy, *others = map(read_policy, (policy_path,) if isinstance(policy_path, Path) else policy_path)
     if against is not None and not is_trust_file(policy):
         stop(
@@ -93,18 +112,20 @@ def verify(
         statement = _statement(file, kind, statement_path)
         context = Context(policy, at_s, statement, is_prefix=is_prefix, other_policies=tuple(others))
         found.append((file, verify_file(data, file.name, context)))
-    report(found, as_json)
+    report(found, as_json, required)
 
 
 def _read(file: Path) -> bytes:
-    """Read a file to verify. Only a journey may be larger than one certificate."""
-    from comity.contracts.proofs._journey.file import MAX_JOURNEY_BYTES, START
+    """Read a file to verify. A few kinds may be larger than the usual limit, and their first bytes tell which."""
+    from comity.contracts.proofs.file_verifier import KINDS
 
     with suppress(OSError):  # `read_scanned` reports it
         if file.is_file():
             with file.open("rb") as opened:
-                if opened.read(len(START)) == START:
-                    return read_small_file(file, MAX_JOURNEY_BYTES)
+                start = opened.read(_START_BYTES)
+            for kind in KINDS:
+                if kind.max_bytes > MAX_SMALL_FILE_BYTES and kind.sniff(start):
+                    return read_small_file(file, kind.max_bytes)
     return read_scanned(file)
 
 
@@ -124,8 +145,8 @@ def _is_prefix(location: str, tree: Checkpoint, pin: Pin) -> bool:
         return is_prefix(source, size, tree, pin)
 
 
-def report(found: list[tuple[Path, Verification]], as_json: bool) -> None:
-    """Print the verification results, and exit with 0 if all files are valid, otherwise with 1."""
+def report(found: list[tuple[Path, Verification]], as_json: bool, required: tuple[str, ...] = ()) -> None:
+    """Print the verification results. Exit with 0 if all checks pass and each `required` answer is yes, else with 1."""
     from comity.contracts.proofs.file_verifier import all_not_checked
 
     not_checked = all_not_checked([each for _, each in found])
@@ -134,20 +155,42 @@ def report(found: list[tuple[Path, Verification]], as_json: bool) -> None:
         click.echo(json.dumps({"proofs": proofs, "not_checked": not_checked}, indent=2))
     else:
         for file, each in found:
-            click.echo(f"{file}: {each.kind}: {'holds' if each.holds else 'DOES NOT HOLD'}")
-            for check in each.checks:
-                click.echo(
-                    f"  {check.number} {check.name:<10} {check.verdict.value:<11} {escape_controls(check.detail)}"
-                )
-            if each.summary:
-                click.echo(f"  {escape_controls(each.summary)}")
+            _print(file, each)
         click.echo("not checked:" if not_checked else "not checked: the file is not in any known format")
         for line in not_checked:
             click.echo(f"  {escape_controls(line)}")
         failed = [check for _, each in found for check in each.checks if _lacks_signers(check)]
         if failed and not any("comity trust update" in check.detail for check in failed):
             click.echo(stale_policy_hint("the policy file"), err=True)
-    raise SystemExit(EXIT_OK if all(each.holds for _, each in found) else EXIT_FAILED)
+    unmet = [
+        (file, name)
+        for file, each in found
+        for name, answer in (("in-order", each.assessment.in_order), ("current", each.assessment.current))
+        if name in required and answer != "yes"
+    ]
+    for file, name in unmet:
+        click.echo(f"{file}: --require {name} is not met", err=True)
+    raise SystemExit(EXIT_OK if all(each.holds for _, each in found) and not unmet else EXIT_FAILED)
+
+
+def _print(file: Path, found: Verification) -> None:
+    from comity.api._assessment_text import answers, lead
+
+    click.echo(f"{escape_controls(str(file))}: {found.kind}")
+    for line in lead(found.assessment):
+        click.echo(f"  {escape_controls(line)}")
+    click.echo()
+    for answer in answers(found.assessment):
+        text = click.style(escape_controls(answer.text), fg=_COLOURS[answer.is_good], bold=True)
+        click.echo(f"  {f'{answer.question}:':<10} {text}")
+        for line in answer.details:
+            click.echo(f"    - {escape_controls(line)}")
+    click.echo("\n  checks:")
+    for check in found.checks:
+        click.echo(f"  {check.number} {check.name:<10} {check.verdict.value:<11} {escape_controls(check.detail)}")
+    if found.summary:
+        click.echo(f"  {escape_controls(found.summary)}")
+    click.echo()
 
 
 def _lacks_signers(check: Check) -> bool:
@@ -184,11 +227,14 @@ def _sibling_statement(file: Path) -> Path:
 
 
 def _as_json(file: Path, found: Verification) -> dict[str, Any]:
+    from comity.api._assessment_text import assessment_json
+
     return {
         "file": str(file),
         "kind": found.kind,
         "holds": found.holds,
         "summary": found.summary,
+        "assessment": assessment_json(found.assessment),
         **found.facts,
         "checks": [
             {"number": check.number, "name": check.name, "verdict": check.verdict.value, "detail": check.detail}

@@ -1,0 +1,72 @@
+"""Assesses the files that prove less than a certificate: one statement, one record, a pass, or evidence."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from typing import TYPE_CHECKING
+
+from comity.contracts.proofs._assessment.result import Assessment, Remark, worst_first
+from comity.contracts.proofs._assessment.table import DECISIONS, classified
+
+if TYPE_CHECKING:
+    from comity.contracts.proofs.crossing_pass import PassFacts
+    from comity.ledger.state.status_proof import StatusProof
+    from comity.ledger.statement import Statement
+
+
+def assess_statement(statement: Statement, signed_at_s: Mapping[str, int]) -> Assessment:
+    """Assess the proof of one statement. `signed_at_s` has each signer, with 0 if its signature has no time."""
+    found = classified("not_shown", "others", statement.sub)
+    if statement.kind in DECISIONS:
+        found += classified(*DECISIONS[statement.kind], statement.sub)
+    times_s = [at_s for at_s in signed_at_s.values() if at_s]
+    return Assessment(True, worst_first(found), 1000 * min(times_s) if times_s else None, tuple(signed_at_s))
+
+
+def assess_status(proof: StatusProof, signers: Iterable[str]) -> Assessment:
+    return Assessment(True, worst_first(_of_record(proof)), proof.block.time_ms, tuple(signers))
+
+
+def _of_record(proof: StatusProof) -> Iterator[Remark]:
+    # Imported here, because the proof of a statement needs no contract.
+    from comity.contracts.declaration.record import decode_declaration
+    from comity.contracts.escort.record import decode_movement
+    from comity.contracts.official_documents.record import OfficialDocument
+    from comity.contracts.proofs._assessment import remarks
+    from comity.contracts.registry.record import decode_participant
+
+    (contract, _, name), time_ms = proof.key.partition("/"), proof.block.time_ms
+    if proof.value is None:
+        yield from classified("file", "no_record", name)
+    elif contract == "escort":
+        movement = decode_movement(proof.value)
+        yield from remarks.of_movement(movement)
+        yield from (each for ucr in movement.came_with() for each in remarks.not_shown("declaration", ucr))
+        yield from remarks.not_shown("documents")
+    elif contract == "declaration":
+        yield from (*remarks.of_declaration(decode_declaration(proof.value)), *remarks.not_shown("movements", name))
+    elif contract == "document":
+        document = OfficialDocument.decode(proof.value)
+        yield from classified("document", document.standing(time_ms), name)
+        yield from remarks.of_inspection(document)
+    elif contract == "registry":
+        if not any(key.usable(time_ms) for key in decode_participant(proof.value).keys):
+            yield from classified("file", "no_key", name)
+    else:
+        yield from remarks.not_shown("others", proof.key)
+
+
+def assess_pass(facts: PassFacts, signers: Iterable[str], *, is_in_time: bool, may_pass: bool) -> Assessment:
+    """Assess a pass. `may_pass` is False if its own facts, or what the gate saw, forbid opening the barrier."""
+    found = [] if may_pass else classified("file", "may_not_pass")
+    found += classified("movement", facts.state)
+    for each in facts.declarations:
+        found += classified("declaration", each.status, each.ucr) + classified(
+            "recognition", each.recognition, each.ucr
+        )
+    found += classified("not_shown", "others", facts.mrn)
+    return Assessment(True, worst_first(found), 1000 * facts.as_of_s, tuple(signers), expired=not is_in_time)
+
+
+def assess_evidence(accused: Iterable[str]) -> Assessment:
+    return Assessment(True, tuple(classified("file", "evidence", ", ".join(accused))))

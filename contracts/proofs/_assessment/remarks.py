@@ -1,0 +1,149 @@
+"""Reads the remarks from proven records.
+
+A holder can leave statements and further records out of a certificate, but cannot alter a record. So good news comes
+only from records, and each record that is absent gives a remark that it is not shown.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any
+
+from comity.contracts.declaration.record import Declaration
+from comity.contracts.escort._account import account_of
+from comity.contracts.escort.record import Movement
+from comity.contracts.escort.timeline import JOURNEY, MISREAD, Timeline
+from comity.contracts.kernel.notes import MAX_NOTES_KEPT, Note
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents import record as documents
+from comity.contracts.official_documents.indexes import presented_for_movement
+from comity.contracts.official_documents.record import OfficialDocument, current_document, load_document
+from comity.contracts.official_documents.write_offs import movement_documents
+from comity.contracts.proofs._assessment.result import Remark
+from comity.contracts.proofs._assessment.table import DECISIONS, FLAGS, TOPICS, classified
+from comity.contracts.proofs._recorded_history import States, document_row_keys
+from comity.ledger.statement import Statement
+
+# The contract checked that a document was in force at the crossing. It has merely run out or been renewed since.
+_LATER_STANDINGS = (documents.EXPIRED, documents.AWAITING_RECOGNITION)
+
+
+def not_shown(what: str, subject: str = "") -> list[Remark]:
+    return classified("not_shown", what, subject)
+
+
+def of_movement(record: Movement) -> list[Remark]:
+    """Return the remarks on a movement's own record, of any version."""
+    timeline, extension = record.timeline, record.extension
+    steps, findings = (timeline.steps, timeline.findings) if timeline else ((), ())
+    undone = {step.statement for step in steps if step.void}
+    found = classified("movement", record.state)
+    if timeline is not None:
+        found += _of_timeline(record, timeline)
+    else:
+        for text in (*record.differences, *record.findings):
+            found += classified("finding", "reported", seen=text)
+    for each in record.incidents:
+        found += classified("incident", each.code, each.seal or "", resolved=each.statement in undone)
+    for _, result, _, _, statement in extension.controls:
+        if result and all(finding.statement != statement for finding in findings):
+            found += classified("control", result)
+    for seal in record.seals:
+        if not any(each.stands and each.subject == seal.id for each in found):
+            found += classified("seal", seal.state, seal.id)
+    # A timeline that was derived from a record of `escort` 3 or earlier does not know who planned the movement.
+    if not steps or not steps[0].by:
+        found += not_shown("history")
+    counted = record.incident_count + extension.control_count + (timeline.finding_count if timeline else 0)
+    if counted > len(record.incidents) + len(extension.controls) + len(findings):
+        found += not_shown("entries")
+    return found
+
+
+def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
+    for breach in timeline.breaches:
+        yield from classified("breach", breach.kind, breach.subject)
+    for each in timeline.findings:
+        is_cured = bool(each.verdict) and each.kind in TOPICS["finding"].curable
+        yield from classified(
+            "finding",
+            each.kind,
+            each.subject,
+            resolved=is_cured or each.verdict == MISREAD,
+            expected=each.expected,
+            seen=each.seen,
+            answer=each.verdict or "open",
+        )
+    for entry in account_of(record):
+        yield from classified("goods", entry.status, entry.ucr, seen=entry.mass_g)
+    yield from _of_states(record.state, timeline)
+    for ruling in timeline.rulings:
+        yield from classified("ruling", ruling.result)
+    for amendment in timeline.amendments:
+        for name, _, _ in amendment.changes:
+            yield from classified("amendment", name)
+    yield from _of_notes(timeline.notes)
+
+
+def _of_states(state: str, timeline: Timeline) -> Iterator[Remark]:
+    """Yield the adverse states that a movement is in or has been in. A discharge also ends a trip that went wrong."""
+    flags = timeline.flags if timeline.phase in JOURNEY else ()
+    present = [state, *filter(None, (FLAGS.get(flag, flag) for flag in flags))]
+    for each in (*present, *(step.state for step in timeline.steps if not step.void)):
+        is_over = each in TOPICS["movement"].curable and each not in present
+        yield from (remark for remark in classified("movement", each, resolved=is_over) if remark.severity.is_adverse)
+
+
+def _of_notes(notes: tuple[Note, ...], subject: str = "") -> Iterator[Remark]:
+    for note in notes:
+        if value := "pending" if note.status == "pending" else note.result:
+            yield from classified("note", value, subject)
+    if len(notes) >= MAX_NOTES_KEPT:
+        yield from not_shown("entries", subject)
+
+
+def of_declaration(record: Declaration) -> list[Remark]:
+    status = classified("declaration", record.status, record.ucr)
+    return [
+        *status,
+        *classified("recognition", record.recognition.state, record.ucr),
+        *_of_notes(record.notes, record.ucr),
+    ]
+
+
+def of_documents(record: Movement, states: States) -> Iterator[Remark]:
+    """Yield the remarks on the documents that a movement used, and on inspections that no finding has taken up."""
+    mrn, working = record.plan.mrn, WorkingSet(states)
+    if not all(key in states for key in document_row_keys(mrn)):
+        yield from not_shown("documents")
+    for use in movement_documents(working, mrn):
+        document = current_document(working, use.document)
+        if document is None:
+            yield from not_shown("document", use.document)
+        elif document.standing() not in _LATER_STANDINGS:
+            yield from classified("document", document.standing(), document.subject)
+    taken_up = {each.subject for each in record.timeline.findings} if record.timeline else set()
+    for name in presented_for_movement(working, mrn):
+        document = load_document(working, name)
+        if document is None:
+            yield from not_shown("document", name)
+        elif name not in taken_up and document.state not in (documents.WITHDRAWN, documents.REPLACED):
+            yield from of_inspection(document)
+
+
+def of_inspection(document: OfficialDocument) -> list[Remark]:
+    inspection = document.details().get("inspection")
+    return classified("inspection", inspection["result"], document.subject) if inspection else []
+
+
+def of_statements(statements: Iterable[Statement], subject: str, *, with_incidents: bool = False) -> Iterator[Remark]:
+    """Yield the bad news in the statements about a subject whose record, or whose timeline, the file lacks."""
+    last: dict[str, str] = {}
+    for statement in (each for each in statements if each.sub == subject):
+        if statement.kind in DECISIONS:
+            topic, last[topic] = DECISIONS[statement.kind]
+        elif with_incidents and statement.kind == "escort.incident":
+            payload: Mapping[Any, Any] = statement.payload
+            yield from classified("incident", payload["code"], payload.get("seal", ""))
+    for topic, value in last.items():
+        yield from classified(topic, value, "" if topic == "movement" else subject)

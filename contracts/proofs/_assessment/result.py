@@ -1,0 +1,170 @@
+"""The types of an assessment. They import no contract, so that a single proof is verified quickly."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from enum import StrEnum
+
+
+class Severity(StrEnum):
+    """How much a remark matters, worst first. The first three are adverse."""
+
+    CRITICAL = "critical"  # goods are lost or are not those on record, or they crossed against the rules
+    MAJOR = "major"  # a decision or a seal no longer stands, or the goods did not cross
+    MINOR = "minor"  # the trip was disturbed
+    PENDING = "pending"  # something has not ended, or is not decided yet
+    NOT_SHOWN = "not_shown"  # the file does not prove a part of the record, which may be adverse
+    NOTICE = "notice"  # lawful, but worth knowing
+
+    @property
+    def is_adverse(self) -> bool:
+        return self in (Severity.CRITICAL, Severity.MAJOR, Severity.MINOR)
+
+
+class InOrder(StrEnum):
+    """The answer to "is it in order?". Only `YES` says that nothing adverse stands on the record."""
+
+    YES = "yes"
+    NO = "no"
+    NOT_YET = "not_yet"
+    NOT_SHOWN = "not_shown"
+    UNKNOWN = "unknown"  # the file is not authentic
+
+
+class Current(StrEnum):
+    """The answer to "is it current?"."""
+
+    YES = "yes"  # a source proved that the file's records have not changed
+    NO = "no"  # a source proved that they have
+    EXPIRED = "expired"  # a pass outside its validity
+    NOT_ASKED = "not_asked"
+    UNKNOWN = "unknown"  # the file is not authentic
+
+
+@dataclass(frozen=True, slots=True)
+class Remark:
+    """One fact on record that a reader must know, or one thing that the file does not show.
+
+    Attributes:
+        topic: What it is about, such as `finding`, `incident` or `recognition`.
+        value: What the record says, such as `mass`, `seal_broken` or `withdrawn`.
+        severity: How much it matters.
+        subject: The declaration, document, seal or container, if it is about one.
+        resolved: True if the record shows that it was a mistake, or that it is no longer so.
+        expected: What was on record before a difference. An integer is a mass in grams.
+        seen: What was found instead. An integer is a mass in grams.
+        answer: An officer's answer to a finding: `open`, `confirmed` or `misread`.
+        leg: The number of its leg in a journey file, from 1.
+    """
+
+    topic: str
+    value: str
+    severity: Severity
+    subject: str = ""
+    resolved: bool = False
+    expected: int | str | None = None
+    seen: int | str | None = None
+    answer: str = ""
+    leg: int | None = None
+
+    @property
+    def stands(self) -> bool:
+        """True if it is adverse and not resolved."""
+        return self.severity.is_adverse and not self.resolved
+
+
+@dataclass(frozen=True, slots=True)
+class Goods:
+    """The goods of one declaration on a truck. `items` names the first few, and is empty without its record."""
+
+    ucr: str
+    mass_g: int | None
+    items: tuple[str, ...] = ()
+    more_items: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class Place:
+    """A border post, with its names by language and its country's minutes ahead of UTC, as at the ledger's founding."""
+
+    code: str
+    names: Mapping[str, str] = field(default_factory=dict)
+    utc_offset_min: int | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Overview:
+    """What a person first asks about a crossing. `crossed_ms` is None if the goods were never handed over."""
+
+    mrn: str
+    vehicle: str
+    carrier: str
+    goods: tuple[Goods, ...]
+    exit_post: Place
+    entry_post: Place
+    crossed_ms: int | None
+
+
+@dataclass(frozen=True, slots=True)
+class Comparison:
+    """What a gateway or an archive proved about a file: as of when, and which of its records have changed."""
+
+    source: str
+    as_of_ms: int
+    changed: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Assessment:
+    """Whether a file is authentic, in order and current. If it is not authentic, all other fields are empty.
+
+    Attributes:
+        authentic: True if its signatures and proofs are right.
+        remarks: What stands against it, worst first, then what was resolved.
+        as_of_ms: The time of which it speaks, or None if it has no time.
+        signers: The validators that signed it.
+        crossings: An overview of each crossing that it proves.
+        expired: True for a pass outside its validity.
+        comparisons: One for each ledger on which a source was asked; empty unless that was all of the file's ledgers.
+    """
+
+    authentic: bool
+    remarks: tuple[Remark, ...] = ()
+    as_of_ms: int | None = None
+    signers: tuple[str, ...] = ()
+    crossings: tuple[Overview, ...] = ()
+    expired: bool = False
+    comparisons: tuple[Comparison, ...] = ()
+
+    @property
+    def in_order(self) -> InOrder:
+        """The worst that the remarks say."""
+        if not self.authentic:
+            return InOrder.UNKNOWN
+        if any(each.stands for each in self.remarks):
+            return InOrder.NO
+        severities = {each.severity for each in self.remarks}
+        if Severity.PENDING in severities:
+            return InOrder.NOT_YET
+        return InOrder.NOT_SHOWN if Severity.NOT_SHOWN in severities else InOrder.YES
+
+    @property
+    def current(self) -> Current:
+        """Whether the ledger still says the same, which only a source can tell."""
+        if not self.authentic:
+            return Current.UNKNOWN
+        if self.expired:
+            return Current.EXPIRED
+        if not self.comparisons:
+            return Current.NOT_ASKED
+        return Current.NO if any(each.changed for each in self.comparisons) else Current.YES
+
+
+NOT_AUTHENTIC = Assessment(authentic=False)
+
+
+def worst_first(remarks: Iterable[Remark]) -> tuple[Remark, ...]:
+    """Sort remarks and drop repeated ones. Those of one severity keep their order."""
+    ranks = list(Severity)
+    return tuple(sorted(dict.fromkeys(remarks), key=lambda each: (each.resolved, ranks.index(each.severity))))

@@ -1,0 +1,154 @@
+"""Classifies every state, flag, finding, incident and decision that a record can have.
+
+The browser's verifier gets this table from `make generate`. A test fails if a contract has a value that is missing
+here. A value that only a later release knows counts as adverse, so that an old verifier never calls it good.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+from comity.contracts.proofs._assessment.result import Remark, Severity
+
+CRITICAL, MAJOR, MINOR, PENDING, NOT_SHOWN, NOTICE = Severity
+ORDINARY = None  # needs no remark
+UNKNOWN_VALUE = MAJOR
+
+
+class Topic(NamedTuple):
+    """One vocabulary of a record.
+
+    `words` is the prefix of its values in the message catalogue. `curable` are the adverse values that describe a
+    condition, and are resolved when it ends. All others describe an event, and are resolved only if it did not happen.
+    """
+
+    words: str
+    values: Mapping[str, Severity | None]
+    curable: tuple[str, ...] = ()
+
+
+def _values(*rows: tuple[Severity | None, str]) -> dict[str, Severity | None]:
+    return {value: severity for severity, values in rows for value in values.split()}
+
+
+# The rule for crossing is checked again at the handover. If one of these still applied then, there is a breach.
+_CONDITIONS = "unrecognised not_released document in_use liable out_of_place tare unweighed"
+_FINDINGS = _values(
+    (CRITICAL, "mass quantity excess goods_missing container_missing inspection reported"),
+    (MAJOR, "seal_broken seal_missing seal_unknown container_unknown vehicle trailer left"),
+    (MINOR, _CONDITIONS),
+)
+
+TOPICS: Mapping[str, Topic] = {
+    "movement": Topic(
+        "movement.state",
+        _values(
+            (CRITICAL, "aborted unloaded discrepancy recovery"),
+            (MAJOR, "refused returned sent_back"),
+            (MINOR, "held overdue disputed"),
+            (PENDING, "planned loaded sealed started at_border offered handed_over arrived"),
+            (ORDINARY, "discharged"),
+        ),
+        curable=("held", "overdue", "disputed"),
+    ),
+    "finding": Topic("finding", _FINDINGS, curable=tuple(_CONDITIONS.split())),
+    "breach": Topic("finding", dict.fromkeys((*_FINDINGS, "uncontrolled"), CRITICAL)),
+    # While an incident stops the truck, the state `held` is adverse, whatever the incident is.
+    "incident": Topic(
+        "incident",
+        _values(
+            (CRITICAL, "goods_destroyed"),
+            (MAJOR, "01 02 07 seal_broken"),
+            (MINOR, "accident imminent_danger"),
+            (NOTICE, "03 04 05 06 deviation goods_transferred vehicle_changed customs_opened customs_hold"),
+        ),
+    ),
+    "seal": Topic("seal.state", _values((MAJOR, "broken missing"), (ORDINARY, "intact removed replaced opened"))),
+    "goods": Topic(
+        "timeline.account",
+        _values((CRITICAL, "destroyed missing"), (MAJOR, "returned"), (ORDINARY, "planned loaded under_way crossed")),
+    ),
+    # What a ruling or an amendment found is also in the state, the findings and the breaches.
+    "ruling": Topic("remark.ruling", _values((NOTICE, "departing handed_over delivered returned lost"))),
+    "amendment": Topic(
+        "remark.amendment",
+        _values(
+            (NOTICE, "vehicle trailer containers seals unsealed declarations removed_g"),
+            (
+                ORDINARY,
+                "goods_g shares tare_g manifest truck manned limit_s exit_post entry_post route carrier receiver",
+            ),
+        ),
+    ),
+    "inspection": Topic(
+        "remark.inspection", _values((CRITICAL, "differs"), (NOTICE, "inconclusive"), (ORDINARY, "conforms"))
+    ),
+    "control": Topic("value", _values((MAJOR, "findings"), (ORDINARY, "satisfactory"))),
+    "note": Topic("remark.note", _values((MAJOR, "findings"), (PENDING, "pending"), (ORDINARY, "satisfactory"))),
+    "declaration": Topic(
+        "declaration.state",
+        _values(
+            (MAJOR, "rejected refused invalidated"),
+            (PENDING, "lodged registered accepted under_control"),
+            (ORDINARY, "released cleared"),
+        ),
+    ),
+    "recognition": Topic(
+        "recognition.state",
+        _values((MAJOR, "refused suspended withdrawn"), (PENDING, "none"), (ORDINARY, "recognised")),
+    ),
+    "document": Topic(
+        "document.state",
+        _values(
+            (MAJOR, "suspended withdrawn recognition_refused recognition_suspended recognition_withdrawn"),
+            (MINOR, "expired replaced"),
+            (PENDING, "awaiting_recognition not_yet_valid"),
+            (ORDINARY, "in_force"),
+        ),
+    ),
+    "file": Topic("remark.file", _values((CRITICAL, "evidence"), (MAJOR, "no_record no_key may_not_pass"))),
+    "not_shown": Topic(
+        "remark.not_shown",
+        _values((NOT_SHOWN, "record history entries declaration documents document movements others")),
+    ),
+}
+
+# The state shows only the most urgent flag, so each flag of a truck on its way is reported as the state that it stands
+# for. The others have entries of their own: findings, breaches, and the state `recovery`.
+FLAGS: Mapping[str, str | None] = {
+    "held": "held",
+    "vehicle_changed": "held",
+    "late": "overdue",
+    "disputed": "disputed",
+    "finding": None,
+    "breach": None,
+    "recovery": None,
+}
+
+# What a statement shows where the file lacks the record that would. Of each topic, the last statement counts. A holder
+# can leave statements out, so these only ever add bad news to a remark that the record is not shown.
+DECISIONS: Mapping[str, tuple[str, str]] = {
+    "escort.abort": ("movement", "aborted"),
+    "escort.give_up": ("movement", "aborted"),
+    "escort.turn_back": ("movement", "returned"),
+    "escort.send_back": ("movement", "sent_back"),
+    "escort.discrepancy": ("movement", "discrepancy"),
+    "escort.recover": ("movement", "recovery"),
+    "escort.undo": ("movement", "discharged"),
+    "declaration.reject": ("declaration", "rejected"),
+    "declaration.refuse": ("declaration", "refused"),
+    "declaration.invalidate": ("declaration", "invalidated"),
+    "declaration.reopen": ("declaration", "released"),
+    "declaration.refuse_recognition": ("recognition", "refused"),
+    "declaration.suspend_recognition": ("recognition", "suspended"),
+    "declaration.withdraw_recognition": ("recognition", "withdrawn"),
+    "declaration.recognise": ("recognition", "recognised"),
+    "declaration.resume_recognition": ("recognition", "recognised"),
+}
+
+
+def classified(topic: str, value: str, subject: str = "", **details: Any) -> list[Remark]:
+    """Return the remark for a value, or nothing if it is ordinary. `details` are further fields of the remark."""
+    severity = TOPICS[topic].values.get(value, UNKNOWN_VALUE)
+    return [] if severity is None else [Remark(topic, value, severity, subject, **details)]
