@@ -6,6 +6,7 @@
 // files; tests compare the two.
 
 import { accountOf } from "./account.js";
+import { assessCertificate, assessPass, assessStatement, assessStatus, NOT_AUTHENTIC } from "./assessment.js";
 import { concat, decode, equal, hex, Malformed, spellBytes, spellText } from "./cbor.js";
 import { Said, said, term } from "./languages.js";
 import { citedLegs, numberOf } from "./legs.js";
@@ -94,6 +95,7 @@ export class Checks {
   fails = (name, detail) =>
     this.add(name, "fails", detail instanceof Error ? ("why" in detail && detail.why) || detail.message : detail);
   notReached = (name, needs) => this.add(name, "not reached", `needs ${needs}`);
+  failed = () => this.made.filter(({ verdict }) => verdict !== "holds").map(({ name }) => name);
   add(name, verdict, detail) {
     this.made.push({ number: this.made.length + 1, name, verdict, detail });
   }
@@ -190,6 +192,7 @@ export function kindOf(data) {
     new TextDecoder("latin1").decode(data.subarray(0, 8192)).includes("dtypercomity.evidence.v1")
   )
     return "evidence";
+  if (/^(8401|8502)(58..|59....)d284/.test(hex(data.subarray(0, 7)))) return "disclosure";
   if (/^(log|witness|quorum|comity trust) /m.test(text)) return "policy";
   return "unknown";
 }
@@ -208,7 +211,7 @@ export async function verify(data, context) {
     pass,
     crossing,
   }[kind];
-  const report = { kind, checks: checks.made, notChecked: [], summary: "", told: [] };
+  const report = { kind, checks: checks.made, notChecked: [], summary: "", told: [], assessment: NOT_AUTHENTIC };
   if (!check)
     checks.fails(
       "kind",
@@ -274,8 +277,8 @@ async function periodOfKids(policy, kids, report) {
   return period;
 }
 
-// Run the `log` and `quorum` checks. Return the checkpoint, or null if its signatures could not be
-// checked. `dates`: pairs of a time in the file, in seconds, and how far it may be ahead of ledger
+// Run the `log` and `quorum` checks. Return the checkpoint with the times of its cosigners, or
+// null if its signatures could not be checked. `dates`: pairs of a time in the file, in seconds, and how far it may be ahead of ledger
 // time.
 async function logAndQuorum(checks, policy, note, report, needs, dates = []) {
   if (policy === null || note === null) {
@@ -288,7 +291,7 @@ async function logAndQuorum(checks, policy, note, report, needs, dates = []) {
     weighed = await weighDated(policy, note, report, dates);
     const { checkpoint: found } = weighed;
     if (!weighed.log) throw new Untrue(`no log of the policy signed a checkpoint of ${found.origin}`);
-    return [found, said("size", { origin: found.origin, size: found.size })];
+    return [{ ...found, times: weighed.times }, said("size", { origin: found.origin, size: found.size })];
   });
   if (weighed === null) checks.notReached("quorum", "a checkpoint with valid signatures");
   else if (weighed.met)
@@ -369,6 +372,7 @@ async function tlogProof(checks, data, context, report) {
   });
   if (statement !== null)
     report.summary = said("says.event", { event: eventOf(statement.kind), subject: statement.subject });
+  if (!checks.failed().length) report.assessment = assessStatement(statement, checkpoint.times);
   return null;
 }
 
@@ -445,6 +449,7 @@ async function enoughReceipts(checks, statement, receipts, policy, report) {
       said("signed", { quorum: period.quorum, names: enough(period, names) }),
     ]);
   report.summary = said("says.event", { event: eventOf(statement.kind), subject: statement.subject });
+  if (!checks.failed().length) report.assessment = assessStatement(statement, new Map(names.map((name) => [name, 0])));
 }
 
 // Describe the signers. Throw Untrue unless each side has as many as the policy requires.
@@ -543,6 +548,7 @@ async function statusProof(checks, data, context, report) {
     await verifyStateProof(proof.block.state_root, proof.key, proof.value, proof.stateProof);
     return [null, said(proof.value === null ? "state.none" : "state.exact", { key: proof.key })];
   });
+  if (!checks.failed().length) report.assessment = assessStatus(proof, [...weighed.times.keys()]);
   const as_of = time(Math.floor(proof.block.time_ms / 1000));
   if (proof.value === null) report.summary = said("says.nothing", { time: as_of, key: proof.key });
   else if (checks.made.every(({ verdict }) => verdict === "holds")) {
@@ -675,6 +681,7 @@ async function pass(checks, data, context, report) {
       }),
     ];
   });
+  let signedBy = null;
   if (parsed === null || policy === null) checks.notReached("signatures", "a policy and a pass");
   else {
     const period = await periodOfKids(
@@ -682,7 +689,7 @@ async function pass(checks, data, context, report) {
       parsed.signatures.map(({ kid }) => kid),
       report,
     );
-    await checks.make("signatures", async () => {
+    signedBy = await checks.make("signatures", async () => {
       const found = await passSignatures(parsed, period);
       checkRetired(period.end, parsed.facts, report, [[parsed.facts.as_of_s, CLOCK_TOLERANCE_S]]);
       return found;
@@ -729,6 +736,7 @@ async function pass(checks, data, context, report) {
       said("goods", { names: facts.declarations.map(([ucr, , version]) => said("goods.version", { ucr, version })) }),
     ];
   });
+  if (signedBy !== null) report.assessment = assessPass(facts, signedBy, checks.failed());
   if (facts.dangerous?.length === 99) report.notChecked.push(said("not.more_dangers", { count: 99 }));
   const some = (names) => (names.length ? names : said("none"));
   const goods = (facts.dangerous ?? []).map(
@@ -824,19 +832,19 @@ async function crossing(checks, data, context, report) {
       return [null, said(named ? "genesis" : "genesis.replaced", { names })];
     });
   const times = await checks.make("blocks", async () => blockTimes(certificate, checkpoint));
-  if (certificate.states !== null) {
-    await storyOfRecord(checks, certificate, checkpoint, times, report);
-    if (certificate.abridgement !== null) sayAbridged(certificate.abridgement, null, report);
-    sayCited(checks, certificate, report);
-    return;
+  /** @type {any} */
+  let told = null;
+  if (certificate.states !== null) await storyOfRecord(checks, certificate, checkpoint, times, report);
+  else {
+    if (times === null) checks.notReached("story", "a certificate with valid block records");
+    else told = await checks.make("story", async () => storyOf(certificate, times, report));
+    if (certificate.record !== null) await movementRecord(checks, certificate, checkpoint, told, report);
+    else report.notChecked.push(WITHOUT_RECORD, said("not.version"));
+    report.notChecked.push(NOT_IN_THE_RECORD);
   }
-  if (times === null) checks.notReached("story", "a certificate with valid block records");
-  const told = times === null ? null : await checks.make("story", async () => storyOf(certificate, times, report));
-  if (certificate.record !== null) await movementRecord(checks, certificate, checkpoint, told, report);
-  else report.notChecked.push(WITHOUT_RECORD, said("not.version"));
-  report.notChecked.push(NOT_IN_THE_RECORD);
   if (certificate.abridgement !== null) sayAbridged(certificate.abridgement, told?.until ?? null, report);
   sayCited(checks, certificate, report);
+  if (!checks.failed().length) report.assessment = assessCertificate(certificate, [...checkpoint.times.keys()], told);
 }
 
 function sayCited(checks, certificate, report) {
@@ -1104,7 +1112,7 @@ function story(certificate, times, report) {
   };
   const detail = said("story", { state, custody: holder, liable });
   return [
-    { facts, states: order.statesNow(), until },
+    { facts, state: order.state, states: order.statesNow(), until, declarations: plan.get("declarations") },
     partial ? said("story.partial", { index: until, story: detail }) : detail,
   ];
 }

@@ -50,18 +50,40 @@ function contentOf(fields) {
       origin,
       destination,
       gross_mass_g,
-      items: [...goods.map(([hs, , mass_g]) => [hs, mass_g]), ...(listed?.[3] ?? []).map((hs) => [hs, 0])],
+      items: [
+        ...goods.map(([hs, description, mass_g]) => [hs, mass_g, description]),
+        ...(listed?.[3] ?? []).map((hs) => [hs, 0, ""]),
+      ],
       documents: documents.map(([kind, number, sha256]) => ({ kind, number, sha256 })),
     };
   }
   const content = decode(fields[0], MAX_RECORD_BYTES);
   const { origin, destination, gross_mass_g, goods = [], goods_list = new Map() } = Object.fromEntries(content);
-  const national = (goods_list.get("tariff_codes") ?? []).flatMap((each) => each.get("codes"));
   const items = [
-    ...goods.map((item) => [item.get("hs"), item.get("mass_g") ?? 0]),
-    ...[...(goods_list.get("hs") ?? []), ...national].map((hs) => [hs, 0]),
+    ...goods.map((item) => [item.get("hs"), item.get("mass_g") ?? 0, item.get("description") ?? ""]),
+    ...listedCodes(goods_list).map((hs) => [hs, 0, ""]),
   ];
   return { origin, destination, gross_mass_g, items, documents: documentsOf(content) };
+}
+
+// Ten digits if one country has them, else six (contracts/declaration/list_summary.py).
+function listedCodes(summary) {
+  const [countries, common] = [summary.get("tariff_codes"), summary.get("hs") ?? []];
+  if (!countries) return common;
+  const codes = countries.flatMap((each) => each.get("codes")).map((code) => code.split(".")[0]);
+  return sorted([
+    ...codes.map((code) => (code.length === 10 && countries.length === 1 ? code : code.slice(0, HS_DIGITS))),
+    ...common,
+  ]);
+}
+
+// Return the tariff code, net mass and description of each item in a declaration's record.
+export const itemsOf = (value) => contentOf(decode(value, MAX_RECORD_BYTES)[CONTENT]).items;
+
+// Return when the destination side last got custody, or null if it never had it.
+export function crossedAt({ custody, destination }) {
+  const isAbroad = (at) => custody[at]?.authority === destination;
+  return custody.findLast((_, at) => isAbroad(at) && !isAbroad(at - 1))?.happened_ms ?? null;
 }
 
 function declaredGoods(ucr, value) {
@@ -83,8 +105,7 @@ function transportOf(mrn, value, timeline) {
     masses_g.set(ucr, (masses_g.get(ucr) ?? 0) + left_g);
     if (crossed && left_g) crossed_g.set(ucr, (crossed_g.get(ucr) ?? 0) + left_g);
   }
-  const isAbroad = (at) => timeline.custody[at]?.authority === timeline.destination;
-  const crossed_ms = timeline.custody.findLast((_, at) => isAbroad(at) && !isAbroad(at - 1))?.happened_ms ?? null;
+  const crossed_ms = crossedAt(timeline);
   return {
     mrn,
     masses_g,

@@ -1,6 +1,8 @@
 // The verification page: reads files and shows reports. All output is inserted as text, never as
 // markup.
 
+import { NOT_AUTHENTIC } from "./assessment.js";
+import { answers, lead } from "./assessment_text.js";
 import { equal, hex, messageOf } from "./cbor.js";
 import { isTypedInRussian, kindOf, verify } from "./checks.js";
 import { MAX_JOURNEY_BYTES, verifyJourney } from "./journey.js";
@@ -90,6 +92,7 @@ function showPolicy() {
   element("other-ledgers").replaceChildren(
     ...otherLedgers.map(({ text }) => make("p", "", t("journey.trust", { text }))),
   );
+  element("policy-source").hidden = policy !== null;
   element("keep").hidden = policy === null;
   element("remember").checked = localStorage.getItem(POLICY_KEY) !== null;
 }
@@ -152,8 +155,9 @@ async function take(files) {
 
 async function takeRead(read) {
   const of = (...kinds) => read.filter(({ bytes }) => kinds.includes(kindOf(bytes)));
-  const others = read.filter((each) => !of("policy", "evidence").includes(each));
-  for (const { name } of of("evidence")) trouble(`${name}: ${words(language).evidence}`);
+  const others = read.filter((each) => !of("policy", "evidence", "disclosure").includes(each));
+  // Only the command verifies these.
+  for (const { name, bytes } of of("evidence", "disclosure")) trouble(`${name}: ${words(language)[kindOf(bytes)]}`);
   for (const { name, bytes } of of("policy")) {
     // The person presenting a file could add a forged policy. Never accept a policy together with a
     // file to verify, and never replace the current policy implicitly.
@@ -237,12 +241,17 @@ async function report(name, bytes, statement) {
 // Render a report in the current language. Open reports are rendered again when it changes.
 function written(shown, name, found, matches) {
   const own = words(language);
-  shown.className = `report ${found.holds ? "holds" : "fails"}`;
-  shown.replaceChildren(
-    make("h2", found.holds ? "holds" : "fails", found.holds ? own.holds : own.fails),
-    make("p", "file", `${name}: ${KINDS[found.kind] ? t(KINDS[found.kind]) : found.kind}`),
-  );
-  if (found.summary) shown.append(make("p", "summary", found.summary.in(language)));
+  const assessment = found.assessment ?? NOT_AUTHENTIC;
+  // At a gate, the only question is whether the truck may pass now.
+  const isPass = found.kind === "pass";
+  const isGood = found.holds && (isPass || (assessment.in_order === "yes" && assessment.current !== "no"));
+  const isBad = !found.holds || [assessment.in_order, assessment.current].includes("no");
+  shown.className = `report ${isGood ? "holds" : isBad ? "fails" : "undecided"}`;
+  shown.replaceChildren(make("h2", "file", `${name}: ${KINDS[found.kind] ? t(KINDS[found.kind]) : found.kind}`));
+  if (isPass) shown.append(make("p", `gate ${isGood ? "holds" : "fails"}`, isGood ? own.mayPass : own.mayNotPass));
+  // A certificate's overview says more than its summary.
+  if (found.summary && !assessment.crossings.length) shown.append(make("p", "summary", found.summary.in(language)));
+  shown.append(...lead(assessment, language).map((line) => make("p", "lead", line)), answerList(assessment));
   if (matches !== null)
     shown.append(make("p", matches ? "holds" : "fails", matches ? own.codeMatches : own.codeDiffers));
   const checks = make("ol", "checks");
@@ -261,7 +270,11 @@ function written(shown, name, found, matches) {
     );
     checks.append(line);
   }
-  shown.append(checks);
+  const folded = make("details");
+  folded.open = !found.holds;
+  folded.append(make("summary", "", own.checks), checks);
+  if (found.summary && assessment.crossings.length) folded.append(make("p", "summary", found.summary.in(language)));
+  shown.append(folded);
   if (found.account?.length)
     shown.append(
       list(
@@ -289,9 +302,20 @@ function written(shown, name, found, matches) {
       list(
         own.notChecked,
         found.notChecked.map((each) => each.in(language)),
-        true,
+        isPass,
       ),
     );
+}
+
+function answerList(assessment) {
+  const shown = make("dl", "answers");
+  for (const { question, text, is_good, details } of answers(assessment, language)) {
+    const answer = make("dd");
+    answer.append(make("strong", is_good === null ? "undecided" : is_good ? "holds" : "fails", text));
+    if (details.length) answer.appendChild(make("ul")).append(...details.map((line) => make("li", "", line)));
+    shown.append(make("dt", "", question), answer);
+  }
+  return shown;
 }
 
 // Explain a finding in the reader's language. Byte-level details are for developers and stay in

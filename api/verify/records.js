@@ -91,6 +91,7 @@ export function parseGenesis(raw) {
   return {
     origin: genesis.get("origin"),
     authorities,
+    parameters: genesis.get("parameters"),
     escortVersion: (contracts instanceof Map && contracts.get("escort")) || 1,
   };
 }

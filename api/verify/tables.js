@@ -899,3 +899,393 @@ export const EVENTS = {
   "declaration.note": "Note added to the declaration",
   "escort.note": "Note added"
 };
+
+export const MAX_NOTES_KEPT = 64;
+
+export const DEFAULT_PARAMETERS = {
+  "corridor": "none",
+  "posts": "CNBKT KZ/BAKHTY",
+  "zones": "CN+0800 KZ+0500"
+};
+
+export const PILOT_POSTS = [
+  {
+    "code": "CNBKT",
+    "names": {
+      "en": "Baketu",
+      "kk": "\u041f\u043e\u043a\u0438\u0442\u0443",
+      "ru": "\u041f\u043e\u043a\u0438\u0442\u0443",
+      "zh": "\u5df4\u514b\u56fe\u53e3\u5cb8"
+    }
+  },
+  {
+    "code": "KZ/BAKHTY",
+    "names": {
+      "en": "Bakhty",
+      "kk": "\u0411\u0430\u049b\u0442\u044b",
+      "ru": "\u0411\u0430\u0445\u0442\u044b",
+      "zh": "\u5df4\u514b\u7279\u53e3\u5cb8"
+    }
+  }
+];
+
+export const SEVERITIES = [
+  "critical",
+  "major",
+  "minor",
+  "pending",
+  "not_shown",
+  "notice"
+];
+
+export const TOPICS = {
+  "movement": {
+    "words": "movement.state",
+    "values": {
+      "aborted": "critical",
+      "unloaded": "critical",
+      "discrepancy": "critical",
+      "recovery": "critical",
+      "refused": "major",
+      "returned": "major",
+      "sent_back": "major",
+      "held": "minor",
+      "overdue": "minor",
+      "disputed": "minor",
+      "planned": "pending",
+      "loaded": "pending",
+      "sealed": "pending",
+      "started": "pending",
+      "at_border": "pending",
+      "offered": "pending",
+      "handed_over": "pending",
+      "arrived": "pending",
+      "discharged": null
+    },
+    "curable": [
+      "held",
+      "overdue",
+      "disputed"
+    ]
+  },
+  "finding": {
+    "words": "finding",
+    "values": {
+      "mass": "critical",
+      "quantity": "critical",
+      "excess": "critical",
+      "goods_missing": "critical",
+      "container_missing": "critical",
+      "inspection": "critical",
+      "reported": "critical",
+      "seal_broken": "major",
+      "seal_missing": "major",
+      "seal_unknown": "major",
+      "container_unknown": "major",
+      "vehicle": "major",
+      "trailer": "major",
+      "left": "major",
+      "unrecognised": "minor",
+      "not_released": "minor",
+      "document": "minor",
+      "in_use": "minor",
+      "liable": "minor",
+      "out_of_place": "minor",
+      "tare": "minor",
+      "unweighed": "minor"
+    },
+    "curable": [
+      "unrecognised",
+      "not_released",
+      "document",
+      "in_use",
+      "liable",
+      "out_of_place",
+      "tare",
+      "unweighed"
+    ]
+  },
+  "breach": {
+    "words": "finding",
+    "values": {
+      "mass": "critical",
+      "quantity": "critical",
+      "excess": "critical",
+      "goods_missing": "critical",
+      "container_missing": "critical",
+      "inspection": "critical",
+      "reported": "critical",
+      "seal_broken": "critical",
+      "seal_missing": "critical",
+      "seal_unknown": "critical",
+      "container_unknown": "critical",
+      "vehicle": "critical",
+      "trailer": "critical",
+      "left": "critical",
+      "unrecognised": "critical",
+      "not_released": "critical",
+      "document": "critical",
+      "in_use": "critical",
+      "liable": "critical",
+      "out_of_place": "critical",
+      "tare": "critical",
+      "unweighed": "critical",
+      "uncontrolled": "critical"
+    },
+    "curable": []
+  },
+  "incident": {
+    "words": "incident",
+    "values": {
+      "goods_destroyed": "critical",
+      "01": "major",
+      "02": "major",
+      "07": "major",
+      "seal_broken": "major",
+      "accident": "minor",
+      "imminent_danger": "minor",
+      "03": "notice",
+      "04": "notice",
+      "05": "notice",
+      "06": "notice",
+      "deviation": "notice",
+      "goods_transferred": "notice",
+      "vehicle_changed": "notice",
+      "customs_opened": "notice",
+      "customs_hold": "notice"
+    },
+    "curable": []
+  },
+  "seal": {
+    "words": "seal.state",
+    "values": {
+      "broken": "major",
+      "missing": "major",
+      "intact": null,
+      "removed": null,
+      "replaced": null,
+      "opened": null
+    },
+    "curable": []
+  },
+  "goods": {
+    "words": "timeline.account",
+    "values": {
+      "destroyed": "critical",
+      "missing": "critical",
+      "returned": "major",
+      "planned": null,
+      "loaded": null,
+      "under_way": null,
+      "crossed": null
+    },
+    "curable": []
+  },
+  "ruling": {
+    "words": "remark.ruling",
+    "values": {
+      "departing": "notice",
+      "handed_over": "notice",
+      "delivered": "notice",
+      "returned": "notice",
+      "lost": "notice"
+    },
+    "curable": []
+  },
+  "amendment": {
+    "words": "remark.amendment",
+    "values": {
+      "vehicle": "notice",
+      "trailer": "notice",
+      "containers": "notice",
+      "seals": "notice",
+      "unsealed": "notice",
+      "declarations": "notice",
+      "removed_g": "notice",
+      "goods_g": null,
+      "shares": null,
+      "tare_g": null,
+      "manifest": null,
+      "truck": null,
+      "manned": null,
+      "limit_s": null,
+      "exit_post": null,
+      "entry_post": null,
+      "route": null,
+      "carrier": null,
+      "receiver": null
+    },
+    "curable": []
+  },
+  "inspection": {
+    "words": "remark.inspection",
+    "values": {
+      "differs": "critical",
+      "inconclusive": "notice",
+      "conforms": null
+    },
+    "curable": []
+  },
+  "control": {
+    "words": "value",
+    "values": {
+      "findings": "major",
+      "satisfactory": null
+    },
+    "curable": []
+  },
+  "note": {
+    "words": "remark.note",
+    "values": {
+      "findings": "major",
+      "pending": "pending",
+      "satisfactory": null
+    },
+    "curable": []
+  },
+  "declaration": {
+    "words": "declaration.state",
+    "values": {
+      "rejected": "major",
+      "refused": "major",
+      "invalidated": "major",
+      "lodged": "pending",
+      "registered": "pending",
+      "accepted": "pending",
+      "under_control": "pending",
+      "released": null,
+      "cleared": null
+    },
+    "curable": []
+  },
+  "recognition": {
+    "words": "recognition.state",
+    "values": {
+      "refused": "major",
+      "suspended": "major",
+      "withdrawn": "major",
+      "none": "pending",
+      "recognised": null
+    },
+    "curable": []
+  },
+  "document": {
+    "words": "document.state",
+    "values": {
+      "suspended": "major",
+      "withdrawn": "major",
+      "recognition_refused": "major",
+      "recognition_suspended": "major",
+      "recognition_withdrawn": "major",
+      "expired": "minor",
+      "replaced": "minor",
+      "awaiting_recognition": "pending",
+      "not_yet_valid": "pending",
+      "in_force": null
+    },
+    "curable": []
+  },
+  "file": {
+    "words": "remark.file",
+    "values": {
+      "evidence": "critical",
+      "no_record": "major",
+      "no_key": "major",
+      "may_not_pass": "major"
+    },
+    "curable": []
+  },
+  "not_shown": {
+    "words": "remark.not_shown",
+    "values": {
+      "record": "not_shown",
+      "history": "not_shown",
+      "entries": "not_shown",
+      "declaration": "not_shown",
+      "documents": "not_shown",
+      "document": "not_shown",
+      "movements": "not_shown",
+      "others": "not_shown"
+    },
+    "curable": []
+  }
+};
+
+export const UNKNOWN_VALUE = "major";
+
+export const FLAGS = {
+  "held": "held",
+  "vehicle_changed": "held",
+  "late": "overdue",
+  "disputed": "disputed",
+  "finding": null,
+  "breach": null,
+  "recovery": null
+};
+
+export const DECISIONS = {
+  "escort.abort": [
+    "movement",
+    "aborted"
+  ],
+  "escort.give_up": [
+    "movement",
+    "aborted"
+  ],
+  "escort.turn_back": [
+    "movement",
+    "returned"
+  ],
+  "escort.send_back": [
+    "movement",
+    "sent_back"
+  ],
+  "escort.discrepancy": [
+    "movement",
+    "discrepancy"
+  ],
+  "escort.recover": [
+    "movement",
+    "recovery"
+  ],
+  "escort.undo": [
+    "movement",
+    "discharged"
+  ],
+  "declaration.reject": [
+    "declaration",
+    "rejected"
+  ],
+  "declaration.refuse": [
+    "declaration",
+    "refused"
+  ],
+  "declaration.invalidate": [
+    "declaration",
+    "invalidated"
+  ],
+  "declaration.reopen": [
+    "declaration",
+    "released"
+  ],
+  "declaration.refuse_recognition": [
+    "recognition",
+    "refused"
+  ],
+  "declaration.suspend_recognition": [
+    "recognition",
+    "suspended"
+  ],
+  "declaration.withdraw_recognition": [
+    "recognition",
+    "withdrawn"
+  ],
+  "declaration.recognise": [
+    "recognition",
+    "recognised"
+  ],
+  "declaration.resume_recognition": [
+    "recognition",
+    "recognised"
+  ]
+};

@@ -3,11 +3,43 @@
 
 import { decode, hex } from "./cbor.js";
 import { known, Said, said } from "./languages.js";
-import { BY_RULE, DOCUMENT, EXTENSION, REMOVAL, SUPPLEMENT_DEFAULTS, TIMELINE, TIMELINE_ENTRIES } from "./tables.js";
+import {
+  BY_RULE,
+  DOCUMENT,
+  EXTENSION,
+  MOVEMENT_PROGRESS,
+  REMOVAL,
+  SUPPLEMENT_DEFAULTS,
+  TIMELINE,
+  TIMELINE_ENTRIES,
+} from "./tables.js";
 import { Untrue } from "./trees.js";
 
 const MAX_RECORD_BYTES = 1024 * 1024;
-const named = (names, values) => Object.fromEntries(names.map((name, at) => [name, values[at]]));
+/** @type {(names: string[], values: any[]) => any} */
+export const named = (names, values) => Object.fromEntries(names.map((name, at) => [name, values[at]]));
+
+// The extension alternates field numbers and values, and leaves out the fields that have their defaults.
+const extensionOf = (extension) =>
+  Object.fromEntries(
+    (extension?.[0] ?? []).flatMap((value, at, all) => (at % 2 ? [[EXTENSION[all[at - 1]], value]] : [])),
+  );
+const declarationsOf = (plan, { parted = [] }) => [...plan[5], ...parted].map(([ucr]) => ucr);
+
+// Return a movement's record of any version, with the fields that an assessment needs.
+export function readMovement(value) {
+  const [, plan, custody, seals, , , incidents, progress, , encoded] = decode(value, MAX_RECORD_BYTES);
+  const [mrn, , destination, carrier, , , , exit_post, entry_post] = plan;
+  const extension = extensionOf(encoded);
+  const [authority, , since_ms] = extension.handed_over ?? custody;
+  return {
+    ...named(MOVEMENT_PROGRESS, progress),
+    ...{ mrn, carrier, exit_post, entry_post, seals, incidents, extension },
+    declarations: declarationsOf(plan, extension),
+    handed_over_ms: authority === destination ? since_ms : null,
+    timeline: readTimeline(value),
+  };
+}
 
 // Return the timeline of a movement with its entries by name, or null if the record has none.
 export function readTimeline(value) {
@@ -28,10 +60,7 @@ export function readTimeline(value) {
   timeline.departure = plan[1];
   timeline.destination = plan[2];
   timeline.containers = plan[6];
-  // The extension alternates field numbers and values.
-  const particulars = extension[0] ?? [];
-  const parted = particulars.find((_, at) => at % 2 === 1 && particulars[at - 1] === EXTENSION.indexOf("parted")) ?? [];
-  timeline.declarations = [...plan[5], ...parted].map(([ucr]) => ucr);
+  timeline.declarations = declarationsOf(plan, extensionOf(extension));
   timeline.needed = [plan.at(-1), custody.at(-1)].map(hex);
   timeline.incidents = incidents.map((each) => ({ statement: each[5] }));
   return timeline;
@@ -150,15 +179,16 @@ export function describe(timeline, id, title, time) {
   return text("one", { each: parts });
 }
 
-const documentRows = (mrn) => [`documents/used/${mrn}`, `documents/for/movement/${mrn}`];
-const documentOf = (value) => named(DOCUMENT, decode(value, MAX_RECORD_BYTES).slice(1));
-export const listsDocuments = (mrn, states) => documentRows(mrn).every((key) => states.has(key));
+const documentRowKeys = (mrn) => [`documents/used/${mrn}`, `documents/for/movement/${mrn}`];
+export const documentOf = (value) => named(DOCUMENT, decode(value, MAX_RECORD_BYTES).slice(1));
+export const listsDocuments = (mrn, states) => documentRowKeys(mrn).every((key) => states.has(key));
 
-function listedDocuments(mrn, states) {
-  const [used, presented] = documentRows(mrn).map((key) =>
+// Return the ids of the documents that a movement used, and of those that were presented for it.
+export function documentRows(mrn, states) {
+  const [used, presented] = documentRowKeys(mrn).map((key) =>
     states.get(key) ? decode(states.get(key), MAX_RECORD_BYTES) : [],
   );
-  return [...new Set([...used.filter((_, at) => at % 3 === 0), ...presented])];
+  return [used.filter((_, at) => at % 3 === 0), presented];
 }
 
 // Return the documents whose own records name the movement.
@@ -173,7 +203,7 @@ function provenDocuments(mrn, states) {
 // Return the supporting documents of a movement, or null if the certificate has none of them and does not list them.
 export function supportingDocuments(mrn, states) {
   const isListed = listsDocuments(mrn, states);
-  const ids = isListed ? listedDocuments(mrn, states) : provenDocuments(mrn, states);
+  const ids = isListed ? [...new Set(documentRows(mrn, states).flat())] : provenDocuments(mrn, states);
   if (!isListed && !ids.length) return null;
   return ids.map((id) => {
     const value = states.get(`document/${id}`);

@@ -107,6 +107,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "contracts.proofs.certificate_facts": {
         "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",
     },
+    "contracts.proofs.proof_verifiers": {
+        "Pin": "ledger.tlog.policy:Pin",
+    },
     "contracts.queries.audit_figures": {
         "introduces_courses": "contracts.queries._timelines:introduces_timelines",
     },

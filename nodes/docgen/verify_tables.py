@@ -7,6 +7,7 @@ from dataclasses import fields
 from typing import Any
 
 from comity.api.certificates.translations import EVENTS
+from comity.contracts._corridors.in_force import pilot_corridor
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.record import BROKEN, OPENED, progress_names
@@ -27,7 +28,8 @@ from comity.contracts.escort.timeline import (
     Timeline,
 )
 from comity.contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
-from comity.contracts.kernel.notes import Note
+from comity.contracts.kernel.notes import MAX_NOTES_KEPT, Note
+from comity.contracts.kernel.parameters import PARAMETERS
 from comity.contracts.official_documents.record import OfficialDocument
 from comity.contracts.proofs._assessment import table
 from comity.contracts.proofs._assessment.result import Severity
@@ -90,6 +92,9 @@ def tables_js() -> str:
         "EXTENSION": [each.name for each in fields(MovementExtension)],
         "DOCUMENT": [each.name for each in fields(OfficialDocument)],
         "EVENTS": EVENTS,
+        "MAX_NOTES_KEPT": MAX_NOTES_KEPT,
+        "DEFAULT_PARAMETERS": {name: PARAMETERS[name].default for name in ("corridor", "posts", "zones")},
+        "PILOT_POSTS": [{"code": each.code, "names": each.names} for each in pilot_corridor().posts],
         "SEVERITIES": list(Severity),
         "TOPICS": {name: topic._asdict() for name, topic in table.TOPICS.items()},
         "UNKNOWN_VALUE": table.UNKNOWN_VALUE,

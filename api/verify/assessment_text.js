@@ -1,0 +1,110 @@
+// Puts an assessment into words, as the command line and the PDF do (api/_assessment_text.py).
+// Tests compare the two.
+
+import { known, say } from "./languages.js";
+import { TOPICS } from "./tables.js";
+
+const word = (language, prefix, name) =>
+  known(`${prefix}.${name}`) ? say(language, `${prefix}.${name}`) : name.replaceAll("_", " ");
+
+export function mass(mass_g, language) {
+  const separator = { en: ",", zh: "" }[language] ?? "\u00a0";
+  const whole = String(Math.floor(mass_g / 1000)).replace(/\B(?=(\d{3})+$)/g, separator);
+  const fraction = String(mass_g - 1000 * Math.floor(mass_g / 1000))
+    .padStart(3, "0")
+    .replace(/0+$/, "");
+  const n = fraction ? `${whole}${["ru", "kk"].includes(language) ? "," : "."}${fraction}` : whole;
+  return say(language, "unit.kg", { n }).replaceAll(" ", "\u00a0");
+}
+
+function time(at_ms, offset_min = 0) {
+  const [hours, minutes] = [Math.floor(Math.abs(offset_min) / 60), Math.abs(offset_min) % 60];
+  const zone = `${offset_min < 0 ? "-" : "+"}${hours}${minutes ? `:${String(minutes).padStart(2, "0")}` : ""}`;
+  const local = new Date(at_ms + offset_min * 60_000).toISOString().slice(0, 16).replace("T", " ");
+  return `${local} UTC${offset_min ? zone : ""}`;
+}
+
+// Return the sentences that come before the answers: each truck, its goods and its way, and who signed.
+export function lead({ crossings, signers }, language) {
+  const lines = crossings.flatMap((each) => crossingLines(each, language));
+  return signers.length ? [...lines, say(language, "answer.signers", { names: signers })] : lines;
+}
+
+function crossingLines({ mrn, vehicle, carrier, goods, exit_post, entry_post, crossed_ms }, language) {
+  const place = ({ code, names }) => {
+    const name = names[language] ?? names.en;
+    return name ? `${name} (${code.slice(0, 2)})` : code;
+  };
+  const way = { exit: place(exit_post), entry: place(entry_post) };
+  return [
+    say(language, "answer.truck", { vehicle, carrier, mrn }),
+    ...(goods.length ? goods.map((each) => goodsLine(each, language)) : [say(language, "answer.empty")]),
+    crossed_ms === null
+      ? say(language, "answer.not_crossed", way)
+      : say(language, "answer.crossed", { ...way, time: time(crossed_ms, entry_post.utc_offset_min ?? 0) }),
+  ];
+}
+
+function goodsLine({ ucr, mass_g, items, more_items }, language) {
+  const each = [
+    ...(mass_g === null ? [] : [mass(mass_g, language)]),
+    ...(items.length ? items : [say(language, "answer.goods_not_shown")]),
+    ...(more_items ? [say(language, "answer.more_items", { n: more_items })] : []),
+  ];
+  return say(language, "answer.goods", { ucr, each });
+}
+
+// Return whether a file is authentic, in order and current. `is_good` is null if an answer is neither good nor bad.
+export function answers(assessment, language) {
+  const { authentic, in_order, current, remarks, comparisons, as_of_ms } = assessment;
+  /** @type {(question: string, key: string, is_good: boolean | null, details?: string[], values?: any) => any} */
+  const answer = (question, key, is_good, details = [], values = {}) => ({
+    question: say(language, `answer.${question}`),
+    text: say(language, `answer.${key}`, values),
+    is_good,
+    details,
+  });
+  if (!authentic)
+    return [
+      answer("authentic", "authentic.no", false),
+      answer("in_order", "unknown", null),
+      answer("current", "unknown", null),
+    ];
+  const hasResolved = in_order === "yes" && remarks.some(({ resolved }) => resolved);
+  const isAsked = current !== "not_asked";
+  return [
+    answer("authentic", "authentic.yes", true),
+    answer(
+      "in_order",
+      `in_order.${hasResolved ? "resolved" : in_order}`,
+      { yes: true, no: false }[in_order] ?? null,
+      remarks.map((each) => remarkText(each, language)),
+    ),
+    answer(
+      "current",
+      `current.${!isAsked && as_of_ms === null ? "undated" : current}`,
+      isAsked ? current === "yes" : null,
+      comparisons.flatMap(({ changed }) => changed).map((key) => say(language, "answer.changed", { key })),
+      {
+        time: time(as_of_ms ?? 0),
+        source: [...new Set(comparisons.map(({ source }) => source))].join(", "),
+        compared: time(comparisons.length ? Math.min(...comparisons.map((each) => each.as_of_ms)) : 0),
+      },
+    ),
+  ];
+}
+
+function remarkText(remark, language) {
+  const label = [say(language, `remark.${remark.topic}`), remark.subject].filter(Boolean).join(" ");
+  const each = [word(language, TOPICS[remark.topic].words, remark.value)];
+  const [expected, seen] = [remark.expected, remark.seen].map((value) =>
+    typeof value === "number" ? mass(value, language) : value,
+  );
+  if (expected !== null) each.push(say(language, "timeline.compared", { expected, seen: seen ?? "–" }));
+  else if (seen !== null) each.push(seen);
+  if (remark.answer) each.push(word(language, "verdict", remark.answer));
+  let text = `${label}${language === "zh" ? "：" : ": "}${say(language, "timeline.one", { each })}`;
+  if (remark.leg !== null) text = say(language, "journey.at_leg", { leg: remark.leg, text });
+  if (remark.resolved) return say(language, "remark.resolved", { text });
+  return remark.severity === "notice" ? say(language, "remark.notice", { text }) : text;
+}

@@ -1,0 +1,62 @@
+// What a person first asks about a crossing: the truck, its goods, its way and when it crossed
+// (contracts/proofs/_assessment/certificate.py). Tests compare the two.
+
+import { accountOf } from "./account.js";
+import { crossedAt, itemsOf } from "./legs.js";
+import { DEFAULT_PARAMETERS, PILOT_POSTS } from "./tables.js";
+
+const MAX_ITEMS_NAMED = 3;
+const MAX_DESCRIPTION_CHARS = 80;
+
+// `declarations` maps each UCR to its record, or to null.
+export function overviewOf(genesis, movement, declarations) {
+  const masses_g = new Map();
+  // Before `escort` 4, the record has no account of the goods.
+  for (const { ucr, status, mass_g } of movement.timeline ? accountOf(movement.timeline) : [])
+    if (status !== "returned") masses_g.set(ucr, (masses_g.get(ucr) ?? 0) + mass_g);
+  const corridor = corridorOf(genesis.parameters);
+  return {
+    mrn: movement.mrn,
+    vehicle: movement.vehicle,
+    carrier: movement.carrier,
+    goods: [...declarations].map(([ucr, value]) => goodsOf(ucr, masses_g.get(ucr) ?? null, value)),
+    exit_post: placeOf(corridor, movement.exit_post),
+    entry_post: placeOf(corridor, movement.entry_post),
+    crossed_ms: movement.timeline ? crossedAt(movement.timeline) : movement.handed_over_ms,
+  };
+}
+
+function goodsOf(ucr, mass_g, value) {
+  const all = value ? itemsOf(value) : [];
+  const items = all.slice(0, MAX_ITEMS_NAMED).map(([code, , description]) => {
+    const chars = [...description];
+    const short =
+      chars.length > MAX_DESCRIPTION_CHARS ? `${chars.slice(0, MAX_DESCRIPTION_CHARS - 1).join("")}…` : description;
+    return short ? `${short} (HS ${code})` : `HS ${code}`;
+  });
+  return { ucr, mass_g, items, more_items: all.length - items.length };
+}
+
+// Return the posts and zones of a ledger's founding (contracts/_corridors/in_force.py).
+function corridorOf(parameters) {
+  const [text, codes, zones] = ["corridor", "posts", "zones"].map(
+    (name) => parameters.get(name) ?? DEFAULT_PARAMETERS[name],
+  );
+  if (text !== DEFAULT_PARAMETERS.corridor) return JSON.parse(text);
+  return {
+    posts: PILOT_POSTS.filter(({ code }) => codes.split(" ").includes(code)),
+    countries: zones.split(" ").map((zone) => ({
+      code: zone.slice(0, 2),
+      utc_offset_min: (zone[2] === "-" ? -1 : 1) * (60 * Number(zone.slice(3, 5)) + Number(zone.slice(5))),
+    })),
+  };
+}
+
+function placeOf({ posts, countries }, place) {
+  const [code] = place.split("@");
+  return {
+    code,
+    names: posts.find((each) => each.code === code)?.names ?? {},
+    utc_offset_min: countries.find((each) => each.code === code.slice(0, 2))?.utc_offset_min ?? null,
+  };
+}

@@ -1,0 +1,144 @@
+// Reads the remarks from proven records, by the table that the command uses too
+// (contracts/proofs/_assessment/remarks.py). Tests compare the two.
+
+import { accountOf } from "./account.js";
+import { decode, hex } from "./cbor.js";
+import { DECISIONS, FLAGS, JOURNEY, MAX_NOTES_KEPT, TIMELINE_ENTRIES, TOPICS, UNKNOWN_VALUE } from "./tables.js";
+import { documentOf, documentRows, listsDocuments, named } from "./timeline.js";
+
+const MAX_RECORD_BYTES = 1024 * 1024;
+// Positions in a declaration's record (contracts/declaration/record.py).
+const [UCR, STATUS, RECOGNITION, EXTENSION] = [1, 2, 23, 28];
+const isAdverse = ({ severity }) => ["critical", "major", "minor"].includes(severity);
+const idOf = (statement) => (statement === null ? null : hex(statement));
+
+// Return the remark for a value, or nothing if it is ordinary.
+export function classified(topic, value, subject = "", details = {}) {
+  const { values } = TOPICS[topic];
+  const severity = Object.hasOwn(values, value) ? values[value] : UNKNOWN_VALUE;
+  const plain = { topic, value, severity, subject, resolved: false, expected: null, seen: null, answer: "", leg: null };
+  return severity === null ? [] : [{ ...plain, ...details }];
+}
+
+export const notShown = (what, subject = "") => classified("not_shown", what, subject);
+
+export function ofMovement(movement) {
+  const { state, timeline, incidents, extension } = movement;
+  const { steps = [], findings = [], finding_count = 0 } = timeline ?? {};
+  const { controls = [], control_count = 0 } = extension;
+  const undone = new Set(steps.filter((step) => step.void).map(({ statement }) => idOf(statement)));
+  const found = classified("movement", state);
+  if (timeline) found.push(...ofTimeline(state, timeline));
+  else
+    for (const seen of [...movement.differences, ...movement.findings])
+      found.push(...classified("finding", "reported", "", { seen }));
+  for (const [code, , seal, , , statement] of incidents)
+    found.push(...classified("incident", code, seal ?? "", { resolved: undone.has(hex(statement)) }));
+  for (const [, result, , , statement] of controls)
+    if (result && findings.every((each) => idOf(each.statement) !== hex(statement)))
+      found.push(...classified("control", result));
+  for (const [id, , , , sealState] of movement.seals)
+    if (!found.some((each) => isAdverse(each) && !each.resolved && each.subject === id))
+      found.push(...classified("seal", sealState, id));
+  // A timeline that was derived from a record of `escort` 3 or earlier does not know who planned the movement.
+  if (!steps[0]?.by) found.push(...notShown("history"));
+  if (movement.incident_count + control_count + finding_count > incidents.length + controls.length + findings.length)
+    found.push(...notShown("entries"));
+  return found;
+}
+
+function* ofTimeline(state, timeline) {
+  for (const { kind, subject } of timeline.breaches) yield* classified("breach", kind, subject);
+  for (const { kind, subject, expected, seen, verdict } of timeline.findings) {
+    const resolved = verdict === "misread" || (Boolean(verdict) && TOPICS.finding.curable.includes(kind));
+    yield* classified("finding", kind, subject, { resolved, expected, seen, answer: verdict || "open" });
+  }
+  for (const { status, ucr, mass_g } of accountOf(timeline)) yield* classified("goods", status, ucr, { seen: mass_g });
+  yield* ofStates(state, timeline);
+  for (const { result } of timeline.rulings) yield* classified("ruling", result);
+  for (const [name] of timeline.amendments.flatMap(({ changes }) => changes)) yield* classified("amendment", name);
+  yield* ofNotes(timeline.notes);
+}
+
+// Yield the adverse states that a movement is in or has been in. A discharge also ends a trip that went wrong.
+function* ofStates(state, { phase, flags, steps }) {
+  const flagged = JOURNEY.includes(phase) ? flags.map((flag) => (Object.hasOwn(FLAGS, flag) ? FLAGS[flag] : flag)) : [];
+  const present = [state, ...flagged.filter(Boolean)];
+  for (const each of [...present, ...steps.filter((step) => !step.void).map((step) => step.state)]) {
+    const resolved = TOPICS.movement.curable.includes(each) && !present.includes(each);
+    yield* classified("movement", each, "", { resolved }).filter(isAdverse);
+  }
+}
+
+function* ofNotes(notes, subject = "") {
+  for (const { status, result } of notes)
+    if (status === "pending" || result) yield* classified("note", status === "pending" ? status : result, subject);
+  if (notes.length >= MAX_NOTES_KEPT) yield* notShown("entries", subject);
+}
+
+export function ofDeclaration(value) {
+  const record = decode(value, MAX_RECORD_BYTES);
+  const ucr = record[UCR];
+  // The additions of version 3 are the extension's fifth element, and the notes their sixth.
+  const notes = (record[EXTENSION]?.[4]?.[5] ?? []).map((each) => named(TIMELINE_ENTRIES.notes, each));
+  return [
+    ...classified("declaration", record[STATUS], ucr),
+    ...classified("recognition", record[RECOGNITION][0], ucr),
+    ...ofNotes(notes, ucr),
+  ];
+}
+
+// Return a document's status. Without a time, it follows from the decisions alone.
+function standing({ state, recognition, valid_from_ms, valid_until_ms, recognised_until_ms }, time_ms = null) {
+  if (state !== "valid") return state;
+  if (["refused", "suspended", "withdrawn"].includes(recognition)) return `recognition_${recognition}`;
+  if (time_ms !== null && time_ms < valid_from_ms) return "not_yet_valid";
+  if (time_ms !== null && time_ms >= valid_until_ms) return "expired";
+  const isRecognised = recognition === "recognised" || (time_ms !== null && time_ms < recognised_until_ms);
+  return isRecognised ? "in_force" : "awaiting_recognition";
+}
+
+function ofInspection({ content, subject }) {
+  const inspection = decode(content, MAX_RECORD_BYTES).get("inspection");
+  return inspection ? classified("inspection", inspection.get("result"), subject) : [];
+}
+
+export function ofDocument(value, time_ms) {
+  const document = documentOf(value);
+  return [...classified("document", standing(document, time_ms), document.subject), ...ofInspection(document)];
+}
+
+// Yield the remarks on the documents that a movement used, and on inspections that no finding has taken up.
+export function* ofDocuments({ mrn, timeline }, states) {
+  const load = (id) => (states.get(`document/${id}`) ? documentOf(states.get(`document/${id}`)) : null);
+  const [used, presented] = documentRows(mrn, states);
+  if (!listsDocuments(mrn, states)) yield* notShown("documents");
+  for (const id of used) {
+    let document = load(id);
+    while (document?.replaced_by) document = load(document.replaced_by);
+    if (document === null) yield* notShown("document", id);
+    // The contract checked that it was in force at the crossing. It has merely run out or been renewed since.
+    else if (!["expired", "awaiting_recognition"].includes(standing(document)))
+      yield* classified("document", standing(document), document.subject);
+  }
+  for (const id of presented) {
+    const document = load(id);
+    if (document === null) yield* notShown("document", id);
+    else if (
+      timeline.findings.every(({ subject }) => subject !== id) &&
+      !["withdrawn", "replaced"].includes(document.state)
+    )
+      yield* ofInspection(document);
+  }
+}
+
+// Yield the bad news in the statements about a subject whose record, or whose timeline, the file lacks.
+export function* ofStatements(statements, subject, withIncidents = false) {
+  const last = new Map();
+  for (const { kind, payload } of statements.filter((each) => each.subject === subject)) {
+    if (Object.hasOwn(DECISIONS, kind)) last.set(DECISIONS[kind][0], DECISIONS[kind][1]);
+    else if (withIncidents && kind === "escort.incident")
+      yield* classified("incident", payload.get("code"), payload.get("seal") ?? "");
+  }
+  for (const [topic, value] of last) yield* classified(topic, value, topic === "movement" ? "" : subject);
+}
