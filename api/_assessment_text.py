@@ -71,18 +71,7 @@ def answers(assessment: Assessment, language: str = "en") -> list[Answer]:
 
 
 def remark_text(remark: Remark, language: str = "en") -> str:
-    label = " ".join(filter(None, (translate(language, f"remark.{remark.topic}"), remark.subject)))
-    parts = [word(language, TOPICS[remark.topic].words, remark.value)]
-    expected, seen = (
-        mass(each, language) if isinstance(each, int) else each for each in (remark.expected, remark.seen)
-    )
-    if expected is not None:
-        parts.append(translate(language, "timeline.compared", expected=expected, seen="–" if seen is None else seen))
-    elif seen is not None:
-        parts.append(seen)
-    if remark.answer:
-        parts.append(word(language, "verdict", remark.answer))
-    text = labelled(language, label, translate(language, "timeline.one", each=tuple(parts)))
+    text = _sentence(remark, language) if remark.topic == "journey" else _labelled_value(remark, language)
     if remark.leg is not None:
         text = translate(language, "journey.at_leg", leg=remark.leg, text=text)
     if remark.resolved:
@@ -98,6 +87,33 @@ def assessment_json(assessment: Assessment) -> dict[str, Any]:
         "current": assessment.current,
         "remarks": [{**asdict(each), "text": remark_text(each)} for each in assessment.remarks],
     }
+
+
+def _labelled_value(remark: Remark, language: str) -> str:
+    label = " ".join(filter(None, (translate(language, f"remark.{remark.topic}"), remark.subject)))
+    parts = [word(language, TOPICS[remark.topic].words, remark.value)]
+    expected, seen = (
+        mass(each, language) if isinstance(each, int) else each for each in (remark.expected, remark.seen)
+    )
+    if expected is not None:
+        parts.append(translate(language, "timeline.compared", expected=expected, seen="–" if seen is None else seen))
+    elif seen is not None:
+        parts.append(seen)
+    if remark.answer:
+        parts.append(word(language, "verdict", remark.answer))
+    return labelled(language, label, translate(language, "timeline.one", each=tuple(parts)))
+
+
+def _sentence(remark: Remark, language: str) -> str:
+    """Word a gap of a journey, or a difference between its legs."""
+
+    def spelled(value: int | str | None) -> str:
+        if isinstance(value, int):
+            return _time(value, 0) if remark.value == "time" else mass(value, language)
+        return value or translate(language, "check.none")
+
+    values = {"subject": remark.subject, "expected": spelled(remark.expected), "seen": spelled(remark.seen)}
+    return translate(language, f"journey.{remark.value}", **values)
 
 
 def _crossing(crossing: Overview, language: str) -> list[str]:

@@ -94,7 +94,7 @@ export function answers(assessment, language) {
   ];
 }
 
-function remarkText(remark, language) {
+function labelledValue(remark, language) {
   const label = [say(language, `remark.${remark.topic}`), remark.subject].filter(Boolean).join(" ");
   const each = [word(language, TOPICS[remark.topic].words, remark.value)];
   const [expected, seen] = [remark.expected, remark.seen].map((value) =>
@@ -103,7 +103,20 @@ function remarkText(remark, language) {
   if (expected !== null) each.push(say(language, "timeline.compared", { expected, seen: seen ?? "–" }));
   else if (seen !== null) each.push(seen);
   if (remark.answer) each.push(word(language, "verdict", remark.answer));
-  let text = `${label}${language === "zh" ? "：" : ": "}${say(language, "timeline.one", { each })}`;
+  return `${label}${language === "zh" ? "：" : ": "}${say(language, "timeline.one", { each })}`;
+}
+
+// Word a gap of a journey, or a difference between its legs.
+function sentence({ value: kind, subject, expected, seen }, language) {
+  const spelled = (value) => {
+    if (typeof value === "number") return kind === "time" ? time(value) : mass(value, language);
+    return value || say(language, "check.none");
+  };
+  return say(language, `journey.${kind}`, { subject, expected: spelled(expected), seen: spelled(seen) });
+}
+
+function remarkText(remark, language) {
+  let text = (remark.topic === "journey" ? sentence : labelledValue)(remark, language);
   if (remark.leg !== null) text = say(language, "journey.at_leg", { leg: remark.leg, text });
   if (remark.resolved) return say(language, "remark.resolved", { text });
   return remark.severity === "notice" ? say(language, "remark.notice", { text }) : text;

@@ -302,7 +302,7 @@ async function logAndQuorum(checks, policy, note, report, needs, dates = []) {
       said("cosigned.missing", { quorum: weighed.quorum, names: signers(weighed.times), missing: weighed.missing }),
     );
   if (weighed?.unchecked.length) report.notChecked.push(said("not.post_quantum", { names: weighed.unchecked }));
-  return weighed === null ? checkpoint : weighed.checkpoint;
+  return weighed === null ? checkpoint : { ...weighed.checkpoint, times: weighed.times };
 }
 
 // --- C2SP tlog-proof

@@ -1,11 +1,13 @@
 // Verifies a journey file: each leg under its own ledger's trust file, then the links, then the
 // differences (contracts/proofs/_journey/check.py). Tests compare the two.
 
+import { assessed, NOT_AUTHENTIC } from "./assessment.js";
 import { decode, hex, Malformed } from "./cbor.js";
 import { Checks, kindOf, parseCrossing, verify } from "./checks.js";
 import { compare, difference, irregularities, listed } from "./comparison.js";
 import { Said, said } from "./languages.js";
 import { legOf, numberOf, sorted } from "./legs.js";
+import { classified } from "./remarks.js";
 import { sha256 } from "./trees.js";
 import { parseAnyPolicy } from "./trust.js";
 
@@ -51,7 +53,7 @@ async function checkLeg(raw, trusted) {
   const detail = text("leg_holds", { ledger, says: report?.summary });
   // Here, citations are checked.
   const notChecked = (report?.notChecked ?? []).filter((/** @type {any} */ each) => each.key !== "journey.not.cited");
-  return { ...checked, verdict: "holds", detail, leg: legOf(certificate), notChecked };
+  return { ...checked, verdict: "holds", detail, leg: legOf(certificate), notChecked, assessment: report?.assessment };
 }
 
 class Links {
@@ -113,6 +115,23 @@ class Links {
   }
 }
 
+// The union of the legs' own assessments, with the gaps and the differences between the legs.
+function assessmentOf(checked, findings) {
+  const legs = checked.map(({ assessment }) => assessment);
+  if (!legs.every(Boolean)) return NOT_AUTHENTIC;
+  return assessed({
+    remarks: [
+      ...legs.flatMap(({ remarks }, at) => remarks.map((each) => ({ ...each, leg: at + 1 }))),
+      ...findings.flatMap(({ kind, subject, expected, seen, leg }) =>
+        classified("journey", kind, subject, { expected, seen, leg }),
+      ),
+    ],
+    as_of_ms: Math.min(...legs.map(({ as_of_ms }) => as_of_ms)),
+    signers: unique(legs.flatMap(({ signers }) => signers)),
+    crossings: legs.flatMap(({ crossings }) => crossings),
+  });
+}
+
 function resultOf(checked, gaps, differences) {
   const verdicts = checked.map(({ verdict }) => verdict);
   if (verdicts.some((each) => each !== "holds")) return verdicts.includes("fails") ? "fails" : "not_checked";
@@ -147,7 +166,15 @@ function checksOf(checked, gaps, differences) {
 // Return a report like that of `verify`, with `result`, `gaps` and `differences`. `policies` are valid trust files.
 export async function verifyJourney(data, policies) {
   const notChecked = [text("not.others"), text("not.between")];
-  const report = { kind: "journey", holds: false, result: "fails", summary: "", told: [], notChecked };
+  const report = {
+    kind: "journey",
+    holds: false,
+    result: "fails",
+    summary: "",
+    told: [],
+    notChecked,
+    assessment: NOT_AUTHENTIC,
+  };
   let certificates;
   try {
     certificates = parseJourney(data);
@@ -172,6 +199,7 @@ export async function verifyJourney(data, policies) {
     result,
     gaps,
     differences,
+    assessment: assessmentOf(checked, [...gaps, ...differences]),
     checks: checksOf(checked, gaps, differences),
     summary: text("summary", { countries, result: text(`result.${result}`) }),
     notChecked: unique([...notChecked, ...checked.flatMap((each) => each.notChecked)], String),

@@ -1185,6 +1185,40 @@ export const TOPICS = {
     },
     "curable": []
   },
+  "journey": {
+    "words": "journey",
+    "values": {
+      "goods": "critical",
+      "net_mass": "critical",
+      "declared_mass": "critical",
+      "mass": "critical",
+      "not_carried": "critical",
+      "cited_twice": "critical",
+      "country": "major",
+      "route": "major",
+      "time": "major",
+      "vehicle": "major",
+      "trailer": "major",
+      "containers": "major",
+      "seals": "major",
+      "unsealed": "major",
+      "split": "major",
+      "merged": "major",
+      "irregular": "major",
+      "not_crossed": "pending",
+      "missing_leg": "not_shown",
+      "missing_start": "not_shown",
+      "missing_end": "not_shown",
+      "repeated": "not_shown",
+      "order": "not_shown",
+      "unlinked": "not_shown",
+      "hidden": "not_shown",
+      "not_compared": "not_shown",
+      "unweighed": "not_shown",
+      "tractor": "notice"
+    },
+    "curable": []
+  },
   "file": {
     "words": "remark.file",
     "values": {

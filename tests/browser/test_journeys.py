@@ -4,6 +4,7 @@ import json
 import subprocess
 from pathlib import Path
 
+from comity.api._assessment_text import answers, assessment_json, lead
 from comity.api._messages import catalogue
 from comity.contracts.proofs._journey.check import RESULTS
 from comity.contracts.proofs._journey.comparison import DIFFERENCES
@@ -38,5 +39,15 @@ def test_the_page_and_the_command_agree_on_every_journey(node, tmp_path):
         for got, check in zip(report["checks"], expected.checks, strict=True):
             assert (got["name"], got["verdict"]) == (check.name, check.verdict.value), name
             assert got["detail"] == check.detail or check.name not in ("links", "load"), name
+        assessment = json.loads(json.dumps(assessment_json(expected.assessment)))
+        for remark in assessment["remarks"]:
+            del remark["text"]
+        assert report["assessment"] == assessment, name
+        for language, (first, said) in report["worded"].items():
+            assert first == lead(expected.assessment, language), name
+            worded = [
+                each._asdict() | {"details": list(each.details)} for each in answers(expected.assessment, language)
+            ]
+            assert said == worded, name
         assert report["notChecked"] == list(expected.not_checked), name
         assert not [text for text in report["said"] if "{" in text or text.startswith("journey.")], name

@@ -107,6 +107,17 @@ TOPICS: Mapping[str, Topic] = {
             (ORDINARY, "in_force"),
         ),
     ),
+    # The gaps of a journey file, and the differences between its legs. Each value has a whole sentence as its words.
+    "journey": Topic(
+        "journey",
+        _values(
+            (CRITICAL, "goods net_mass declared_mass mass not_carried cited_twice"),
+            (MAJOR, "country route time vehicle trailer containers seals unsealed split merged irregular"),
+            (PENDING, "not_crossed"),
+            (NOT_SHOWN, "missing_leg missing_start missing_end repeated order unlinked hidden not_compared unweighed"),
+            (NOTICE, "tractor"),
+        ),
+    ),
     "file": Topic("remark.file", _values((CRITICAL, "evidence"), (MAJOR, "no_record no_key may_not_pass"))),
     "not_shown": Topic(
         "remark.not_shown",

@@ -7,10 +7,12 @@ nothing differs between them. Invalid input never raises an exception. `api/veri
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from comity.contracts.declaration._citations import Citation
+from comity.contracts.proofs._assessment.result import NOT_AUTHENTIC, Assessment, worst_first
+from comity.contracts.proofs._assessment.table import classified
 from comity.contracts.proofs._journey.comparison import Arrival, Difference, compare, irregularities
 from comity.contracts.proofs._journey.file import parse_journey
 from comity.contracts.proofs._journey.legs import FAILS, HOLDS, CheckedLeg, DeclaredGoods, Leg, by_ledger, check_leg
@@ -55,15 +57,38 @@ class JourneyReport:
         return "not_compared" if all(each.is_uncompared for each in found) else "differs"
 
     @property
+    def assessment(self) -> Assessment:
+        """The union of the legs' own assessments, with the gaps and the differences between the legs."""
+        legs = [each.verification.assessment for each in self.legs if each.verification]
+        if len(legs) < len(self.legs):
+            return NOT_AUTHENTIC
+        remarks = [replace(each, leg=number) for number, leg in enumerate(legs, 1) for each in leg.remarks]
+        for at, each in (*self.gaps, *self.differences):
+            remarks += classified(
+                "journey", each.kind, each.subject, expected=each.expected, seen=each.seen, leg=at + 1
+            )
+        is_compared = all(leg.comparisons for leg in legs)
+        return Assessment(
+            authentic=True,
+            remarks=worst_first(remarks),
+            as_of_ms=min(leg.as_of_ms or 0 for leg in legs),
+            signers=tuple(dict.fromkeys(name for leg in legs for name in leg.signers)),
+            crossings=tuple(each for leg in legs for each in leg.crossings),
+            comparisons=tuple(each for leg in legs for each in leg.comparisons) if is_compared else (),
+        )
+
+    @property
     def countries(self) -> str:
         """The verified borders, such as `CN-KZ, KZ-AZ`."""
         return ", ".join(f"{each.leg.from_country}-{each.leg.to_country}" if each.leg else "?" for each in self.legs)
 
 
-def check_journey(certificates: Sequence[bytes], policies: Sequence[bytes]) -> JourneyReport:
+def check_journey(
+    certificates: Sequence[bytes], policies: Sequence[bytes], context: Context | None = None
+) -> JourneyReport:
     """Check the certificates of a journey. Raises Malformed only if a trust file is invalid."""
     trusted = by_ledger(policies)
-    return link([check_leg(raw, trusted) for raw in certificates])
+    return link([check_leg(raw, trusted, context) for raw in certificates])
 
 
 def link(checked: Sequence[CheckedLeg]) -> JourneyReport:
@@ -160,7 +185,7 @@ def journey_verification(data: bytes, context: Context) -> Verification:
     """Return the checks of a journey file, as `comity verify` prints them."""
     checks = CheckList()
     try:
-        report = check_journey(parse_journey(data), (context.policy, *context.other_policies))
+        report = check_journey(parse_journey(data), (context.policy, *context.other_policies), context)
     except Malformed as error:
         checks.fails("journey", error)
         return Verification("journey", checks.made, NOT_CHECKED, {"result": "fails"})
@@ -188,9 +213,12 @@ def verification_of(report: JourneyReport) -> Verification:
             checks.not_reached(name, "a whole journey whose legs all hold")
         elif not findings:
             checks.holds(name, passed)
-    not_checked = dict.fromkeys((*NOT_CHECKED, *(line for each in report.legs for line in each.not_checked)))
+    of_legs = (line for each in report.legs if each.verification for line in each.verification.not_checked)
+    not_checked = dict.fromkeys((*NOT_CHECKED, *of_legs))
     summary = f"journey {report.countries}: {RESULTS[report.result]}"
-    return Verification("journey", checks.made, tuple(not_checked), _facts(report), summary)
+    return Verification(
+        "journey", checks.made, tuple(not_checked), _facts(report), summary, assessment=report.assessment
+    )
 
 
 def _facts(report: JourneyReport) -> dict[str, Any]:

@@ -7,7 +7,7 @@ maker of a certificate can leave some out.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from hashlib import sha256
 from typing import Any
 
@@ -18,13 +18,14 @@ from comity.contracts.escort._account import RETURNED, account_of, crossed_at_ms
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import INTACT, LOADED, PLANNED, Movement
 from comity.contracts.escort.timeline import DESTROYED, MISSING
+from comity.contracts.proofs._assessment.certificate import assess_certificate
 from comity.contracts.proofs._retired_keys import check_against_pin
 from comity.contracts.proofs.certificate import Certificate, parse_certificate
 from comity.contracts.proofs.certificate_check import check_certificate
 from comity.contracts.proofs.verifier_types import Context, Verification
 from comity.ledger.errors import Malformed
 from comity.ledger.tlog.policy import parse_policy
-from comity.ledger.tlog.proof_check import Verdict
+from comity.ledger.tlog.proof_check import Check, Verdict
 
 _HS_DIGITS = 6
 HOLDS, FAILS, NOT_CHECKED = "holds", "fails", "not_checked"
@@ -89,7 +90,7 @@ class CheckedLeg:
     ledger: str = ""
     mrn: str = ""
     leg: Leg | None = None
-    not_checked: tuple[str, ...] = ()
+    verification: Verification | None = None  # of the certificate alone; set only if it holds
     policy: bytes = b""  # under which its certificate is valid
 
 
@@ -181,10 +182,11 @@ def by_ledger(policies: Sequence[bytes]) -> dict[str, list[bytes]]:
     return grouped
 
 
-def check_leg(raw: bytes, trusted: TrustFiles) -> CheckedLeg:
+def check_leg(raw: bytes, trusted: TrustFiles, context: Context | None = None) -> CheckedLeg:
     """Verify one certificate under the trust files of its ledger. Never raises for an invalid file.
 
-    Anybody can found a ledger with a given name, so it must hold under every trust file that has this name.
+    Anybody can found a ledger with a given name, so it must hold under every trust file that has this name. Those
+    take the place of the trust files in `context`.
     """
     digest = sha256(raw).digest()
     try:
@@ -197,12 +199,18 @@ def check_leg(raw: bytes, trusted: TrustFiles) -> CheckedLeg:
         return CheckedLeg(digest, NOT_CHECKED, f"needs the trust file of {ledger}", ledger, mrn)
     for policy in policies:
         report = check_certificate(policy, raw)
-        for check in report.checks:
-            if check.verdict is not Verdict.HOLDS:
-                return CheckedLeg(digest, FAILS, f"{check.name}: {check.detail}", ledger, mrn)
+        if failure := _first_failure(report.checks):
+            return CheckedLeg(digest, FAILS, failure, ledger, mrn)
     if certificate.states is None or report.record is None or report.quorum is None:
         return CheckedLeg(digest, NOT_CHECKED, "needs a movement of escort 4 or later", ledger, mrn, policy=policy)
     found = Verification("crossing", report.checks, report.not_checked, tree=report.checkpoint, pin=report.quorum.pin)
-    not_checked = check_against_pin(found, Context(policy, 0)).not_checked
+    found.assessment = assess_certificate(report)
+    found = check_against_pin(found, replace(context or Context(policy, 0), policy=policy, other_policies=()))
+    if failure := _first_failure(found.checks):
+        return CheckedLeg(digest, FAILS, failure, ledger, mrn)
     leg = leg_of(raw, certificate, report.record)
-    return CheckedLeg(digest, HOLDS, report.summary, ledger, mrn, leg, not_checked, policy)
+    return CheckedLeg(digest, HOLDS, report.summary, ledger, mrn, leg, found, policy)
+
+
+def _first_failure(checks: Sequence[Check]) -> str:
+    return next((f"{each.name}: {each.detail}" for each in checks if each.verdict is not Verdict.HOLDS), "")
