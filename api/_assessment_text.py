@@ -61,8 +61,8 @@ def answers(assessment: Assessment, language: str = "en") -> list[Answer]:
         answer(
             "current",
             "current.undated" if current is Current.NOT_ASKED and assessment.as_of_ms is None else f"current.{current}",
-            None if current is Current.NOT_ASKED else current is Current.YES,
-            tuple(translate(language, "answer.changed", key=key) for each in comparisons for key in each.changed),
+            None if current in (Current.NOT_ASKED, Current.NOT_SHOWN) else current is Current.YES,
+            tuple(translate(language, "answer.changed", record=key) for each in comparisons for key in each.changed),
             time=_time(assessment.as_of_ms or 0, 0),
             source=", ".join(dict.fromkeys(each.source for each in comparisons)),
             compared=_time(min((each.as_of_ms for each in comparisons), default=0), 0),

@@ -1,8 +1,9 @@
 """Public API for verifying proofs, passes, certificates and archives offline. Needs no extra."""
 
-from comity.contracts.proofs._assessment.result import Assessment, Current, InOrder, Remark, Severity
+from comity.api.client._sources import open_source
+from comity.contracts.proofs._assessment.result import Assessment, Comparison, Current, InOrder, Remark, Severity
 from comity.contracts.proofs.file_verifier import verify_file
-from comity.contracts.proofs.verifier_types import Context, Verification
+from comity.contracts.proofs.verifier_types import Context, Source, SourceUnavailable, Verification
 from comity.contracts.replay import ContractReplay
 from comity.ledger.audit.report import AuditReport
 from comity.ledger.audit.run import audit_archive
@@ -15,6 +16,7 @@ __all__ = [
     "Assessment",
     "AuditReport",
     "Check",
+    "Comparison",
     "Context",
     "ContractReplay",
     "Current",
@@ -25,11 +27,14 @@ __all__ = [
     "Policy",
     "Remark",
     "Severity",
+    "Source",
+    "SourceUnavailable",
     "Statement",
     "Untrue",
     "Verdict",
     "Verification",
     "audit_archive",
+    "open_source",
     "parse_policy",
     "parse_statement",
     "verify_file",

@@ -87,7 +87,8 @@ SUBJECTS: dict[str, str] = {
     " contracts.proofs.certificate_selection",
     "journey file": "contracts.proofs._journey.file contracts.declaration._citations",
     "crossing pass": "contracts.proofs.crossing_pass contracts.proofs.pass_code",
-    "proof and receipt": "ledger.tlog.proof ledger.tlog.receipt ledger.state.status_proof:MAX_STATUS_PROOF_BYTES",
+    "proof and receipt": "ledger.tlog.proof ledger.tlog.receipt ledger.state.status_proof:MAX_STATUS_PROOF_BYTES"
+    " ledger.state._freshness_proof",
     "checkpoint": "ledger.tlog.note",
     "evidence": "ledger.evidence.bundle",
     "policy or trust file": "ledger.tlog._policy ledger.tlog.trust.* ledger.tlog.agreed_cosigners ledger.ledger_file",

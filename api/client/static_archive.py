@@ -10,11 +10,13 @@ import json
 import time
 import urllib.error
 import urllib.request
+from contextlib import suppress
 
 from comity.api.runtime.proxies import open_url
 from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP, TRUST
 from comity.ledger.archive.proofs import NoTrustFile, tile_file_limit
 from comity.ledger.errors import Malformed
+from comity.ledger.safe_text import escape_controls
 from comity.ledger.tlog.note import MAX_NOTE_BYTES
 from comity.ledger.tlog.signed_changes import MAX_CHAIN_BYTES, split_chain
 from comity.ledger.tlog.trust import MAX_TRUST_BYTES
@@ -23,6 +25,7 @@ TIMEOUT_S = 30.0
 # The limit for a whole file: a server that sends a byte per second could otherwise block us for days.
 MAX_FILE_S = 300.0
 _PIECE_BYTES = 64 * 1024
+_PROBLEM_BYTES = 2048
 
 
 class ArchiveUnreachable(Exception):
@@ -79,12 +82,14 @@ class ArchiveSite:
     def tile(self, path: str) -> bytes:
         return self._get(path, tile_file_limit(path))
 
-    def _get(self, path: str, max_bytes: int) -> bytes:
+    def _get(self, path: str, max_bytes: int, body: bytes | None = None) -> bytes:
+        """Download a file. With a body, download the answer to a POST request."""
         url = f"{self._url}/{path}"
         deadline_s = time.monotonic() + MAX_FILE_S
         data = bytearray()
+        headers = {} if body is None else {"Content-Type": "application/octet-stream"}
         try:
-            with open_url(urllib.request.Request(url), TIMEOUT_S) as answer:
+            with open_url(urllib.request.Request(url, body, headers), TIMEOUT_S) as answer:
                 while piece := answer.read1(_PIECE_BYTES):
                     data += piece
                     if len(data) > max_bytes:
@@ -95,7 +100,7 @@ class ArchiveSite:
         except urllib.error.HTTPError as error:
             # Object stores answer 403 for a file that is not there.
             kind = _NotFound if error.code in (403, 404) else ArchiveUnreachable
-            raise kind(f"{url}: {error.code} {error.reason}") from error
+            raise kind(f"{url}: {error.code} {error.reason}{_problem_detail(error)}") from error
         except (OSError, http.client.HTTPException) as error:
             reason = error.reason if isinstance(error, urllib.error.URLError) else error
             raise ArchiveUnreachable(f"{url}: {reason or type(error).__name__}") from error
@@ -103,6 +108,13 @@ class ArchiveSite:
         if content_length.isascii() and content_length.isdigit() and len(data) < int(content_length):
             raise ArchiveUnreachable(f"{url}: the answer broke off after {len(data)} of {content_length} bytes")
         return bytes(data)
+
+
+def _problem_detail(error: urllib.error.HTTPError) -> str:
+    """Return what a gateway's problem document says, after a colon; for any other answer, nothing."""
+    with error, suppress(OSError, http.client.HTTPException, ValueError, TypeError, KeyError, RecursionError):
+        return f": {escape_controls(str(json.loads(error.read1(_PROBLEM_BYTES))['detail']))}"
+    return ""
 
 
 class _GatewayLog(ArchiveSite):

@@ -28,7 +28,8 @@ function inOrder(remarks) {
 
 function current(comparisons) {
   if (!comparisons.length) return "not_asked";
-  return comparisons.some(({ changed }) => changed.length) ? "no" : "yes";
+  if (comparisons.some(({ changed }) => changed.length)) return "no";
+  return comparisons.every(({ is_whole }) => is_whole) ? "yes" : "not_shown";
 }
 
 // `replayed` has the state and the declarations of a certificate that lacks the movement's record.

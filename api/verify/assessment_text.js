@@ -83,8 +83,8 @@ export function answers(assessment, language) {
     answer(
       "current",
       `current.${!isAsked && as_of_ms === null ? "undated" : current}`,
-      isAsked ? current === "yes" : null,
-      comparisons.flatMap(({ changed }) => changed).map((key) => say(language, "answer.changed", { key })),
+      isAsked && current !== "not_shown" ? current === "yes" : null,
+      comparisons.flatMap(({ changed }) => changed).map((key) => say(language, "answer.changed", { record: key })),
       {
         time: time(as_of_ms ?? 0),
         source: [...new Set(comparisons.map(({ source }) => source))].join(", "),

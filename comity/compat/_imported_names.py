@@ -145,6 +145,8 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "printable": "nodes.cli.files.envelope:printable",
     },
     "nodes.cli.proofs.verify": {
+        "Pin": "ledger.tlog.policy:Pin",
+        "is_trust_file": "ledger.tlog.policy:is_trust_file",
         "policy_option": "nodes.cli.offline:policy_option",
     },
     "nodes.cli.registrar.proposal_review": {

@@ -19,7 +19,8 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from comity.contracts.proofs._assessment.proofs import assess_statement
-from comity.contracts.proofs._retired_keys import check_against_pin
+from comity.contracts.proofs._freshness.check import compare_with_ledger
+from comity.contracts.proofs._retired_keys import check_against_pin as check_against_pin  # released under this name
 from comity.contracts.proofs.verifier_types import CheckList, Context, Verification
 
 if TYPE_CHECKING:
@@ -67,6 +68,9 @@ def verify_file(data: bytes, name: str, context: Context) -> Verification:
     Returns:
         The checks, the facts in the file, and the `assessment`: whether it is authentic, in order and current. Trust
         the facts only if `holds` is true.
+
+    Raises:
+        SourceUnavailable: The context has sources, and none of them could be compared with the file.
     """
     kind = kind_of(data, name)
     checks = CheckList()
@@ -78,7 +82,7 @@ def verify_file(data: bytes, name: str, context: Context) -> Verification:
     if len(data) > kind.max_bytes:
         checks.fails("size", f"too large for {kind.what}: expected at most {kind.max_bytes} bytes, got {len(data)}")
         return Verification(kind.name, checks.made)
-    return check_against_pin(kind.check(data, context), context)
+    return compare_with_ledger(kind.check(data, context), data, context)
 
 
 def all_not_checked(verifications: Sequence[Verification]) -> list[str]:

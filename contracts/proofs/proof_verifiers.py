@@ -140,7 +140,7 @@ def _is_bare(data: bytes) -> bool:
 def _check_receipts(
     kind: str, checks: CheckList, transparent: TransparentStatement | None, policy: Policy | None
 ) -> Verification:
-    """Check the receipts. If retired validators signed them, the result has their tree and the end of their period."""
+    """Check the receipts. The result has their tree and, if retired validators signed them, the end of their period."""
     found = Verification(kind, checks.made, RECEIPT_NOT_CHECKED, _transparent_facts(transparent))
     if transparent is None or policy is None:
         checks.not_reached("receipts", "a policy and a statement with its receipts")
@@ -151,10 +151,11 @@ def _check_receipts(
     tree = None
     try:
         names = verify_receipts(transparent.receipts, leaf, policy)
-        if end is not None and any(names):
+        if any(names):
             # One tree in the ledger is enough: it contains the statement.
             first = next(each for each, name in zip(transparent.receipts, names, strict=True) if name is not None)
             tree = Checkpoint(first.origin, first.size, inclusion_root(first.index, first.size, leaf, first.hashes))
+        if end is not None and tree is not None:
             end.check_tree("the receipt", tree.size, tree.root)
             end.check_statement(transparent.statement.iat_s)
     except VERIFICATION_ERRORS as error:

@@ -2,14 +2,42 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, Protocol
 
 from comity.contracts.proofs._assessment.result import NOT_AUTHENTIC, Assessment
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.policy import Pin
 from comity.ledger.tlog.proof_check import Check, Verdict
+
+
+class SourceUnavailable(Exception):
+    """A file could not be compared: the source is unreachable, too old or of another ledger, or proved nothing.
+
+    It says nothing about the file.
+    """
+
+
+class Source(Protocol):
+    """A gateway or an archive, as `open_source` returns it. None of its answers is trusted.
+
+    Attributes:
+        location: Its URL or folder.
+        origin: The name of the ledger that it claims to have.
+    """
+
+    location: str
+    origin: str
+
+    def checkpoints(self) -> Iterator[bytes]:
+        """Yield its newest checkpoint, and then any older one that has further cosignatures."""
+
+    def tile(self, path: str) -> bytes:
+        """Return a tile of its log."""
+
+    def freshness_proof(self, file: bytes, note: bytes) -> bytes:
+        """Return the freshness proof for a certificate or status proof, under the checkpoint `note` or a later one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,6 +55,8 @@ class Context:
         is_prefix: Returns whether a tree is a prefix of a pinned one, using the log's tiles. None if they are
         unavailable.
         other_policies: The trust files of further ledgers, for a journey file.
+        sources: Gateways or archives from `open_source`, one for each ledger. If there are any, the file is compared
+            with that of its ledger, and `assessment.current` has the result.
     """
 
     policy: bytes
@@ -38,6 +68,7 @@ class Context:
     present: bool = False
     is_prefix: Callable[[Checkpoint, Pin], bool] | None = None
     other_policies: tuple[bytes, ...] = ()
+    sources: tuple[Source, ...] = ()
 
 
 @dataclass(slots=True)

@@ -67,8 +67,11 @@ class StateProof:
 
     def root(self, path: bytes, value: bytes | None) -> bytes:
         """Return the root that this proof implies if the key at ``path`` has ``value`` (None: is absent)."""
-        if value is not None:
-            found = leaf_hash(path, sha256(value).digest())
+        return self._root(path, None if value is None else sha256(value).digest())
+
+    def _root(self, path: bytes, value_hash: bytes | None) -> bytes:
+        if value_hash is not None:
+            found = leaf_hash(path, value_hash)
         elif self.other is not None:
             found = leaf_hash(*self.other)
         else:
@@ -137,11 +140,16 @@ def parse_state_proof(data: bytes) -> StateProof:
 
 def verify_state_proof(root: bytes, key: str, value: bytes | None, proof: StateProof | bytes) -> None:
     """Raise `Untrue` unless ``proof`` shows that under ``root``, ``key`` has ``value`` (None: has none)."""
+    _verify_value_hash(root, key, None if value is None else sha256(value).digest(), proof)
+
+
+def _verify_value_hash(root: bytes, key: str, value_hash: bytes | None, proof: StateProof | bytes) -> None:
+    """Do the same for a value of which only the SHA-256 is known."""
     if isinstance(proof, bytes):
         proof = parse_state_proof(proof)
     path = state_path(key)
     if proof.other is not None:
-        if value is not None:
+        if value_hash is not None:
             raise Untrue("bad_state_proof", "state proof shows another entry in place of the key, expected its value")
         other_path = proof.other[0]
         depth = len(proof.siblings)
@@ -149,6 +157,6 @@ def verify_state_proof(root: bytes, key: str, value: bytes | None, proof: StateP
             raise Untrue("bad_state_proof", "state proof of absence shows the key itself")
         if any(digit(other_path, at) != digit(path, at) for at in range(depth)):
             raise Untrue("bad_state_proof", "state proof shows an entry that does not sit where the key would")
-    found = proof.root(path, value)
+    found = proof._root(path, value_hash)
     if found != root:
         raise Untrue("state_root_mismatch", f"state proof leads to root {found.hex()}, expected {root.hex()}")

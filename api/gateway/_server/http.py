@@ -39,6 +39,7 @@ from comity.api.gateway.routes._network import enrolments, governance, membershi
 from comity.api.gateway.routes._pages import console, verify
 from comity.api.gateway.routes._proofs import bundles as _bundles
 from comity.api.gateway.routes._proofs import certificates, proofs
+from comity.api.gateway.routes._proofs import freshness as _freshness
 from comity.api.gateway.routes._records import any_contract as _any_contract
 from comity.api.gateway.routes._records import citations as _citations
 from comity.api.gateway.routes._records import contracts, formats, gates, inbound, lookup, profiles, records, work
@@ -60,6 +61,7 @@ ROUTES = (
     _official_documents,
     certificates,
     proofs,
+    _freshness,
     profiles,
     formats,  # before `records`: a UCR may contain slashes, so those routes match any suffix
     inbound,

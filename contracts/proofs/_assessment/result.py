@@ -37,6 +37,7 @@ class Current(StrEnum):
 
     YES = "yes"  # a source proved that the file's records have not changed
     NO = "no"  # a source proved that they have
+    NOT_SHOWN = "not_shown"  # nothing in the file has changed, but it lacks records that may have
     EXPIRED = "expired"  # a pass outside its validity
     NOT_ASKED = "not_asked"
     UNKNOWN = "unknown"  # the file is not authentic
@@ -108,11 +109,15 @@ class Overview:
 
 @dataclass(frozen=True, slots=True)
 class Comparison:
-    """What a gateway or an archive proved about a file: as of when, and which of its records have changed."""
+    """What a gateway or an archive proved about a file: as of when, and which of its records have changed.
+
+    `is_whole` is False if the file has no records, or lacks some of those that belong in it.
+    """
 
     source: str
     as_of_ms: int
     changed: tuple[str, ...] = ()
+    is_whole: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -158,7 +163,9 @@ class Assessment:
             return Current.EXPIRED
         if not self.comparisons:
             return Current.NOT_ASKED
-        return Current.NO if any(each.changed for each in self.comparisons) else Current.YES
+        if any(each.changed for each in self.comparisons):
+            return Current.NO
+        return Current.YES if all(each.is_whole for each in self.comparisons) else Current.NOT_SHOWN
 
 
 NOT_AUTHENTIC = Assessment(authentic=False)

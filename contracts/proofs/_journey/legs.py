@@ -19,7 +19,7 @@ from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import INTACT, LOADED, PLANNED, Movement
 from comity.contracts.escort.timeline import DESTROYED, MISSING
 from comity.contracts.proofs._assessment.certificate import assess_certificate
-from comity.contracts.proofs._retired_keys import check_against_pin
+from comity.contracts.proofs._freshness.check import compare_with_ledger
 from comity.contracts.proofs.certificate import Certificate, parse_certificate
 from comity.contracts.proofs.certificate_check import check_certificate
 from comity.contracts.proofs.verifier_types import Context, Verification
@@ -205,7 +205,7 @@ def check_leg(raw: bytes, trusted: TrustFiles, context: Context | None = None) -
         return CheckedLeg(digest, NOT_CHECKED, "needs a movement of escort 4 or later", ledger, mrn, policy=policy)
     found = Verification("crossing", report.checks, report.not_checked, tree=report.checkpoint, pin=report.quorum.pin)
     found.assessment = assess_certificate(report)
-    found = check_against_pin(found, replace(context or Context(policy, 0), policy=policy, other_policies=()))
+    found = compare_with_ledger(found, raw, replace(context or Context(policy, 0), policy=policy, other_policies=()))
     if failure := _first_failure(found.checks):
         return CheckedLeg(digest, FAILS, failure, ledger, mrn)
     leg = leg_of(raw, certificate, report.record)

@@ -8,15 +8,16 @@ from __future__ import annotations
 import glob
 import json
 import time
-from contextlib import suppress
-from functools import partial
+from collections.abc import Sequence
+from contextlib import ExitStack, suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
 
 from comity.ledger.safe_text import escape_controls
-from comity.ledger.tlog.policy import Pin, is_trust_file
+from comity.ledger.time_format import time_text
 from comity.nodes.cli.offline import (
     MAX_SMALL_FILE_BYTES,
     STATEMENT_SUFFIX,
@@ -29,8 +30,8 @@ from comity.nodes.cli.offline import (
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
-    from comity.contracts.proofs.file_verifier import FileKind, Verification
-    from comity.ledger.tlog.checkpoint import Checkpoint
+    from comity.contracts.proofs.file_verifier import FileKind
+    from comity.contracts.proofs.verifier_types import Context, Source, Verification
     from comity.ledger.tlog.proof_check import Check
 
 _START_BYTES = 64
@@ -56,7 +57,16 @@ _COLOURS = {True: "green", False: "red", None: "yellow"}
 @click.option(
     "--against",
     metavar="URL|FOLDER",
-    help="A gateway or an archive. If retired keys signed a FILE, check that it belongs to this ledger's history.",
+    multiple=True,
+    help="A gateway or an archive. Check that each FILE belongs to its history, and whether the FILE's records have "
+    "changed since. A certificate or status proof is sent to the gateway. Repeat it for each ledger of a journey.",
+)
+@click.option(
+    "--max-age",
+    "max_age_s",
+    type=click.IntRange(1),
+    metavar="SECONDS",
+    help="Refuse an answer of --against that is older. Only new entries make a new checkpoint.",
 )
 @click.option(
     "--require",
@@ -71,8 +81,9 @@ def verify(
     policy_path: Path | tuple[Path, ...],
     statement_path: Path | None,
     as_json: bool,
-    against: str | None = None,
+    against: str | tuple[str, ...] | None = None,
     required: tuple[str, ...] = (),
+    max_age_s: int | None = None,
 ) -> None:
     """Say whether files are authentic, in order and current.
 
@@ -82,37 +93,39 @@ def verify(
     An authentic file can record a loss, and still exits with 0. To stop on bad news, add --require in-order.
 
     Exit status: 0 every check of every FILE passes, 1 a check fails or a --require is not met, 2 usage error, 3 a file
-    or the source cannot be read.
+    cannot be read, or the source is unreachable, too old, of another ledger or does not prove its answer.
     """
-    from comity.contracts.proofs.file_verifier import Context, kind_of, verify_file
+    from comity.contracts.proofs.verifier_types import Context, SourceUnavailable
 
     if statement_path is not None and len(files) > 1:
         stop("--statement can be used with only one FILE", EXIT_USAGE)
-    if "current" in required and against is None:
-        stop("--require current needs --against: only a gateway or an archive knows of later changes", EXIT_USAGE)
+    locations = (against,) if isinstance(against, str) else against or ()
+    if not locations and ("current" in required or max_age_s is not None):
+        option = "--require current" if "current" in required else "--max-age"
+        stop(f"{option} needs --against: only a gateway or an archive knows of later changes", EXIT_USAGE)
     policy, *others = map(read_policy, (policy_path,) if isinstance(policy_path, Path) else policy_path)
-    if against is not None and not is_trust_file(policy):
-        stop(
-            "--against needs a trust file as --policy: a plain policy does not record when its keys were retired",
-            EXIT_USAGE,
-        )
     at_s = int(time.time())
-    is_prefix = None if against is None else partial(_is_prefix, against)
-    found: list[tuple[Path, Verification]] = []
-    for file in files:
-        data = _read(file)
-        kind = kind_of(data, file.name)
-        is_journey = kind is not None and kind.name == "journey"
-        if others and not is_journey:
-            stop(
-                f"--policy is given {len(others) + 1} times: {file} is not a journey file, so give it once", EXIT_USAGE
-            )
-        if is_journey and against is not None:
-            stop(f"{file}: --against compares with one ledger: use it with that ledger's certificate", EXIT_USAGE)
-        statement = _statement(file, kind, statement_path)
-        context = Context(policy, at_s, statement, is_prefix=is_prefix, other_policies=tuple(others))
-        found.append((file, verify_file(data, file.name, context)))
+    try:
+        with ExitStack() as stack:
+            context = Context(policy, at_s, other_policies=tuple(others), sources=_open_sources(locations, stack))
+            found = [(file, _verify_one(file, statement_path, context)) for file in files]
+    except SourceUnavailable as error:
+        stop(escape_controls(str(error)), EXIT_UNAVAILABLE)
+    if max_age_s is not None:
+        for _, each in found:
+            _refuse_old_answers(each, at_s - max_age_s)
     report(found, as_json, required)
+
+
+def _verify_one(file: Path, statement_path: Path | None, context: Context) -> Verification:
+    from comity.contracts.proofs.file_verifier import kind_of, verify_file
+
+    data = _read(file)
+    kind = kind_of(data, file.name)
+    if context.other_policies and (kind is None or kind.name != "journey"):
+        count = len(context.other_policies) + 1
+        stop(f"--policy is given {count} times: {file} is not a journey file, so give it once", EXIT_USAGE)
+    return verify_file(data, file.name, replace(context, statement=_statement(file, kind, statement_path)))
 
 
 def _read(file: Path) -> bytes:
@@ -129,20 +142,19 @@ def _read(file: Path) -> bytes:
     return read_scanned(file)
 
 
-def _is_prefix(location: str, tree: Checkpoint, pin: Pin) -> bool:
-    """Compare a tree with a pinned one by the tiles of a source; end the command if the source lacks that tree."""
-    from comity.ledger.archive.proofs import root_of_archive
-    from comity.ledger.archive.trust import is_prefix
-    from comity.ledger.tlog.checkpoint import parse_checkpoint
-    from comity.ledger.tlog.note import parse_note
-    from comity.nodes.cli.proofs.trust import open_source, reading
+def _open_sources(locations: Sequence[str], stack: ExitStack) -> tuple[Source, ...]:
+    if not locations:
+        return ()
+    from comity.api.client._sources import open_source
 
-    with reading(location):
-        source = open_source(location)
-        size = parse_checkpoint(parse_note(source.checkpoint()).text).size
-        if size < pin.size or root_of_archive(source, size, pin.size) != pin.root:
-            stop(f"{location}: does not have the first {pin.size} entries of this ledger", EXIT_UNAVAILABLE)
-        return is_prefix(source, size, tree, pin)
+    return tuple(stack.enter_context(open_source(each)) for each in dict.fromkeys(locations))
+
+
+def _refuse_old_answers(found: Verification, oldest_s: int) -> None:
+    for each in found.assessment.comparisons:
+        if each.as_of_ms < 1000 * oldest_s:
+            dated = time_text(each.as_of_ms // 1000)
+            stop(f"{each.source}: its answer holds as of {dated}, which is older than --max-age", EXIT_UNAVAILABLE)
 
 
 def report(found: list[tuple[Path, Verification]], as_json: bool, required: tuple[str, ...] = ()) -> None:

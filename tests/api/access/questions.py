@@ -111,6 +111,7 @@ def _of_everybody() -> Iterator[Question]:
         "/console/",
     ):
         yield Question(path)
+    yield Question("/v1/freshness-proofs", "with a true file", "POST", b"", "application/octet-stream")
 
 
 def _of_records() -> Iterator[Question]:

@@ -184,7 +184,7 @@ def test_verify_against_an_archive_tells_a_backdated_file_from_a_real_one(trust,
     assert "is not part of the ledger" in run("verify", forged, "--policy", trust, "--against", archive, status=1)
     assert "retired keys" not in run("verify", real, "--policy", trust, "--against", archive)
     short = Periods().export(tmp_path / "short")
-    assert "does not have the first" in run("verify", real, "--policy", trust, "--against", short, status=3)
+    assert "key_retired" in run("verify", real, "--policy", trust, "--against", short, status=3)
 
 
 def test_an_audit_takes_archives_of_every_period_and_continues_after_an_update(trust, tmp_path):
