@@ -79,6 +79,8 @@ def omissions(report: CertificateReport, language: str = "en") -> list[str]:
     lines = [translate(language, "check.not.omitted", kinds=kinds or translate(language, "check.none"))]
     if report.replayed_until is not None:
         lines.append(translate(language, "check.not.replayed", index=report.replayed_until))
+    if report._missing:
+        lines.append(translate(language, "check.not.missing", count=len(report._missing), ids=report._missing_text))
     return lines
 
 
@@ -95,6 +97,8 @@ def not_checked(report: CertificateReport, language: str = "en") -> list[str]:
         lines.append(translate(language, "check.not.documents"))
     if report.story is not None and any(told.is_withheld for told in report.story.told):
         lines.append(translate(language, "check.not.withheld"))
+    if isinstance(report.story, RecordedHistory):
+        lines.append(translate(language, "check.not.decisions"))
     if without:
         lines.append(translate(language, "check.not.declarations", names=", ".join(without)))
     if report.quorum is not None and report.quorum.may_be_backdated:

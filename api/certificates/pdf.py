@@ -314,12 +314,10 @@ class _Document:
 
     def _abridged(self) -> list[Flowable]:
         """The notice on the first page of an abridged certificate."""
-        abridgement, until = self._report.abridgement, self._report.replayed_until
-        if abridgement is None:
+        count, until = self._report._omitted_count, self._report.replayed_until
+        if self._report.abridgement is None:
             return []
-        notice = self._lines(
-            partial(translate, key="paper.abridged", count=abridgement.count()), 9, bold=True, color=BAD
-        )
+        notice = self._lines(partial(translate, key="paper.abridged", count=count), 9, bold=True, color=BAD)
         if until is not None:
             notice += self._lines(partial(translate, key="paper.partial", index=until), 9, bold=True, color=BAD)
         return [*notice, Spacer(0, GAP)]
@@ -567,7 +565,7 @@ class _Document:
         electronic = f", {t('paper.electronic', device=seal.device)}" if seal.device else ""
         readings = "; ".join(self._reading(told, state) for told, state in seal.readings)
         color = INK if seal.state in ("intact", "removed") else BAD
-        ended = seal.ended
+        put_on, ended = seal.put_on, seal.ended
 
         def now(language: str) -> str:
             state = word(language, "seal.state", seal.state)
@@ -579,8 +577,10 @@ class _Document:
         return [
             make_paragraph(f"{seal.id}, {sort}{electronic}", 8),
             make_paragraph(seal.container or t("paper.hold"), 8),
-            make_paragraph(f"{utc(seal.put_on.block_time_ms)}, {seal.put_on.statement.iss}", 7.5),
-            make_paragraph(readings or t("paper.not_read"), 7.5),
+            make_paragraph(
+                f"{utc(put_on.block_time_ms)}, {put_on.statement.iss}" if put_on else t("paper.not_part"), 7.5
+            ),
+            make_paragraph(readings or t("paper.not_part" if self._report.abridgement else "paper.not_read"), 7.5),
             make_paragraph(self._in_all_languages(now), 8, color=color),
         ]
 

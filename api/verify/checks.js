@@ -46,6 +46,7 @@ import {
   describe,
   eventsOfRecord,
   listsDocuments,
+  missingStatements,
   readTimeline,
   supportingDocuments,
   withheldRulings,
@@ -278,8 +279,8 @@ async function periodOfKids(policy, kids, report) {
 }
 
 // Run the `log` and `quorum` checks. Return the checkpoint with the times of its cosigners, or
-// null if its signatures could not be checked. `dates`: pairs of a time in the file, in seconds, and how far it may be ahead of ledger
-// time.
+// null if its signatures could not be checked. `dates`: pairs of a time in the file, in seconds,
+// and how far it may be ahead of ledger time.
 async function logAndQuorum(checks, policy, note, report, needs, dates = []) {
   if (policy === null || note === null) {
     checks.notReached("log", needs);
@@ -291,7 +292,7 @@ async function logAndQuorum(checks, policy, note, report, needs, dates = []) {
     weighed = await weighDated(policy, note, report, dates);
     const { checkpoint: found } = weighed;
     if (!weighed.log) throw new Untrue(`no log of the policy signed a checkpoint of ${found.origin}`);
-    return [{ ...found, times: weighed.times }, said("size", { origin: found.origin, size: found.size })];
+    return [found, said("size", { origin: found.origin, size: found.size })];
   });
   if (weighed === null) checks.notReached("quorum", "a checkpoint with valid signatures");
   else if (weighed.met)
@@ -834,7 +835,8 @@ async function crossing(checks, data, context, report) {
   const times = await checks.make("blocks", async () => blockTimes(certificate, checkpoint));
   /** @type {any} */
   let told = null;
-  if (certificate.states !== null) await storyOfRecord(checks, certificate, checkpoint, times, report);
+  let missing = [];
+  if (certificate.states !== null) missing = await storyOfRecord(checks, certificate, checkpoint, times, report);
   else {
     if (times === null) checks.notReached("story", "a certificate with valid block records");
     else told = await checks.make("story", async () => storyOf(certificate, times, report));
@@ -842,7 +844,7 @@ async function crossing(checks, data, context, report) {
     else report.notChecked.push(WITHOUT_RECORD, said("not.version"));
     report.notChecked.push(NOT_IN_THE_RECORD);
   }
-  if (certificate.abridgement !== null) sayAbridged(certificate.abridgement, told?.until ?? null, report);
+  if (certificate.abridgement !== null) sayAbridged(certificate.abridgement, told?.until ?? null, missing, report);
   sayCited(checks, certificate, report);
   if (!checks.failed().length) report.assessment = assessCertificate(certificate, [...checkpoint.times.keys()], told);
 }
@@ -858,11 +860,15 @@ function sayCited(checks, certificate, report) {
 
 const countOmitted = (rows) => rows.reduce((sum, [, , count]) => sum + count, 0);
 
-function sayAbridged({ omitted }, until, report) {
+function sayAbridged({ omitted }, until, missing, report) {
+  const ids = [...missing.slice(0, 3).map((id) => id.slice(0, 16)), ...(missing.length > 3 ? ["…"] : [])].join(", ");
+  if (missing.length) report.notChecked.unshift(said("not.missing", { count: missing.length, ids }));
   const kinds = omitted.map(([subject, kind, count]) => said("omitted", { count, kind: kindSaid(kind), subject }));
   if (until !== null) report.notChecked.unshift(said("not.replayed", { index: until }));
   report.notChecked.unshift(said("not.omitted", { kinds: kinds.length ? kinds : said("none") }));
-  report.summary = said("says.abridged", { count: countOmitted(omitted), says: report.summary });
+  // Nobody signed the maker's count, so it stands only if the record does not show more to be missing.
+  const count = Math.max(countOmitted(omitted), missing.length);
+  report.summary = said("says.abridged", { count, says: report.summary });
 }
 
 function parseAbridgement(value, statements) {
@@ -950,10 +956,12 @@ function parseStates(rows) {
 }
 
 // Run the `story` and `record` checks on a certificate whose history is in the movement's record.
+// Return the ids of the statements that the record names, and that the certificate lacks.
 async function storyOfRecord(checks, certificate, checkpoint, times, report) {
   if (checks.made.some(({ verdict }) => verdict !== "holds")) {
     checks.notReached("story", "the movement's record");
-    return checks.notReached("record", "all earlier checks to pass");
+    checks.notReached("record", "all earlier checks to pass");
+    return [];
   }
   const last = certificate.entries.at(-1);
   const key = `escort/${certificate.mrn}`;
@@ -968,15 +976,20 @@ async function storyOfRecord(checks, certificate, checkpoint, times, report) {
   } catch (error) {
     if (!(error instanceof Malformed || error instanceof Untrue)) throw error;
     checks.notReached("story", "the movement's record");
-    return checks.fails("record", error);
+    checks.fails("record", error);
+    return [];
   }
   const { custody, liable, ...record } = readRecord(key, certificate.record[0]);
   const state = term("movement.state", record.state);
   const withheld = withheldRulings(certificate, timeline);
+  const states = new Map(certificate.states);
+  // Without a declaration's record, nothing shows whether the holder left out a later decision.
+  const untold = timeline.declarations.filter((ucr) => !states.get(`declaration/${ucr}`));
   await checks.make("story", async () => {
     checkStatements(certificate, timeline);
     const at = (time_ms) => time(Math.floor(Number(time_ms) / 1000));
-    const signed = certificate.statements.map(({ index, statement }) => ({
+    const shown = certificate.statements.filter(({ statement }) => !untold.includes(statement.subject));
+    const signed = shown.map(({ index, statement }) => ({
       recorded_ms: times.get(index),
       what: describe(timeline, hex(statement.id), eventOf(statement.kind), at),
       by: statement.issuer,
@@ -989,14 +1002,14 @@ async function storyOfRecord(checks, certificate, checkpoint, times, report) {
     report.account = accountOf(timeline);
     return [null, said("story", { state, custody, liable })];
   });
-  const states = new Map(certificate.states);
   report.documents = supportingDocuments(certificate.mrn, states);
   if (!listsDocuments(certificate.mrn, states)) report.notChecked.push(said("not.documents"));
   if (withheld.size) report.notChecked.push(said("not.withheld"));
-  const untold = timeline.declarations.filter((ucr) => !states.get(`declaration/${ucr}`));
+  report.notChecked.push(said("not.decisions"));
   if (untold.length) report.notChecked.push(said("not.declarations", { names: untold }));
   report.summary = withWarnings(timeline, said("says.movement", { mrn: certificate.mrn, state, custody, liable }));
-  return checks.holds("record", said("record", { state, index: last.index }));
+  checks.holds("record", said("record", { state, index: last.index }));
+  return missingStatements(certificate, timeline);
 }
 
 function blockTimes(certificate, checkpoint) {

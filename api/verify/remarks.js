@@ -79,11 +79,13 @@ function* ofNotes(notes, subject = "") {
 export function ofDeclaration(value) {
   const record = decode(value, MAX_RECORD_BYTES);
   const ucr = record[UCR];
-  // The additions of version 3 are the extension's fifth element, and the notes their sixth.
-  const notes = (record[EXTENSION]?.[4]?.[5] ?? []).map((each) => named(TIMELINE_ENTRIES.notes, each));
+  // The additions of version 3 are the extension's fifth element.
+  const [imports = [], , , , , noted = []] = record[EXTENSION]?.[4] ?? [];
+  const notes = noted.map((each) => named(TIMELINE_ENTRIES.notes, each));
   return [
     ...classified("declaration", record[STATUS], ucr),
     ...classified("recognition", record[RECOGNITION][0], ucr),
+    ...imports.flatMap(([number, state]) => classified("import", state, number)),
     ...ofNotes(notes, ucr),
   ];
 }

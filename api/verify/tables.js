@@ -1169,6 +1169,19 @@ export const TOPICS = {
     },
     "curable": []
   },
+  "import": {
+    "words": "import.state",
+    "values": {
+      "under_control": "notice",
+      "released_on_guarantee": "notice",
+      "cancelled": "notice",
+      "none": null,
+      "declared": null,
+      "released": null,
+      "cleared": null
+    },
+    "curable": []
+  },
   "document": {
     "words": "document.state",
     "values": {

@@ -93,6 +93,13 @@ export function withheldRulings(certificate, timeline) {
   return new Map([...rulings].filter(([id]) => timeline.supplement.list_rulings.includes(id) && !present.has(id)));
 }
 
+// Return the ids of the statements that the record names, and that the certificate lacks.
+export function missingStatements(certificate, timeline) {
+  const present = idsIn(certificate);
+  const isMissing = (id) => !present.has(id) && !timeline.supplement.list_rulings.includes(id);
+  return [...namedStatements(timeline)].filter(isMissing).sort();
+}
+
 // Throw Untrue if a statement is foreign or repeated, or if one that the record names is missing.
 export function checkStatements(certificate, timeline) {
   const wanted = namedStatements(timeline);
@@ -106,8 +113,8 @@ export function checkStatements(certificate, timeline) {
     if (!isOfMovement && !isOfGoods && !wanted.has(hex(statement.id)) && !optional.includes(hex(statement.id)))
       throw new Untrue(`entry ${index}: ${kind} about ${subject} does not belong`);
   }
-  for (const id of certificate.abridgement === null ? wanted : timeline.needed) {
-    if (!present.has(id) && !optional.includes(id))
+  for (const id of missingStatements(certificate, timeline)) {
+    if (certificate.abridgement === null || timeline.needed.includes(id))
       throw new Untrue(`statement ${id}, which the record names, is not in the certificate`);
   }
 }

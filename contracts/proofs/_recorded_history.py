@@ -5,7 +5,7 @@ custody and times are read from the timeline. The statements add who signed what
 
 Guarantee: unless the certificate is abridged, a statement that the record names cannot be left out unnoticed.
 The exception is a ruling on a list of movements under `escort` 5. It would show the others, so the record stands in
-for it.
+for it. Incidents and seals are those of the record, whichever statements are there.
 """
 
 from __future__ import annotations
@@ -110,9 +110,13 @@ def _list_rulings(record: Movement, index: int) -> Iterator[HistoryEvent]:
         known[statement_id] = (authority, by, ruling.recorded_ms, terms)
     for statement_id, (authority, by, time_ms, payload) in known.items():
         if statement_id in timeline.supplement.list_rulings:
-            claims = ("escort.rule", by, record.plan.mrn, time_ms // 1000)
-            statement = Statement(b"", 0, b"", *claims, b"", payload, b"", 0, statement_id)
+            statement = _unsigned("escort.rule", by, record.plan.mrn, time_ms, payload, statement_id)
             yield HistoryEvent(index, time_ms, statement, authority)
+
+
+def _unsigned(kind: str, by: str, subject: str, time_ms: int, payload: Any, statement_id: bytes) -> Statement:
+    """Return what a record knows of a statement that the certificate lacks."""
+    return Statement(b"", 0, b"", kind, by, subject, time_ms // 1000, b"", payload, b"", 0, statement_id)
 
 
 class RecordedHistory(CrossingHistory):
@@ -137,7 +141,11 @@ class RecordedHistory(CrossingHistory):
         self.told = list(self._with_steps(sorted(events, key=lambda told: told.block_time_ms)))
         self._by_id = {told.statement.id: told for told in self.told}
         self._check_statements()
+        # Without a declaration's record, nothing shows whether the holder left out a later decision.
+        unproven = {ucr for ucr in record.came_with() if states.get(declaration_key(ucr)) is None}
+        self.told = [told for told in self.told if told.statement.sub not in unproven]
         self._read_movement()
+        self._read_incidents(index)
         self._read_seals()
         for ucr in self.plan["declarations"]:
             if (raw := states.get(declaration_key(ucr))) is not None:
@@ -206,7 +214,6 @@ class RecordedHistory(CrossingHistory):
             if each.statement in by_id
         ]
         own = [told for told in self.told if told.statement.sub == self.mrn]
-        self.incidents = [told for told in own if told.statement.kind == "escort.incident"]
         self.masses_g = [(told, told.payload["mass_g"]) for told in own if "mass_g" in told.payload]
         if record.state == escort.DISCHARGED:
             self.discharged = next(
@@ -216,6 +223,15 @@ class RecordedHistory(CrossingHistory):
             for told in own:
                 if told.block_time_ms == time_ms:
                     self.parted[ucr] = told
+
+    def _read_incidents(self, index: int) -> None:
+        self.incidents = [told for told in self.told if told.statement.kind == "escort.incident"]
+        for each in self.record.incidents:
+            if each.statement not in self._by_id:
+                payload = {"code": each.code, **({"seal": each.seal} if each.seal else {})}
+                statement = _unsigned("escort.incident", each.by, self.mrn, each.time_ms, payload, each.statement)
+                self.incidents.append(HistoryEvent(index, each.time_ms, statement, ""))
+        self.incidents.sort(key=lambda told: told.block_time_ms)
 
     def _read_seals(self) -> None:
         put_on: dict[str, HistoryEvent] = {}
@@ -235,18 +251,14 @@ class RecordedHistory(CrossingHistory):
             if told.event == "incident" and "seal" in told.payload:
                 ended[told.payload["seal"]] = told
         for each in self.record.seals:
-            if each.id in put_on:
-                end = None if each.state == escort.INTACT else ended.get(each.id)
-                known = (each.id, each.seal_class, each.container, each.device, put_on[each.id], each.state)
-                self.seals[each.id] = SealHistory(*known, end, readings.get(each.id, []))
+            end = None if each.state == escort.INTACT else ended.get(each.id)
+            known = (each.id, each.seal_class, each.container, each.device, put_on.get(each.id), each.state)
+            self.seals[each.id] = SealHistory(*known, end, readings.get(each.id, []))
 
     def _read_declaration(self, record: Declaration) -> None:
         own = [told for told in self.told if told.statement.sub == record.ucr]
-        content = self._by_id.get(record.content_statement or b"")
-        if content is None or "content" not in content.payload:
-            content = _last_accepted_content(own)
-        if content is None:
-            return
+        named = record.content_statement
+        signed = _last_accepted_content(own) if named is None else self._by_id.get(named)
         recognition = record.recognition
         basis: dict[str, Any] = dict(zip(("agreement", "article", "effective"), recognition.legal_basis, strict=True))
         self.declarations[record.ucr] = DeclarationHistory(
@@ -261,8 +273,8 @@ class RecordedHistory(CrossingHistory):
             partner_number=recognition.number,
             legal_basis=basis if basis["agreement"] else {},
             declarant=record.declarant,
-            content=content.payload["content"],
-            content_of=content.statement,
+            content=record.content.payload(),
+            content_of=None if signed is None else signed.statement,
             told=own,
         )
 

@@ -70,6 +70,10 @@ _WITHHELD = (
     "the statements of a joint ruling on a list of movements: they name the others and are withheld; the record "
     "proves its result, time and signers"
 )
+_DECISIONS_NOT_CHECKED = (
+    "whether the history has every decision on a declaration: its record, which is proven, shows where it stands"
+)
+_MISSING_NAMED = 3
 _NOT_IN_THE_RECORD = (
     "whether events that the movement's record does not keep were left out: later changes to its "
     "declarations (suspension, withdrawal, control, request: ask for their status proofs), a time limit that "
@@ -112,6 +116,21 @@ class CertificateReport:
         return max(told.index for told in self.story.told if told.state)
 
     @property
+    def _missing(self) -> list[bytes]:
+        """The ids of the statements that the record names, and that an abridged certificate lacks."""
+        return sorted(self.story.missing_statements()) if isinstance(self.story, RecordedHistory) else []
+
+    @property
+    def _missing_text(self) -> str:
+        more = ["…"] if len(self._missing) > _MISSING_NAMED else []
+        return ", ".join([*(each.hex()[:16] for each in self._missing[:_MISSING_NAMED]), *more])
+
+    @property
+    def _omitted_count(self) -> int:
+        """Nobody signed the maker's count, so it stands only if the record does not show more to be missing."""
+        return 0 if self.abridgement is None else max(self.abridgement.count(), len(self._missing))
+
+    @property
     def omissions(self) -> tuple[str, ...]:
         """Descriptions of what an abridged certificate omits."""
         if self.abridgement is None:
@@ -122,7 +141,10 @@ class CertificateReport:
         partial = (
             f"the history after entry {until}: later statements are proven but not replayed, and some may be omitted"
         )
-        return (omitted,) if until is None else (omitted, partial)
+        missing = (
+            f"statements that the record names and this certificate lacks: {len(self._missing)} ({self._missing_text})"
+        )
+        return (omitted, *([] if until is None else [partial]), *([missing] if self._missing else []))
 
     @property
     def not_checked(self) -> tuple[str, ...]:
@@ -136,7 +158,7 @@ class CertificateReport:
         if isinstance(self.story, RecordedHistory):
             unlisted = (_DOCUMENTS_NOT_CHECKED,) if not self.story.lists_documents else ()
             withheld = (_WITHHELD,) if any(told.is_withheld for told in self.story.told) else ()
-            return (*self.omissions, *_ALWAYS_NOT_CHECKED, *unlisted, *withheld, *undeclared)
+            return (*self.omissions, *_ALWAYS_NOT_CHECKED, *unlisted, *withheld, _DECISIONS_NOT_CHECKED, *undeclared)
         unproven = (_NOT_CHECKED_WITHOUT_RECORD, _VERSION_NOT_CHECKED) if self.record is None else ()
         return (*self.omissions, *_ALWAYS_NOT_CHECKED, *unproven, _NOT_IN_THE_RECORD, *undeclared)
 
@@ -168,7 +190,7 @@ class CertificateReport:
             if story.timeline.breaches:
                 said = f"BREACH recorded: {said}"
         if self.abridgement is not None:
-            said = f"ABRIDGED, {self.abridgement.count()} statements omitted: {said}"
+            said = f"ABRIDGED, {self._omitted_count} statements omitted: {said}"
         return said
 
     def add(self, number: int, name: str, verdict: Verdict, detail: str) -> None:

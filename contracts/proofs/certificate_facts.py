@@ -69,6 +69,7 @@ def certificate_facts(report: CertificateReport) -> Facts:
                 {"subject": subject, "kind": kind, "count": count}
                 for subject, kind, count in report.abridgement.omitted
             ],
+            "missing": [each.hex() for each in report._missing],
             "not_replayed": list(report.abridgement.listed),
             # If set, custody, seals, vehicle and declarations are as of this entry.
             "replayed_until": report.replayed_until,
@@ -161,7 +162,7 @@ def _seal(seal: SealHistory) -> Facts:
         "container": seal.container,
         "device": seal.device,
         "state": seal.state,
-        "put_on": _when(seal.put_on),
+        "put_on": None if seal.put_on is None else _when(seal.put_on),
         "ended": None if seal.ended is None else _when(seal.ended),
         "readings": [{"state": state, **_when(told)} for told, state in seal.readings],
     }

@@ -81,7 +81,7 @@ class HistoryEvent:
 
     @property
     def is_withheld(self) -> bool:
-        """Whether only the movement's record proves it, because the statement is about other movements too."""
+        """Whether only the movement's record proves it, because the certificate lacks the statement."""
         return not self.statement.raw
 
     @property
@@ -105,14 +105,14 @@ class CustodyPeriod:
 @dataclass(slots=True)
 class SealHistory:
     """The history of one seal, from the event that attached it to the one that ended it. `state` is as in the
-    record.
+    record. `put_on` is None if an abridged certificate lacks that statement.
     """
 
     id: str
     seal_class: str
     container: str | None
     device: str | None
-    put_on: HistoryEvent
+    put_on: HistoryEvent | None
     state: str = escort.INTACT
     ended: HistoryEvent | None = None
     readings: list[tuple[HistoryEvent, str]] = field(default_factory=list)

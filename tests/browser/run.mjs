@@ -5,13 +5,14 @@ import { readFile } from "node:fs/promises";
 
 globalThis.crypto ??= webcrypto;
 const { verify } = await import("../../api/verify/checks.js");
+const { answers, lead } = await import("../../api/verify/assessment_text.js");
 const { LANGUAGES } = await import("../../api/verify/languages.js");
 const { describeGoods } = await import("../../api/verify/timeline.js");
 const bytes = (text) => (text === null ? null : Uint8Array.from(Buffer.from(text, "base64")));
 const cases = JSON.parse(await readFile(process.argv[2], "utf8"));
 const reports = [];
 for (const { policy, file, statement, now } of cases) {
-  const { holds, checks, kind, summary, notChecked, told, account, documents } = await verify(bytes(file), {
+  const { holds, checks, kind, summary, notChecked, told, account, documents, assessment } = await verify(bytes(file), {
     policy: bytes(policy),
     statement: bytes(statement),
     now,
@@ -26,7 +27,10 @@ for (const { policy, file, statement, now } of cases) {
   const said = Object.fromEntries(
     Object.keys(LANGUAGES).map((language) => [language, spoken.map((each) => each.in(language))]),
   );
+  const inWords = (language) => [lead(assessment, language), answers(assessment, language).map(Object.values)];
   reports.push({
+    assessment,
+    answers: Object.fromEntries(Object.keys(LANGUAGES).map((language) => [language, inWords(language)])),
     said,
     holds,
     kind,

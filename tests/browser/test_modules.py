@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import json
+import random
 import re
 import subprocess
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from comity.api._assessment_text import answers, assessment_json, lead
 from comity.api.certificates.builder import certificate_of_archive
 from comity.contracts.proofs.certificate import MAX_CERTIFICATE_BYTES
 from comity.ledger import cbor
@@ -19,6 +22,7 @@ from tests.contracts import corridor as c
 from tests.contracts import floods
 from tests.contracts.crossings import DECLARED, POLICY, RealLedger
 from tests.contracts.escort.v5.certificate_support import certificates
+from tests.contracts.proofs.assessment_support import SEED, crossings, cuts
 from tests.contracts.timelines_support import eventful_day, forged_certificates
 from tests.waiting import PATIENCE_S
 
@@ -113,6 +117,46 @@ def test_the_page_says_what_escort_5_adds_to_a_certificate(node: str, tmp_path: 
         assert [text for text in texts if text not in "\n".join(report["said"]["en"])] == [], report["said"]["en"]
         if "this certificate does not list them" in texts:
             assert ["quota/KZ/P7101" in each for each in report["documents"]] == [True]
+
+
+def assert_same_answers(cases: tuple[Case, ...], reports: list[dict[str, Any]]) -> None:
+    for case, report in zip(cases, reports, strict=True):
+        assessment = case.expected().assessment
+        expected = json.loads(json.dumps(assessment_json(assessment)))
+        for remark in expected["remarks"]:
+            del remark["text"]
+        assert report["assessment"] == expected, case.name
+        for language, said in report["answers"].items():
+            in_words = [lead(assessment, language), answers(assessment, language)]
+            assert said == json.loads(json.dumps(in_words)), (case.name, language)
+
+
+def test_the_page_gives_the_same_three_answers_for_every_kind_of_file(node: str, tmp_path: Path) -> None:
+    books = (floods.flooded("holds"), floods.flooded("carriers"))
+    files = [floods.certificate(book, record) for book in books for record in (True, False)]
+    cases = (*good(), *on_the_way(), *(Case("a.crossing", raw) for raw in (*files, *certificates().values())))
+    cases += tuple(replace(case, now_s=case.now_s + 86_400) for case in good() if case.name == "a.pass")
+    assert_same_answers(cases, run(node, cases, tmp_path))
+
+
+def test_the_page_says_in_order_exactly_when_nothing_went_wrong(node: str, tmp_path: Path) -> None:
+    played, rng = crossings(SEED), random.Random(SEED)
+    whole = tuple(Case(" ".join(x.script), x.certificate) for x in played)
+    cut = tuple(Case(" ".join(x.script), raw) for x in played if x.in_order != "yes" for raw in cuts(x, rng))
+    keys = [
+        (x.post.book, key)
+        for x in played
+        for key in (f"escort/{x.mrn}", f"declaration/{x.ucr}", f"document/{x.permit}")
+    ]
+    cases = (*whole, *cut, *(Case(key, book.status_proof(key)) for book, key in keys))
+    reports = run(node, cases, tmp_path)
+    answered = [report["assessment"]["in_order"] for report in reports]
+    assert answered[: len(whole)] == [x.in_order for x in played]
+    assert "yes" not in answered[len(whole) : len(whole) + len(cut)]
+    assert_same_answers(cases, reports)
+    for case, report in zip(cases, reports, strict=True):
+        if report["holds"] and report["kind"] == "crossing":
+            assert_same_facts(case, report)
 
 
 def test_all_findings_are_translated(node: str, tmp_path: Path) -> None:

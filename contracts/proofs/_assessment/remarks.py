@@ -103,10 +103,10 @@ def _of_notes(notes: tuple[Note, ...], subject: str = "") -> Iterator[Remark]:
 
 
 def of_declaration(record: Declaration) -> list[Remark]:
-    status = classified("declaration", record.status, record.ucr)
     return [
-        *status,
+        *classified("declaration", record.status, record.ucr),
         *classified("recognition", record.recognition.state, record.ucr),
+        *(remark for each in record.imports for remark in classified("import", each.state, each.number)),
         *_of_notes(record.notes, record.ucr),
     ]
 

@@ -98,6 +98,13 @@ TOPICS: Mapping[str, Topic] = {
         "recognition.state",
         _values((MAJOR, "refused suspended withdrawn"), (PENDING, "none"), (ORDINARY, "recognised")),
     ),
+    # The importer's own procedure follows the crossing, and does not change it.
+    "import": Topic(
+        "import.state",
+        _values(
+            (NOTICE, "under_control released_on_guarantee cancelled"), (ORDINARY, "none declared released cleared")
+        ),
+    ),
     "document": Topic(
         "document.state",
         _values(
