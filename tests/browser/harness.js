@@ -42,8 +42,10 @@ async function one({ name, policy, file, statement, now }) {
   await until(find);
   const report = find();
   return {
-    holds: report.classList.contains("holds"),
-    title: report.querySelector("h2").textContent,
+    holds: report.querySelector(".checks .verdict:not(.holds)") === null,
+    isGreen: report.classList.contains("holds"),
+    answers: [...report.querySelectorAll(".answers strong")].map((each) => each.textContent),
+    isFolded: !report.querySelector(".checks").parentElement.open,
     summary: report.querySelector(".summary")?.textContent ?? "",
     checks: [...report.querySelectorAll(".checks .verdict")].map((each) => each.textContent),
     notChecked: report.querySelectorAll("details:last-of-type li").length,
@@ -59,9 +61,11 @@ async function together(files) {
   page.getElementById("trouble").textContent = "";
   drop(files);
   await until(() => page.querySelector(".report .checks") || page.getElementById("trouble").textContent);
-  const titles = [...page.querySelectorAll(".report h2")].map((each) => each.textContent);
+  const authentic = [...page.querySelectorAll(".report .answers dd:first-of-type")].map(
+    (each) => each.textContent.split(".")[0],
+  );
   return {
-    titles,
+    authentic,
     trouble: page.getElementById("trouble").textContent,
     policy: page.getElementById("policy").textContent,
   };
@@ -71,8 +75,8 @@ async function together(files) {
 async function refused({ name, file }) {
   const page = frame.contentDocument;
   page.getElementById("forget").click();
-  const { titles, trouble } = await together([[name, bytes(file)]]);
-  return [titles.length, trouble];
+  const { authentic, trouble } = await together([[name, bytes(file)]]);
+  return [authentic.length, trouble];
 }
 
 // Somebody shows a file with a policy of his own, by which it holds.

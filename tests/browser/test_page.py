@@ -21,6 +21,7 @@ from typing import Any
 import pytest
 import segno
 
+from comity.api._assessment_text import answers
 from comity.api.gateway.routes._pages.verify import HEADERS, MEDIA_TYPES, pages
 from comity.contracts.proofs.pass_code import encode_pass_code
 from comity.ledger.evidence.bundle import Claim
@@ -166,14 +167,17 @@ def test_valid_files_are_shown_as_valid_and_tampered_ones_are_not(shown: dict[st
     for case, report in zip(chosen(), shown["reports"], strict=True):
         expected = case.expected()
         assert report["holds"] == expected.holds, (case.name, report, expected.checks)
+        if "trouble" not in report:
+            assert report["answers"] == [each.text for each in answers(expected.assessment)], case.name
         if expected.holds:
             held += 1
-            assert report["title"] == "HOLDS"
+            assert report["isGreen"] == (expected.kind == "pass" or expected.assessment.in_order == "yes"), case.name
+            assert report["isFolded"]
             assert report["summary"], case.name
             assert all(verdict.endswith(": holds. ") for verdict in report["checks"])
             assert report["notChecked"] > 0
         elif "trouble" not in report:
-            assert report["title"] == "DOES NOT HOLD"
+            assert (report["isGreen"], report["isFolded"]) == (False, False)
             assert report["summary"] == ""
             first = next(check.name for check in expected.checks if check.verdict is not Verdict.HOLDS)
             assert any(": holds. " not in verdict for verdict in report["checks"]), first
@@ -185,18 +189,18 @@ def test_a_policy_dropped_together_with_the_file_is_not_trusted(shown: dict[str,
         pytest.skip("this Chromium is older than 137")
     found = shown["broughtAlong"]
     # It would hold by that policy: what keeps it from being shown so is that nobody chose it.
-    assert found["believed"]["titles"] == ["HOLDS"]
-    assert found["first"]["titles"] == []
+    assert found["believed"]["authentic"] == ["Yes"]
+    assert found["first"]["authentic"] == []
     assert "came together with the file" in found["first"]["trouble"]
     assert found["first"]["policy"].startswith("No policy yet")
-    assert found["second"]["titles"] == []
+    assert found["second"]["authentic"] == []
     assert "is another policy than the one in force" in found["second"]["trouble"]
     assert found["second"]["policy"].startswith("kz.policy")
-    assert found["own"]["titles"] == ["DOES NOT HOLD"]
+    assert found["own"]["authentic"] == ["NO"]
 
 
 def test_a_file_chosen_before_the_policy_is_verified_when_the_policy_comes(shown: dict[str, Any]) -> None:
-    assert len(shown["broughtAlong"]["afterwards"]["titles"]) == 1
+    assert len(shown["broughtAlong"]["afterwards"]["authentic"]) == 1
     assert shown["broughtAlong"]["afterwards"]["trouble"] == ""
 
 
@@ -214,7 +218,7 @@ def test_evidence_is_recognised_and_the_command_to_check_it_is_named(shown: dict
 def test_a_pass_is_verified_from_its_code(shown: dict[str, Any]) -> None:
     if "Ed25519" in shown["before"]:
         pytest.skip("this Chromium is older than 137")
-    assert (shown["fromCode"]["titles"], shown["fromCode"]["trouble"]) == (["HOLDS"], "")
+    assert (shown["fromCode"]["authentic"], shown["fromCode"]["trouble"]) == (["Yes"], "")
 
 
 def test_direction_control_characters_are_not_rendered(shown: dict[str, Any]) -> None:

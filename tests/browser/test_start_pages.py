@@ -37,7 +37,9 @@ def follow(corridor, tmp_path):
 def test_a_carrier_gets_from_a_plate_to_a_verified_certificate(corridor, follow):
     trip = corridor.trip(truck="kz/truck/t-006")
     corridor.crossed(trip)
-    assert re.search(rf"^trips/{trip.mrn}.crossing: .*: holds$", follow("carrier"), re.MULTILINE)
+    assert re.search(
+        rf"^trips/{trip.mrn}.crossing: crossing\n(.+\n)+\n  Authentic: Yes", follow("carrier"), re.MULTILINE
+    )
 
 
 def test_an_integrator_gets_from_the_installed_package_to_an_answered_declaration(corridor, follow, tmp_path):

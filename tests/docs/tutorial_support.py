@@ -18,7 +18,7 @@ DOCS = Path(__file__).resolve().parents[2] / "docs"
 PAGE = DOCS / "start" / "tutorial.md"
 _END = "--- end of a block"
 # What the page says will differ: times, hashes and entry numbers.
-_VARYING = re.compile(r"\d{4}-\d\d-\d\dT[\d:+]+|\b[0-9a-f]{64}\b|(?<=entry )\d+")
+_VARYING = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:[\d:+]+|\b[0-9a-f]{64}\b|(?<=entry )\d+")
 
 
 class Step(NamedTuple):

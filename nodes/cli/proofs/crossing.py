@@ -109,9 +109,13 @@ def _from_gateway(
 
 
 def _show(out: Path, policy: bytes, raw: bytes, as_json: bool) -> None:
+    from comity.api._assessment_text import answers, assessment_json
+    from comity.contracts.proofs._assessment.certificate import assess_certificate
     from comity.contracts.proofs.certificate_check import check_certificate
+    from comity.nodes.cli.proofs._answers import echo_answer
 
     report = check_certificate(policy, raw)
+    assessment = assess_certificate(report)
     if as_json:
         found = report.certificate
         shown = {
@@ -121,10 +125,13 @@ def _show(out: Path, policy: bytes, raw: bytes, as_json: bool) -> None:
             "statements": len(found.statements) if found else 0,
             "record": report.record is not None,
             "summary": report.summary,
+            "assessment": assessment_json(assessment),
         }
         click.echo(json.dumps(shown, indent=2))
     else:
         click.echo(f"{out}: {report.summary}")
+        _, in_order, _ = answers(assessment)
+        echo_answer(in_order)
 
 
 @crossing.command("pdf")

@@ -35,7 +35,6 @@ if TYPE_CHECKING:
     from comity.ledger.tlog.proof_check import Check
 
 _START_BYTES = 64
-_COLOURS = {True: "green", False: "red", None: "yellow"}
 
 
 @click.command()
@@ -187,16 +186,16 @@ def report(found: list[tuple[Path, Verification]], as_json: bool, required: tupl
 
 def _print(file: Path, found: Verification) -> None:
     from comity.api._assessment_text import answers, lead
+    from comity.nodes.cli.proofs._answers import echo_answer
 
-    click.echo(f"{escape_controls(str(file))}: {found.kind}")
+    # At a gate, the only question is whether the truck may pass now.
+    at_gate = "" if found.kind != "pass" else ": MAY PASS" if found.holds else ": MAY NOT PASS"
+    click.echo(f"{escape_controls(str(file))}: {found.kind}{at_gate}")
     for line in lead(found.assessment):
         click.echo(f"  {escape_controls(line)}")
     click.echo()
     for answer in answers(found.assessment):
-        text = click.style(escape_controls(answer.text), fg=_COLOURS[answer.is_good], bold=True)
-        click.echo(f"  {f'{answer.question}:':<10} {text}")
-        for line in answer.details:
-            click.echo(f"    - {escape_controls(line)}")
+        echo_answer(answer)
     click.echo("\n  checks:")
     for check in found.checks:
         click.echo(f"  {check.number} {check.name:<10} {check.verdict.value:<11} {escape_controls(check.detail)}")

@@ -22,6 +22,7 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.cbor import encode
 from comity.ledger.errors import LedgerError, Malformed, Misuse, Untrue
 from comity.ledger.statement import Statement, parse_statement, sign_statement
+from comity.verify import Context, verify_file
 from tests.contracts.corridor import content
 from tests.ledger.tlog.proof_check_support import POLICY, proof_of
 
@@ -63,6 +64,15 @@ def test_one_field_is_revealed_and_verifies_with_the_policy_alone() -> None:
     assert [(o.name, o.value) for o in report.fields] == [("consignee", "Tacheng Flour Mill")]
     assert [check.number for check in report.checks] == list(range(1, 9))
     assert "consignee; 1 more stay hidden" in report.checks[-1].detail
+
+
+def test_the_verifier_of_all_files_detects_a_disclosure() -> None:
+    raw = disclose(STATEMENT.raw, PROOF, OPENINGS, ["consignee"]).encode()
+    found = verify_file(raw, "", Context(POLICY, 0))
+    assert (found.kind, found.assessment.authentic) == ("disclosure", True)
+    assert found.facts["fields"] == {"consignee": "Tacheng Flour Mill"}
+    altered = verify_file(raw.replace(b"Tacheng Flour", b"Tacheng Flout"), "", Context(POLICY, 0))
+    assert (altered.assessment.authentic, altered.facts["fields"], altered.summary) == (False, {}, "")
 
 
 def test_hidden_fields_are_nowhere_in_the_file() -> None:

@@ -9,7 +9,7 @@ from collections.abc import Callable
 
 import pytest
 
-from comity.contracts.proofs import crossing_pass
+from comity.contracts.proofs import crossing_pass, disclosure
 from comity.contracts.proofs.file_verifier import (
     KINDS,
     CheckList,
@@ -54,6 +54,7 @@ def test_the_size_limit_of_each_kind_is_that_of_its_format() -> None:
     assert limits["receipt"] == receipt.MAX_RECEIPT_BYTES
     assert limits["status-proof"] == status_proof.MAX_STATUS_PROOF_BYTES
     assert limits["pass"] == crossing_pass.MAX_PASS_BYTES
+    assert limits["disclosure"] == disclosure.MAX_DISCLOSURE_BYTES
 
 
 def test_a_file_is_known_by_its_content_whatever_it_is_called() -> None:

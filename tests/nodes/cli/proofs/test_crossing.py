@@ -39,10 +39,19 @@ def test_a_certificate_is_made_from_an_archive_and_verifies_on_the_light_install
     done = run_light("crossing", "make", archive, "--movement", c.MRN, *policy_of(archive), "--out", out)
     assert done.returncode == EXIT_OK, done.stderr
     assert "is discharged; custody has been with cn-gacc" in done.stdout
+    assert "In order:  NOT SHOWN." in done.stdout
     assert out.stat().st_mode & 0o077 == 0
     verified = run_light("verify", out, *policy_of(archive))
     assert verified.returncode == EXIT_OK, verified.stdout
-    for line in ("crossing: holds", "5 inclusion", "8 story", "not checked:", "left out"):
+    for line in (
+        "Authentic: Yes.",
+        "In order:  NOT SHOWN.",
+        "Current:   Not checked.",
+        "5 inclusion",
+        "8 story",
+        "not checked:",
+        "left out",
+    ):
         assert line in verified.stdout
     assert "9 record" not in verified.stdout
 

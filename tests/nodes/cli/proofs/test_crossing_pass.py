@@ -114,7 +114,7 @@ def test_a_scanner_with_a_russian_keyboard_layout_gives_no_verdict(gate: Path, c
     policy = () if command[-1] == "show" else ("--policy", "kz.policy")
     result = run_command(*command, "scanned.txt", *policy)
     assert "switch the keyboard to English and scan again" in result.output
-    assert "DOES NOT HOLD" not in result.output
+    assert "MAY NOT PASS" not in result.output
     assert result.exit_code == EXIT_USAGE
 
 
@@ -155,4 +155,4 @@ def test_verify_detects_a_pass_and_works_on_the_light_install(gate: Path) -> Non
     assert (found["kind"], found["holds"], found["vehicle"]) == ("pass", True, FACTS.vehicle)
     expired = run_light("verify", "a.pass", "--policy", "kz.policy")
     assert expired.returncode == EXIT_FAILED
-    assert "pass: DOES NOT HOLD" in expired.stdout
+    assert all(text in expired.stdout for text in ("pass: MAY NOT PASS", "Authentic: Yes.", "Current:   NO."))

@@ -73,7 +73,7 @@ def test_an_invalid_bundle_exits_with_1(folder: Path) -> None:
     damaged.write_bytes(BUNDLES[Claim.TWO_ROOTS].encode()[:-1])
     result = run("verify", folder / "two_roots.evidence", damaged, "--policy", folder / "kz.policy")
     assert result.exit_code == 1
-    assert "DOES NOT HOLD" in result.output
+    assert "Authentic: NO." in result.output
 
 
 def test_list_shows_the_bundles_in_a_folder_or_in_a_validators_data(folder: Path) -> None:

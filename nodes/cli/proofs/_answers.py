@@ -1,0 +1,17 @@
+"""Prints the answers of an assessment on a terminal."""
+
+from __future__ import annotations
+
+import click
+
+from comity.api._assessment_text import Answer
+from comity.ledger.safe_text import escape_controls
+
+_COLOURS = {True: "green", False: "red", None: "yellow"}
+
+
+def echo_answer(answer: Answer) -> None:
+    text = click.style(escape_controls(answer.text), fg=_COLOURS[answer.is_good], bold=True)
+    click.echo(f"  {f'{answer.question}:':<10} {text}")
+    for line in answer.details:
+        click.echo(f"    - {escape_controls(line)}")

@@ -1,0 +1,52 @@
+"""`comity verify` prints the three answers, and stops a program on bad news only if asked to."""
+
+import json
+
+import pytest
+
+from tests.commands import run_command
+from tests.contracts.crossings import POLICY
+from tests.contracts.proofs.assessment_support import played
+
+SCRIPTS = {
+    "yes": ("low_battery", "handed_over", "delivered"),
+    "no": ("nothing", "handed_over", "delivered", "recognition_withdrawn"),
+    "not_yet": ("nothing", "still_on_the_road"),
+}
+
+
+@pytest.fixture
+def verify(tmp_path):
+    (tmp_path / "border.policy").write_bytes(POLICY)
+    for name, script in SCRIPTS.items():
+        (tmp_path / name).write_bytes(played(*script).certificate)
+
+    def run(names, *options):
+        files = (tmp_path / name for name in names.split())
+        return run_command("verify", *files, "--policy", tmp_path / "border.policy", *options)
+
+    return run
+
+
+@pytest.mark.parametrize("answer", SCRIPTS)
+def test_an_authentic_file_exits_with_0_unless_it_must_be_in_order(verify, answer):
+    plain, required = verify(answer, "--json"), verify(answer, "--require", "in-order")
+    (found,) = json.loads(plain.stdout)["proofs"]
+    assert (plain.exit_code, found["holds"], found["assessment"]["in_order"]) == (0, True, answer)
+    assert required.exit_code == (0 if answer == "yes" else 1)
+    assert ("--require in-order is not met" in required.stderr) == (answer != "yes")
+
+
+def test_one_bad_file_among_good_ones_fails_the_requirement(verify):
+    assert verify("yes no yes", "--require", "in-order").exit_code == 1
+
+
+def test_a_withdrawal_is_printed_above_the_checks(verify):
+    above = verify("no").stdout.partition("checks:")[0]
+    assert "In order:  NO." in above
+    assert f"Recognition of declaration {played(*SCRIPTS['no']).ucr}: Withdrawn" in above
+
+
+def test_current_cannot_be_required_without_a_source(verify):
+    result = verify("yes", "--require", "current")
+    assert (result.exit_code, "needs --against" in result.stderr) == (2, True)
