@@ -26,6 +26,7 @@ SUBJECTS: dict[str, str] = {
     "statement": "ledger.statement",
     "protocol buffer from a peer or device": "api.runtime._bounded_protobuf",
     "CBOR in any file": "ledger.cbor:MAX_CBOR_DEPTH,MAX_CBOR_ITEMS",
+    "TOML in any file": "ledger.parsing.toml_text",
     "identifiers and texts in a statement": "contracts.kernel.identifiers contracts.kernel.schema",
     "declaration, versions 1 and 2": "contracts.declaration.content_schemas:MAX_GOODS_ITEMS,MAX_DECLARED_CONTAINERS,"
     "MAX_PARTY_CHARS,MAX_PACKAGES,MAX_AMOUNT contracts.declaration.v1.payloads"
@@ -97,7 +98,7 @@ SUBJECTS: dict[str, str] = {
     "founding a network": "nodes.provisioning.founding_documents nodes.provisioning.rehearsal_network",
     "keys": "ledger.algorithms.pkcs8 ledger.keys.*",
     "other files given to commands": "nodes.cli.offline nodes.cli.participant nodes.cli.declarations.identify:MAX_LINES"
-    " nodes.config._table:MAX_CONFIG_BYTES ledger.parsing.*",
+    " nodes.config._table:MAX_CONFIG_BYTES ledger.parsing.json_text ledger.parsing.table",
     "between gateways": "api.gateway.files.copying api.gateway.files._partial_files",
     "stored attachment": "api.gateway.files._storage.file_format:MAX_HEADER_BYTES,MAX_STORED_BYTES",
     "between validators": "nodes.transport._link:MAX_MESSAGE_BYTES nodes.ordering.blocks nodes.statesync.serve",
@@ -140,6 +141,9 @@ _LABELS = {
     "MAX_SMALL_FILE_BYTES": "any other file",
     "IMPORT_MAX_BYTES": "over HTTP",
     "MAX_JSON_VALUES": "commas and brackets in any JSON",
+    "MAX_TOML_DEPTH": "levels of tables, dotted keys and arrays",
+    "MAX_TOML_TABLES": "dots and opening brackets outside strings",
+    "MAX_TOML_WORD_CHARS": "bare key or number",
     "MAX_HTTP_REPORTED_VALUES": "values in a report over HTTP",
     "MAX_REPORTED_FINDINGS": "problems, warnings and notes, each",
     "MAX_SESSIONS": "snapshots served at once",

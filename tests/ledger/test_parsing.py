@@ -13,7 +13,7 @@ from comity.ledger.parsing.codes import code_digits, hash_digits
 from comity.ledger.parsing.json_text import JsonText, parse_json_lines, parse_json_text
 from comity.ledger.parsing.table import parse_csv_table
 from comity.ledger.parsing.text import UnparsableInput, decode_text, non_empty_lines
-from comity.ledger.parsing.toml_text import TomlText
+from comity.ledger.parsing.toml_text import MAX_TOML_DEPTH, MAX_TOML_TABLES, TomlText
 
 LETTER = "Астык Агро\n\n塔城面粉厂\n"
 
@@ -129,8 +129,61 @@ def test_toml_is_the_same_with_a_mark_and_windows_line_ends_and_faults_have_line
         TomlText("a = 1\nb = \n")
     with pytest.raises(UnparsableInput, match="line 1, column 5: is not TOML: expected a straight quotation mark"):
         TomlText("a = “bakhty”")
-    with pytest.raises(UnparsableInput, match="is not TOML"):
-        TomlText(f"a = {'9' * 5000}")
+
+
+def dotted(parts: int, part: str = "a") -> str:
+    return ".".join([part] * parts)
+
+
+# Each gives a document whose deepest value is inside so many tables and arrays.
+NESTINGS = {
+    "dotted key": lambda depth: f"{dotted(depth + 1)} = 1",
+    "quoted and spaced key": lambda depth: dotted(depth + 1, ' "]\\"#" ') + " = 1",
+    "header": lambda depth: f"[{dotted(depth)}]\nb = 1",
+    "header of an array": lambda depth: f"[[{dotted(depth - 1)}]]\nb = 1",
+    "header and key": lambda depth: f"[{dotted(10)}]\nx = [1]\n\n{dotted(depth - 9)} = 1",
+    "after a deep header": lambda depth: f"[{dotted(20, 'z')}]\n[b]\n{dotted(depth)} = 1",
+    "inline tables": lambda depth: "a = " + "{x.y = 1, a = " * (depth - 1) + "{b = 1" + "}" * depth,
+    "key in an inline table": lambda depth: f"a = [\n{{ {dotted(depth - 1)} = 1 }}]",
+    "arrays": lambda depth: "a = " + "[\n" * depth + "1" + "]" * depth,
+}
+# A scanner that misread one of these would take the key after it for a part of the string.
+STRINGS = ['"\\\\"', "'\\'", '"""a""""', "'''\n\"'''''", '"""\\"""\n"""', '"\'" # """', '""']
+
+
+def depth_of(value) -> int:
+    inside = value.values() if isinstance(value, dict) else value
+    return 1 + max(map(depth_of, inside), default=0) if isinstance(value, dict | list) else 0
+
+
+@pytest.mark.parametrize("name", NESTINGS)
+def test_toml_has_one_limit_on_depth_however_it_is_nested(name: str) -> None:
+    for before in ("", *(f"s = {each}\n" for each in STRINGS)):
+        assert depth_of(TomlText(before + NESTINGS[name](MAX_TOML_DEPTH)).values) == 1 + MAX_TOML_DEPTH
+        with pytest.raises(UnparsableInput, match="is nested too deeply"):
+            TomlText(before + NESTINGS[name](MAX_TOML_DEPTH + 1) + '\nt = """\'\'\'"""')
+
+
+@pytest.mark.parametrize(
+    ("text", "says"),
+    [
+        (f"a = 1\n{dotted(10_000)}", "line 2: is nested too deeply"),
+        ("".join(f"[t{number}]\n" for number in range(MAX_TOML_TABLES + 1)), "line 50001: has too many tables"),
+        ("".join(f"t{number}.{dotted(20)} = 1\n" for number in range(3000)), "line 2501: has too many tables"),
+        (f"a = {'9' * 5000}", "line 1: has a key or number of 5000 characters"),
+    ],
+    ids=["key without a value", "headers", "dotted keys", "number"],
+)
+def test_toml_beyond_a_limit_is_refused_before_it_is_parsed(text: str, says: str, monkeypatch) -> None:
+    monkeypatch.setattr("tomllib.loads", lambda _: pytest.fail("it was parsed"))
+    with pytest.raises(UnparsableInput, match=says):
+        TomlText(text)
+
+
+def test_strings_and_comments_do_not_count_towards_the_limits_of_toml() -> None:
+    long = "[{a." * MAX_TOML_TABLES
+    text = f"a = '{long}' # {long}\nb = \"\\\"{long}\"\nc = '''\n{long}'''\nd = [{'1.5, ' * 100}]"
+    assert TomlText(text).values == {"a": long, "b": f'"{long}', "c": long, "d": [1.5] * 100}
 
 
 COLUMNS = {"code": ("code",), "name": ("name", "description")}
