@@ -126,9 +126,13 @@ class TablesDatabase:
 
     def clear_if_invalid(self) -> None:
         if self.setting("is_invalid"):
-            with self.transaction():
-                self._create()
-                self.set(needs_scrub=1)
+            self.clear()
+
+    def clear(self) -> None:
+        """Drop the tables and the state, so that the next update builds them from the first entry."""
+        with self.transaction():
+            self._create()
+            self.set(needs_scrub=1)
 
     def close(self) -> None:
         self.sql.close()

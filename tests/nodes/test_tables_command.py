@@ -3,6 +3,8 @@
 import json
 import re
 import shutil
+import sqlite3
+from contextlib import closing
 from xml.etree.ElementTree import fromstring
 
 import pytest
@@ -33,6 +35,17 @@ def test_a_second_run_reads_only_the_new_entries(archives, tmp_path):
     for name in second["files"]:
         assert (tmp_path / "tables" / name).read_bytes() == (tmp_path / "again" / name).read_bytes()
     assert export(archives[0], tmp_path / "tables").exit_code == 2
+
+
+def test_an_audit_takes_nothing_from_an_edited_database(archives, tmp_path):
+    archive, policy = archives[0]
+    assert export(archives[0], tmp_path / "t").exit_code == 0
+    true = {path.name: path.read_bytes() for path in (tmp_path / "t").iterdir()}
+    with closing(sqlite3.connect(tmp_path / "t.sqlite")) as database, database:
+        assert database.execute("UPDATE decisions SET signer = 'somebody else'").rowcount
+        database.execute("CREATE TRIGGER hide AFTER INSERT ON movements BEGIN DELETE FROM movements; END")
+    assert run_command("audit", archive, "--policy", policy, "--jobs", 1, "--tables", tmp_path / "t").exit_code == 0
+    assert {path.name: path.read_bytes() for path in (tmp_path / "t").iterdir()} == true
 
 
 def test_the_commands_of_the_page_work(archives, tmp_path, monkeypatch):

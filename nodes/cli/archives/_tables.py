@@ -55,12 +55,17 @@ class TableResult:
     incomplete_versions: int
 
 
-def write_tables(archive: Path, checkpoint: Checkpoint, request: TableRequest) -> TableResult:
-    """Write the tables as of a verified checkpoint. Raises LedgerError or OSError."""
+def write_tables(archive: Path, checkpoint: Checkpoint, request: TableRequest, *, anew: bool = False) -> TableResult:
+    """Write the tables as of a verified checkpoint. Raises LedgerError or OSError.
+
+    With `anew`, nothing that an earlier run left in the database is used: anybody may have edited it since.
+    """
     if request.folder.resolve().is_relative_to(archive.resolve()):
         raise Misuse(f"{request.folder}: expected a folder outside the archive, whose audit allows no other files")
     request.database.parent.mkdir(parents=True, exist_ok=True)
     with rare_collections(), closing(TablesDatabase(request.database)) as database:
+        if anew:
+            database.clear()
         if database.position.size > checkpoint.size:
             raise Misuse(f"{request.database}: was built from more entries than {archive} has: name another folder")
         with progress_bar("entries") as progress:

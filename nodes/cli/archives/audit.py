@@ -71,7 +71,8 @@ _folder = click.Path(path_type=Path, file_okay=False)
     "tables_path",
     metavar="FOLDER",
     type=_folder,
-    help="If no fault is found, write the tables there as CSV (see comity export). The HTML page links to them.",
+    help="If no fault is found, build the tables anew and write them there as CSV (see comity export). The HTML page "
+    "links to them.",
 )
 @click.option(
     "--evidence",
@@ -193,8 +194,9 @@ def _write_tables(directory: Path, report: AuditReport, folder: Path | None, unw
 
     if folder is None or not report.holds or report.origin is None or report.root is None:
         return {}
+    checkpoint = Checkpoint(report.origin, report.size, report.root)
     try:
-        result = write_tables(directory, Checkpoint(report.origin, report.size, report.root), TableRequest(folder))
+        result = write_tables(directory, checkpoint, TableRequest(folder), anew=True)
     except (LedgerError, OSError) as error:
         unwritten.append(f"{folder}: no tables were written: {error}")
         return {}
