@@ -8,11 +8,12 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Mapping
+from contextlib import closing
 from typing import Any
 
 from comity.api.tables import _contents, _movement_rows, _rows
 from comity.api.tables._database import TablesDatabase
-from comity.api.tables._schema import TABLES, Row
+from comity.api.tables._schema import ADDED_TABLES, LAYOUT, PREVIOUS_LAYOUT, TABLES, Row
 from comity.contracts._traced_execution import ChangedRecord, TracedExecution
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort.record import Movement
@@ -51,6 +52,11 @@ def update_tables(
     Raises Untrue if the log is not the one that the tables were built from, or not that of the checkpoint.
     """
     start = position = database.position
+    if database.setting("layout") == PREVIOUS_LAYOUT:
+        most = checkpoint.size if until is None else until - start.size
+        read = _fill_added_tables(database, source, checkpoint, progress, most)
+        if database.setting("layout") == PREVIOUS_LAYOUT:
+            return read
     for blocks, reached in verified_blocks(source, checkpoint, start, until=until, bundles=_BUNDLES_A_BATCH):
         with database.transaction():
             if database.position != position:
@@ -64,6 +70,44 @@ def update_tables(
         if progress is not None:
             progress(position.size, checkpoint.size)
     return position.size - start.size
+
+
+def _fill_added_tables(
+    database: TablesDatabase,
+    source: TileSource,
+    checkpoint: Checkpoint,
+    progress: Callable[[int, int], None] | None,
+    most_entries: int,
+) -> int:
+    """Go on with the upgrade of a file from the previous layout, and return how many entries were read.
+
+    The log is executed again in a second file, from which the added tables are then copied. So the other tables stay
+    complete meanwhile, they keep what came from files that are no longer at hand, and an interrupted upgrade resumes.
+    """
+    position, path = database.position, database.upgrade_path
+    if checkpoint.size < position.size:
+        return 0
+    try:
+        with closing(TablesDatabase(path)) as again:
+            if again.position.size > position.size:  # the first file was restored from a backup meanwhile
+                again.clear()
+            until = min(position.size, again.position.size + most_entries)
+            read = update_tables(again, source, checkpoint, progress, until=until)
+            if until < position.size:
+                return read
+            if again.position != position:
+                raise Untrue("log_differs", f"the first {position.size} entries are not those of the tables")
+            with database.transaction():
+                if database.position != position:
+                    raise Misuse(f"{database.path}: another process is updating these tables")
+                for table in map(TABLES.__getitem__, ADDED_TABLES):
+                    database.write(table, (dict(zip(table.names, row, strict=True)) for row in again.rows(table)))
+                database.set(layout=LAYOUT)
+    except Untrue:
+        path.unlink()  # it may hold another history, which would make every later attempt fail
+        raise
+    path.unlink(missing_ok=True)
+    return read
 
 
 def _skip_signature(*_: object) -> None:
@@ -112,7 +156,7 @@ class _Batch:
             source = _rows.Source(index, statement.id, record.time_ms)
             changed = execution.take_changed()
             self._note(changed, statement, source)
-            self._note_decision(statement, execution.participant(statement.iss), changed, source)
+            self._note_statement(statement, execution.participant(statement.iss), changed, source)
         self._apply(execution.changes)
 
     def _apply(self, changes: Mapping[str, bytes | None]) -> None:
@@ -157,13 +201,16 @@ class _Batch:
             self._database.delete(TABLES["trade"], ucr=record.ucr, heading=heading)
         self._rows["trade"] += rows
 
-    def _note_decision(
+    def _note_statement(
         self, statement: Statement, signer: Participant | None, changed: list[ChangedRecord], source: _rows.Source
     ) -> None:
-        if signer is None or _DECIDING_ROLES.isdisjoint(signer.roles):
+        if signer is None:
             return
         for each in changed:
-            if each.subject == statement.sub and statement.kind.startswith(f"{each.contract.name}."):
+            if each.subject != statement.sub or not statement.kind.startswith(f"{each.contract.name}."):
+                continue
+            self._add(_rows.of_control(statement, signer.authority, each.record, source))
+            if not _DECIDING_ROLES.isdisjoint(signer.roles):
                 version = getattr(each.record, "version", None)
                 self._rows["decisions"].append(
                     _rows.of_decision(statement, signer.authority, each.state, version, source)

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from comity.api.tables._migration import migrate_rows
-from comity.api.tables._schema import LAYOUT, TABLES, Kind, Row, Table
+from comity.api.tables._schema import LAYOUT, PREVIOUS_LAYOUT, TABLES, Kind, Row, Table
 from comity.ledger.archive._verified_blocks import LogPosition
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.errors import Misuse
@@ -57,6 +57,8 @@ class TablesDatabase:
 
     def __init__(self, path: Path, *, read_only: bool = False) -> None:
         self.path = path
+        # A second file of tables, which exists only while this one is being upgraded.
+        self.upgrade_path = path.with_name(f"{path.name}.upgrade")
         if not read_only:
             path.touch(PRIVATE_FILE_MODE)
         with self._as_os_errors():
@@ -87,20 +89,23 @@ class TablesDatabase:
                 self.sql.execute(_CREATE_DELETIONS)
         if is_new or self.setting("layout") != LAYOUT:
             with self.transaction():
-                if is_new or self.setting("layout") not in (1, LAYOUT):
+                if is_new or self.setting("layout") not in (1, PREVIOUS_LAYOUT, LAYOUT):
                     self._create()
-                elif self.setting("layout") == 1:
+                elif self.setting("layout") != LAYOUT:
                     self._migrate()
 
     def _migrate(self) -> None:
+        """Add the missing tables and columns. The last step to the present layout needs the log: see `_builder`."""
         for table in TABLES.values():
             self._create_table(table)
             present = {row[1] for row in self.sql.execute(f'PRAGMA table_info("{table.name}")')}
             for name, kind in table.columns:
                 if name not in present:
                     self.sql.execute(f'ALTER TABLE "{table.name}" ADD COLUMN "{name}" {_SQL_TYPES[kind]}')
-        migrate_rows(self)
-        self.set(layout=LAYOUT, instance=secrets.token_hex(16))  # a copy is filled again, with the new columns
+        if self.setting("layout") == 1:
+            migrate_rows(self)
+            # A copy is filled again, with the new columns.
+            self.set(layout=PREVIOUS_LAYOUT, instance=secrets.token_hex(16))
 
     def _create(self) -> None:
         """Create empty tables. Those of another layout are dropped: everything can be rebuilt from the log."""
@@ -133,6 +138,7 @@ class TablesDatabase:
         with self.transaction():
             self._create()
             self.set(needs_scrub=1)
+        self.upgrade_path.unlink(missing_ok=True)
 
     def close(self) -> None:
         self.sql.close()

@@ -1,4 +1,4 @@
-"""Brings the rows of layout 1 up to date in place, from the ledger's state that the file holds.
+"""Brings the rows of layout 1 up to layout 3 in place, from the ledger's state that the file holds.
 
 A rebuild would lose what came from files that are no longer at hand.
 """

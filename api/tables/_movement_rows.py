@@ -1,4 +1,4 @@
-"""The rows of a movement. Readings and findings are taken as they arise, because a record keeps only some of them."""
+"""The rows of a movement. Readings, findings and rulings are taken as they arise: a record keeps only some."""
 
 from __future__ import annotations
 
@@ -6,10 +6,11 @@ from typing import Any
 
 from comity.api.tables._rows import Rows, Source, joined, time_or_none
 from comity.api.tables._schema import ACCOUNT_COLUMNS, Row, time_text
+from comity.contracts._completed_rulings import completed_ruling, reasons_of, signers_of
 from comity.contracts.escort._account import CROSSED, RETURNED, account_of, last_handover
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
-from comity.contracts.escort.timeline import Finding, Reading, Timeline
+from comity.contracts.escort.timeline import BREACH, Finding, Reading, Ruling, Timeline
 from comity.contracts.queries._figures.crossings import crossing_of, route_of
 from comity.contracts.queries._figures.loads import returned_g
 from comity.contracts.queries._timeline_dwell import border_wait
@@ -86,7 +87,9 @@ def _crossing(record: Movement, timeline: Timeline) -> Row:
 
 
 def of_change(record: Movement, statement: Statement | None, source: Source) -> Rows:
-    """Yield the reading and the findings that a statement or a deadline has just added or answered."""
+    """Yield the ruling, the reading and the findings that a statement or a deadline has just added or answered."""
+    if statement is not None and (ruling := completed_ruling(record, statement, source.time_ms)) is not None:
+        yield "rulings", _ruling(record, ruling) | source.columns()
     timeline = record.timeline
     if timeline is None:
         if statement is not None and statement.kind in _EARLIER_READINGS:
@@ -101,6 +104,21 @@ def of_change(record: Movement, statement: Statement | None, source: Source) -> 
         is_new = (finding.statement, finding.recorded_ms) == (cause, source.time_ms)
         if is_new or (finding.answer_statement, finding.answered_ms) == (source.statement, source.time_ms):
             yield "findings", {"mrn": mrn, **_finding(finding), **source.columns()}
+
+
+def _ruling(record: Movement, ruling: Ruling) -> Row:
+    timeline = timeline_of(record)
+    kinds = dict.fromkeys(each.kind for each in timeline.breaches if BREACH in timeline.flags)
+    return {
+        "mrn": record.plan.mrn,
+        "result": ruling.result,
+        "happened_at": time_text(ruling.happened_ms),
+        "goods_g": ruling.goods_g,
+        "breach_kinds": joined(kinds),
+        "signers": joined(signers_of(ruling)),
+        "reason": reasons_of(ruling) or None,
+        "paper_sha256": None if ruling.paper_sha256 is None else ruling.paper_sha256.hex(),
+    }
 
 
 def _reading(reading: Reading) -> Row:

@@ -16,6 +16,8 @@ from comity.ledger.statement import Statement
 
 Rows = Iterator[tuple[str, Row]]
 
+_DECLARATION_CONTROLS = frozenset(f"declaration.{event}" for event in ("control", "control_result", "control_import"))
+
 
 class Source(NamedTuple):
     """The entry that proves a row. A deadline and the genesis record have no statement."""
@@ -136,6 +138,25 @@ def of_decision(statement: Statement, authority: str, state: str, version: int |
         "signed_at": time_text(statement.iat_s * 1000),
         **source.columns(),
     }
+
+
+def of_control(statement: Statement, authority: str, record: object, source: Source) -> Rows:
+    """Yield a row if the statement orders or reports a control. `record` is its subject afterwards."""
+    payload: Any = statement.payload
+    row: Row
+    if isinstance(record, Declaration) and statement.kind in _DECLARATION_CONTROLS:
+        # A result does not repeat the kind of the control that it answers.
+        kind = record.control if "result" in payload else payload.get("control")
+        row = {"ucr": record.ucr, "kind": kind or None, "result": payload.get("result")}
+    elif statement.kind == "escort.control":
+        row = {"mrn": statement.sub, "kind": payload["control"], "result": payload.get("result", "not_done")}
+    elif statement.kind == "document.issue" and (found := payload.get("inspection")):
+        row = {"ucr": payload.get("ucr"), "mrn": payload.get("mrn"), "kind": found["method"], "result": found["result"]}
+    else:
+        return
+    note = joined(payload[name] for name in ("not_done", "note") if name in payload)
+    row |= {"event": statement.kind, "note": note, "authority": authority, "signer": statement.iss}
+    yield "controls", row | source.columns()
 
 
 def of_document(record: OfficialDocument, source: Source) -> Rows:

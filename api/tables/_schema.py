@@ -9,7 +9,10 @@ from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 # Raise this when a table or its meaning changes: a file of a layout that is not migrated is rebuilt from the log.
-LAYOUT = 3
+LAYOUT = 4
+# A file of this layout lacks only the rows of `ADDED_TABLES`, which the next update takes from the log.
+PREVIOUS_LAYOUT = 3
+ADDED_TABLES = ("rulings", "controls")
 # The columns of `loads` that have the account of the goods.
 ACCOUNT_COLUMNS = ("under_way_g", "crossed_g", "breach_g", "returned_g", "destroyed_g", "missing_g")
 
@@ -150,6 +153,20 @@ TABLES = {
             "mrn found_at finding",
             "found_at",
             "kind about expected seen line authority verdict reason_code reason answered_by answered_at",
+        ),
+        _table(
+            "rulings",
+            "a joint ruling on one movement, once both sides have signed it",
+            "mrn entry",
+            "recorded_at",
+            "result happened_at goods_g breach_kinds signers reason paper_sha256",
+        ),
+        _table(
+            "controls",
+            "an order for a control, or the result of a control or an inspection",
+            "entry",
+            "recorded_at",
+            "event ucr mrn kind result note authority signer",
         ),
         _table(
             "documents",

@@ -11,6 +11,7 @@ from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.tables._builder import update_tables
 from comity.api.tables._contents import GatewayFiles, complete_contents
 from comity.api.tables._database import TablesDatabase
+from comity.api.tables._schema import LAYOUT
 from comity.ledger.tlog.checkpoint import Checkpoint
 
 if TYPE_CHECKING:
@@ -44,7 +45,7 @@ class TablesUpdater:
             from comity.api.tables._postgres import PostgresCopy, writer_name
 
             self._postgres = PostgresCopy(target.postgres, target.schema, writer_name(target.sqlite))
-        # The number of entries that the final destination has.
+        # The number of entries that the final destination has. While an upgrade is under way, it lacks whole tables.
         self.size = 0
 
     def step(self, checkpoint: Checkpoint) -> bool:
@@ -56,7 +57,7 @@ class TablesUpdater:
         complete_contents(database, GatewayFiles(self._client), self._target.keys, retry_s=_FILE_RETRY_S)
         if self._postgres is not None:
             self._postgres.update(database)
-        self.size = database.position.size
+        self.size = database.position.size if database.setting("layout") == LAYOUT else 0
         return read > 0
 
     def close(self) -> None:

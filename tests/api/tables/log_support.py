@@ -11,7 +11,7 @@ from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.attachments.sealing import seal_content
 from comity.api.tables._builder import update_tables
 from comity.api.tables._database import TablesDatabase
-from comity.api.tables._schema import TABLES
+from comity.api.tables._schema import ADDED_TABLES, TABLES
 from comity.contracts.declaration.private_fields import every_private_field
 from comity.ledger.archive.proofs import ArchiveFolder
 from comity.ledger.statement import Statement
@@ -49,6 +49,13 @@ def built(folder, entries, name="tables.sqlite"):
     database = TablesDatabase(folder / name)
     update_tables(database, *archive(folder / "archive", entries))
     return closing(database)
+
+
+def as_of_release_0_4_0(database):
+    """Remove what later layouts have added."""
+    for name in ADDED_TABLES:
+        database.sql.execute(f"DROP TABLE {name}")
+    database.set(layout=3)
 
 
 def rows(database, name):

@@ -3,12 +3,13 @@
 import sqlite3
 from collections import Counter
 from contextlib import closing
+from operator import itemgetter
 
 import pytest
 
 from comity.api.tables._builder import update_tables
 from comity.api.tables._database import TablesDatabase
-from comity.api.tables._schema import ACCOUNT_COLUMNS, time_text
+from comity.api.tables._schema import ACCOUNT_COLUMNS, ADDED_TABLES, LAYOUT, time_text
 from comity.contracts.declaration.record import load_declaration
 from comity.contracts.escort.record import load_movement
 from comity.contracts.kernel.working_set import WorkingSet
@@ -17,9 +18,18 @@ from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import parse_entry
 from comity.nodes.demo.authoring.scenario import shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
-from tests.api.tables.log_support import QUERIES, archive, built, entries_of, everything, lodged, played
+from tests.api.tables.log_support import (
+    QUERIES,
+    archive,
+    as_of_release_0_4_0,
+    built,
+    entries_of,
+    everything,
+    lodged,
+    played,
+)
 from tests.api.tales import key_of
-from tests.contracts.escort.v4.post_support import CN, FAR, KZ, WHY
+from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, WHY
 from tests.contracts.timelines_support import ChainedPost, eventful_day
 from tests.ledger.archives import edit, flip
 from tests.nodes.everything_support import Playing
@@ -133,14 +143,72 @@ def test_tables_of_the_first_layout_keep_their_rows_and_get_the_account(entries,
             earlier.sql.execute(f"ALTER TABLE loads DROP COLUMN {name}")
         for name in ("exit_code", "entry_code", "crossed_g"):
             earlier.sql.execute(f"ALTER TABLE movements DROP COLUMN {name}")
+        as_of_release_0_4_0(earlier)
         earlier.sql.execute("DROP TABLE trade")
         earlier.sql.execute("INSERT INTO imports (ucr, number) SELECT min(ucr), 'mistyped' FROM declarations")
         earlier.set(layout=1)
         path, position, instance = earlier.path, earlier.position, earlier.setting("instance")
     with closing(TablesDatabase(path)) as database:
+        update_tables(database, *archive(tmp_path / "archive", entries))
         assert (everything(database), database.position) == (tables, position)
         assert database.setting("instance") != instance
     assert any(row["crossed_g"] for row in tables["loads"])
+
+
+def test_a_ruling_has_a_row_for_each_movement_and_its_first_signature_has_none(tmp_path):
+    post, day = eventful_day()
+    rulings = {row["mrn"]: row for row in tables_of(post, tmp_path)["rulings"]}
+    assert {mrn: (row["result"], row["breach_kinds"]) for mrn, row in rulings.items()} == {
+        day.paper: ("handed_over", None),
+        day.listed: ("handed_over", None),
+        day.breached: ("handed_over", "uncontrolled"),
+    }
+    row = rulings[day.listed]
+    assert (row["happened_at"], row["signers"]) == (time_text(day.reached_ms + 2_400_000), f"{KZ}; {CN}")
+    assert (row["entry"], parse_entry(post.book.chain.entry(row["entry"])).iss) == (rulings[day.paper]["entry"], CN)
+
+
+def test_controls_have_their_kind_and_result_whoever_signed_them(tmp_path, tables):
+    post = ChainedPost(5)
+    mrn = post.trip(post.declare(), "at_border")
+    post.do("control", GATE, mrn, {"control": "scan", "not_done": "no power"})
+    post.do("control", KZ, mrn, {"control": "physical", "result": "satisfactory"})
+    post.issue("inspection", "A", mrn=mrn, inspection={"method": "weighing", "result": "conforms"})
+    columns = itemgetter("mrn", "kind", "result", "note", "signer")
+    assert list(map(columns, tables_of(post, tmp_path)["controls"])) == [
+        (mrn, "scan", "not_done", "no power", GATE),
+        (mrn, "physical", "satisfactory", None, KZ),
+        (mrn, "weighing", "conforms", None, KZ),
+    ]
+    ordered, expected = {}, []
+    for _, _, each in played().accepted:
+        if each.kind in ("declaration.control", "declaration.control_result"):
+            kind = ordered[each.sub] = each.payload.get("control") or ordered[each.sub]
+            expected.append((each.sub, kind, each.payload.get("result")))
+    of_exports = (row for row in tables["controls"] if row["event"].endswith(("declaration.control", "_result")))
+    assert list(map(itemgetter("ucr", "kind", "result"), of_exports)) == expected != []
+
+
+def test_an_upgrade_adds_rulings_and_controls_in_steps_and_keeps_every_other_row(tmp_path):
+    post, _ = eventful_day()
+    log = list(post.book.chain.entries(0, post.book.chain.size))
+    with built(tmp_path, log, "new.sqlite") as new, built(tmp_path, log[:-6]) as earlier:
+        for each in (new, earlier):  # as if from an envelope that is no longer at hand
+            each.sql.execute("UPDATE versions SET consignee = 'opened'")
+        expected, kept = everything(new), everything(earlier) | {name: [] for name in ADDED_TABLES}
+        as_of_release_0_4_0(earlier)
+    with closing(TablesDatabase(earlier.path)) as database, pytest.raises(Untrue, match="log_differs"):
+        update_tables(database, *archive(tmp_path / "other", entries_of(played())))
+    source, checkpoint = archive(tmp_path / "archive", log)
+    for _ in range(2):  # each step in another process
+        with closing(TablesDatabase(earlier.path)) as database:
+            assert 0 < update_tables(database, source, checkpoint, until=database.position.size + 50) <= 50
+            assert everything(database) == kept
+    with closing(TablesDatabase(earlier.path)) as database:
+        update_tables(database, source, checkpoint)
+        assert (everything(database), database.setting("layout")) == (expected, LAYOUT)
+    assert all(expected[name] for name in ADDED_TABLES)
+    assert not list(tmp_path.glob("*.upgrade*"))
 
 
 def test_a_participant_has_the_time_at_which_its_last_key_expires_also_after_a_migration(tmp_path):
@@ -219,7 +287,7 @@ def test_somebody_elses_file_is_left_alone(tmp_path):
 
 def test_the_example_queries_agree_with_the_rows(database, tables):
     results = {path.stem: database.sql.execute(path.read_text()).fetchall() for path in QUERIES}
-    assert len(results) == 7
+    assert len(results) == 9
     in_trade = [row for row in tables["declarations"] if row["status"] in ("accepted", "released", "cleared")]
     assert sum(row[3] for row in results["mirror-by-month"]) == len(in_trade)
     waits = [row for row in tables["movements"] if row["border_wait_s"] is not None]

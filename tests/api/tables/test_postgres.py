@@ -16,8 +16,20 @@ from comity.api.tables._schema import TABLES
 from comity.api.tables._updater import TablesTarget, TablesUpdater
 from comity.ledger.errors import Misuse
 from tests.api.tables.gateway_support import StoreClient
-from tests.api.tables.log_support import KEYS, QUERIES, SECRET_NAME, archive, built, entries_of, lodged, played, rows
+from tests.api.tables.log_support import (
+    KEYS,
+    QUERIES,
+    SECRET_NAME,
+    archive,
+    as_of_release_0_4_0,
+    built,
+    entries_of,
+    lodged,
+    played,
+    rows,
+)
 from tests.api.tables.postgres_support import running_pgbouncer, running_postgres
+from tests.contracts.timelines_support import eventful_day
 
 pytestmark = pytest.mark.processes
 SCHEMA = 'an "odd" name; --'
@@ -71,6 +83,30 @@ def test_the_copy_follows_through_an_outage_and_answers_the_example_queries_alik
             for theirs, ours in zip(query(server, path.read_text()), expected, strict=True):
                 numbers = [float(value) if isinstance(value, Decimal) else value for value in theirs]
                 assert numbers == pytest.approx(list(ours), abs=0.11), path.name
+
+
+def test_a_copy_of_release_0_4_0_gets_the_new_tables_and_keeps_its_views(server, tmp_path, monkeypatch):
+    chain = eventful_day()[0].book.chain
+    entries = list(chain.entries(0, chain.size))
+    with built(tmp_path, entries) as earlier, closing(PostgresCopy(server.address, SCHEMA)) as copy:
+        copy.update(earlier)
+        movements = len(rows(earlier, "movements"))
+        as_of_release_0_4_0(earlier)
+    query(server, "DROP TABLE rulings, controls")
+    query(server, "DELETE FROM comity_progress WHERE name IN ('rulings', 'controls')")
+    query(server, "CREATE VIEW mine AS SELECT count(*) FROM movements")
+    monkeypatch.setattr("comity.api.tables._updater._ENTRIES_A_STEP", 100)
+    source, checkpoint = archive(tmp_path / "archive", entries)
+    target = TablesTarget(earlier.path, server.address, SCHEMA)
+    with closing(StoreClient(tmp_path / "files", source)) as client, closing(TablesUpdater(target, client)) as updater:
+        assert (updater.step(checkpoint), updater.size) == (True, 0)
+        while updater.step(checkpoint):
+            assert query(server, "TABLE mine") == [(movements,)]
+        assert updater.size == len(entries)
+    with built(tmp_path, entries, "new.sqlite") as new:
+        assert_same_rows(server, new)
+    assert len(query(server, next(path for path in QUERIES if path.stem == "rulings").read_text())) == 3
+    assert query(server, "SELECT kind, result FROM controls") == [("scan", "conforms")]
 
 
 def test_deleted_rows_leave_the_copy_and_those_written_again_stay(server, tmp_path):

@@ -1,0 +1,42 @@
+"""A database that release 0.4.0 itself wrote is upgraded, and keeps its rows."""
+
+import subprocess
+import sys
+from contextlib import closing
+
+from comity.api.tables._builder import update_tables
+from comity.api.tables._database import TablesDatabase
+from comity.api.tables._schema import ADDED_TABLES, LAYOUT, PREVIOUS_LAYOUT
+from tests.api.tables.log_support import archive, built, everything
+from tests.contracts.timelines_support import eventful_day
+from tests.nodes.network import sources_in
+from tests.nodes.releases_support import sources
+
+WRITE = """
+import pathlib, sys
+from comity.api.tables import _builder, _database
+from comity.ledger.archive.proofs import ArchiveFolder
+from comity.ledger.tlog.checkpoint import Checkpoint
+path, folder, origin, size, root = sys.argv[1:]
+database = _database.TablesDatabase(pathlib.Path(path))
+checkpoint = Checkpoint(origin, int(size), bytes.fromhex(root))
+_builder.update_tables(database, ArchiveFolder(pathlib.Path(folder)), checkpoint)
+database.sql.execute("UPDATE versions SET consignee = 'opened'")
+database.close()
+"""
+
+
+def test_the_tables_of_release_0_4_0_get_rulings_and_controls(tmp_path):
+    chain, path = eventful_day()[0].book.chain, tmp_path / "old.sqlite"
+    entries = list(chain.entries(0, chain.size))
+    source, checkpoint = archive(tmp_path / "log", entries)
+    arguments = path, tmp_path / "log", checkpoint.origin, str(checkpoint.size), checkpoint.root.hex()
+    program = sources("d7419673", tmp_path / "program", "comity")
+    subprocess.run([sys.executable, "-c", WRITE, *arguments], check=True, **sources_in(program))
+    with built(tmp_path, entries) as new, closing(TablesDatabase(path)) as database:
+        assert database.setting("layout") == PREVIOUS_LAYOUT
+        update_tables(database, source, checkpoint)
+        new.sql.execute("UPDATE versions SET consignee = 'opened'")  # a rebuild would have lost this
+        tables = everything(database)
+        assert (tables, database.setting("layout")) == (everything(new), LAYOUT)
+    assert all(tables[name] for name in ("versions", *ADDED_TABLES))
