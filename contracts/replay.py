@@ -4,23 +4,34 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 
+from comity.contracts._notices import NoticingWorkingSet
 from comity.contracts.execute import BlockExecution, genesis_state
 from comity.contracts.governance.authority_keys import read_authority_keys
 from comity.contracts.governance.extra_cosigners import read_agreed_cosigners
 from comity.contracts.governance.membership_decisions import decided_changes
 from comity.contracts.kernel.working_set import StateView
 from comity.ledger.algorithms import PublicKey
+from comity.ledger.audit._attention import Notice
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.agreed_cosigners import AgreedCosigners
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.key_periods import KeyPeriods
 
 
+class _NoticingExecution(BlockExecution):
+    def __init__(self, state: StateView, time_ms: int, height: int) -> None:
+        super().__init__(state, time_ms, height)
+        self._working = self._noticing = NoticingWorkingSet(state)
+
+    def take_notices(self, statement: Statement | None) -> list[Notice]:
+        return self._noticing.take_notices(statement, self._time_ms)
+
+
 class ReplayedBlock:
     """One block being replayed. Due proposals and deadlines fire when it is created."""
 
     def __init__(self, state: StateView, time_ms: int, height: int) -> None:
-        self._execution = BlockExecution(state, time_ms, height)
+        self._execution = _NoticingExecution(state, time_ms, height)
         self._execution.begin()
 
     @property
@@ -30,6 +41,10 @@ class ReplayedBlock:
     def execute(self, statement: Statement, check_signature: Callable[[Statement, PublicKey], None]) -> tuple[int, str]:
         outcome = self._execution.execute(statement, check_signature)
         return int(outcome), outcome.fact
+
+    def _take_notices(self, statement: Statement | None) -> list[Notice]:
+        """Return what needs attention in the statement just accepted, or with None in the start of the block."""
+        return self._execution.take_notices(statement)
 
 
 class ContractReplay:

@@ -10,8 +10,9 @@ A merged result has no fault. Otherwise `SegmentMismatch` gives the reason, and 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
+from comity.ledger.audit._attention import Attention
 from comity.ledger.audit.chunks import CheckedBundle, unpack_chunk
 from comity.ledger.audit.replay import DuplicateCheck
 from comity.ledger.audit.segments import SegmentOutcome, SegmentResult
@@ -39,6 +40,7 @@ class SegmentMerger:
     end: int = 0
     statements: int = 0
     blocks: int = 0
+    attention: Attention = field(default_factory=Attention)
 
     def take(
         self,
@@ -68,6 +70,7 @@ class SegmentMerger:
             self.end, self.record = outcome.end, outcome.record
             self.statements += outcome.statements
             self.blocks += outcome.blocks
+            self.attention.extend(outcome.attention)
             progress(self.end)
 
     def _show(self, outcome: SegmentResult, observe: Callable[[CheckedBundle, int], None] | None) -> None:

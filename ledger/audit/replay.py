@@ -17,6 +17,7 @@ from typing import Protocol
 
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.archive.files import read_file
+from comity.ledger.audit._attention import Attention
 from comity.ledger.audit.chunks import (
     MAX_BUNDLE_BYTES,
     SIGNATURE_BAD,
@@ -133,6 +134,7 @@ class ReplayCheck:
         self.height_compared = 0
         self.not_comparable_from: int | None = None
         self.not_comparable_because: str | None = None
+        self.attention = Attention()
 
     def resume(self, genesis: Genesis, size: int, record: BlockRecord, statements: int, blocks: int) -> None:
         """Resume after `size` entries that an earlier audit executed, of which `record` is the last."""
@@ -312,6 +314,7 @@ class ReplayCheck:
         at = index
         try:
             block = self._replay.begin_block(self._state, record.time_ms, record.height)
+            self._note(block, None, index, record.time_ms)
             for at, statement, signature in self._pending:
                 check = _SignatureCheck(signature)
                 code, name = block.execute(statement, check)
@@ -322,6 +325,8 @@ class ReplayCheck:
                 elif not check.asked:
                     message = f"{statement.kind} was accepted without its signature being checked"
                     self._faults.add(AuditCheck.SIGNATURES, message, entry=at)
+                else:
+                    self._note(block, statement, at, record.time_ms)
             at = index
             self._state.apply(block.changes)
         except MACHINE_ERRORS:
@@ -342,6 +347,12 @@ class ReplayCheck:
         self.height_compared = record.height
         if self._block_done is not None:
             self._block_done(index + 1)
+
+    def _note(self, block: BlockReplay, statement: Statement | None, entry: int, time_ms: int) -> None:
+        # A `Replay` written for an earlier release lacks this method.
+        if take := getattr(block, "_take_notices", None):
+            for notice in take(statement):
+                self.attention.add(notice._replace(entry=entry, time_ms=time_ms))
 
 
 class _SignatureCheck:

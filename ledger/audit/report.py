@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
 from enum import IntEnum
 
+from comity.ledger.audit._attention import Attention
 from comity.ledger.tlog.agreed_cosigners import AgreedCosigners
 from comity.ledger.tlog.key_periods import KeyPeriod
 from comity.ledger.tlog.proof_check import Verdict
@@ -114,6 +115,8 @@ class AuditReport:
         remarks: Observations that are not faults and need human judgement, such as implausible cosignature times.
         further_cosigners: The extra cosigners that are agreed at the end of the log, or None.
         completed: The checks that ran to their end; None if the report's creator did not record that.
+        attention: The breaches, rulings, withdrawals and replaced keys of the whole log; None if the archive is
+        invalid, because its entries then prove nothing.
     """
 
     origin: str | None
@@ -136,6 +139,7 @@ class AuditReport:
     remarks: tuple[str, ...] = ()
     further_cosigners: AgreedCosigners | None = None
     completed: frozenset[AuditCheck] | None = None
+    attention: Attention | None = None
 
     @property
     def holds(self) -> bool:
@@ -158,6 +162,7 @@ class AuditReport:
         """Return the report as a JSON-compatible dictionary."""
         return {
             "holds": self.holds,
+            "attention": None if self.attention is None else self.attention.as_dict(),
             "origin": self.origin,
             "size": self.size,
             "root": None if self.root is None else self.root.hex(),

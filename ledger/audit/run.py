@@ -20,6 +20,7 @@ from typing import Protocol, runtime_checkable
 from comity.ledger.algorithms import eddsa
 from comity.ledger.archive.export import CHECKPOINT
 from comity.ledger.archive.files import read_file
+from comity.ledger.audit._attention import Attention
 from comity.ledger.audit.archive_tree import ArchiveTree
 from comity.ledger.audit.chunks import BundleTask, CheckedBundle, collect_keys
 from comity.ledger.audit.files import FileCheck, PartialTiles, read_edge
@@ -194,6 +195,7 @@ class _Checks:
         record = BlockRecord.decode(together.record)
         last.finish(record.state_root)
         self.blocks.resume(genesis, together.end, record, together.statements, together.blocks)
+        self.blocks.attention.extend(together.attention)
 
     def close(self) -> None:
         self.unique.close()
@@ -280,6 +282,8 @@ class _Audit:
             remarks=tuple(signers.remarks),
             completed=frozenset(self.faults.completed),
         )
+        if report.holds:
+            report = replace(report, attention=blocks.attention)
         try:
             if self.save is not None and report.holds:
                 self._write_saved(self.save, report, signers.note, keys, checks)
@@ -421,6 +425,8 @@ class _Audit:
             if header.blocks != record.height or header.statements + header.blocks + 1 != header.size:
                 raise Misuse("the numbers in the saved audit contradict each other: audit from the beginning")
             keys = header.known_keys()
+            if header.attention:
+                checks.blocks.attention = Attention.decode(header.attention)
             since.restore(checks.unique.remember, state.apply)
         except Malformed as error:
             raise Misuse(f"{error}: audit from the beginning") from error
@@ -451,6 +457,7 @@ class _Audit:
             blocks=blocks.blocks,
             records=sum(1 for _ in state.records()),
             state_root=state.root,
+            attention=blocks.attention.encode(),
         )
         write_saved(save.path, header, checks.unique.numbers(), state.records())
 

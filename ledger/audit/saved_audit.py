@@ -1,11 +1,13 @@
 """Saves the state of an audit, so that the next audit of the same log can resume from it.
 
 The auditor must keep this file as safely as the policy file, because one claim in it cannot be checked again: that the
-entries before its checkpoint were audited and had no fault. Everything else is compared with the next archive before it
-is used. The checkpoint must be a prefix of the archive's tree (a consistency proof, computed from the tiles). The
-genesis record and the last block record must be in that tree at the indexes that the file names. The records must give
-the state root of that block record. A file is valid for one program and one policy only, because the earlier entries
-were not checked with another release or other rules.
+entries before its checkpoint were audited and had no fault, and what in them needs attention. Everything else is
+compared with the next archive before it is used.
+
+The checkpoint must be a prefix of the archive's tree (a consistency proof, computed from the tiles). The genesis record
+and the last block record must be in that tree at the indexes that the file names. The records must give the state root
+of that block record. A file is valid for one program and one policy only, because the earlier entries were not checked
+with another release or other rules.
 
     comity audit state 1 LF
     length in four bytes, then that many bytes of deterministic CBOR: the header
@@ -61,6 +63,7 @@ class SavedAuditHeader:
     blocks: int
     records: int
     state_root: bytes
+    attention: bytes = b""  # an encoded `Attention`; empty and not written in a file of release 0.4.0 or earlier
 
     @property
     def bundles(self) -> int:
@@ -68,14 +71,14 @@ class SavedAuditHeader:
         return self.size // TILE_WIDTH
 
     def encode(self) -> bytes:
-        return cbor.encode({name: getattr(self, name) for name in sorted(_TYPES)})
+        return cbor.encode({name: getattr(self, name) for name in _TYPES if name != "attention" or self.attention})
 
     @classmethod
     def decode(cls, data: bytes) -> SavedAuditHeader:
         value = cbor.decode(data, max_bytes=MAX_SAVED_HEADER_BYTES, max_items=MAX_SAVED_HEADER_BYTES)
-        if type(value) is not dict or value.keys() != _TYPES.keys():
+        if type(value) is not dict or value.keys() | {"attention"} != _TYPES.keys():
             raise Malformed("bad_audit_state", "header of the saved audit has missing or unknown members")
-        members: dict[str, Any] = {str(name): each for name, each in value.items()}
+        members: dict[str, Any] = {"attention": b""} | {str(name): each for name, each in value.items()}
         for name, kind in _TYPES.items():
             if type(members[name]) is not kind:
                 raise Malformed("bad_audit_state", f"{name} of the saved audit must be {kind.__name__}")
@@ -109,6 +112,7 @@ _TYPES: dict[str, type] = {
     "blocks": int,
     "records": int,
     "state_root": bytes,
+    "attention": bytes,
 }
 
 

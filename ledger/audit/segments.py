@@ -15,10 +15,11 @@ from __future__ import annotations
 
 import zlib
 from array import array
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from comity.ledger.archive.files import read_file
+from comity.ledger.audit._attention import Attention
 from comity.ledger.audit.chunks import BundleTask, CheckedBundle, KnownKeys, check_bundle, pack_chunk, with_contents
 from comity.ledger.audit.partial_state import NOTHING, MissingFromPartialState, PartialState
 from comity.ledger.audit.replay import Replay, ReplayCheck, statement_numbers
@@ -67,6 +68,7 @@ class SegmentResult:
     # The columns for `DuplicateCheck`: entry indexes, id fingerprints and cti fingerprints.
     numbers: tuple[bytes, bytes, bytes]
     chunks: tuple[bytes, ...]
+    attention: Attention = field(default_factory=Attention)
 
 
 @dataclass(frozen=True, slots=True)
@@ -194,6 +196,7 @@ class _SegmentRun:
             roots=tuple(self._roots),
             numbers=(self._numbers[0].tobytes(), self._numbers[1].tobytes(), self._numbers[2].tobytes()),
             chunks=tuple(self._chunks),
+            attention=blocks.attention,
         )
 
     def _begin(self, chunk: CheckedBundle) -> ReplayCheck:

@@ -155,6 +155,12 @@ class RealLedger:
     def export(self, directory: Any) -> None:
         export_archive(self.chain, directory, POLICY, self.note())
 
+    def export_for_audit(self, directory: Any) -> None:
+        """Export with cosignatures of the ledger's time: an audit refuses those older than the last block."""
+        checkpoint = Checkpoint(corridor.ORIGIN, self.chain.size, self.chain.root)
+        note = corridor.cosigned(checkpoint, *COSIGNERS, time_s=self.time_ms // 1000)
+        export_archive(self.chain, directory, POLICY, note)
+
 
 def left_out(book: RealLedger, kind: str, *, record: bool = True, last: bool = False) -> bytes:
     """A certificate with hashes that fit, without the only statement of this kind, or the `last` one."""

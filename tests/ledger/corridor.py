@@ -38,10 +38,12 @@ def policy_text(country: str) -> bytes:
     return "".join(line + "\n" for line in lines).encode()
 
 
-def cosigned(checkpoint: Checkpoint, *validators: str, logs: tuple[str, ...] = ("kz", "cn")) -> bytes:
+def cosigned(
+    checkpoint: Checkpoint, *validators: str, logs: tuple[str, ...] = ("kz", "cn"), time_s: int = TIME_S
+) -> bytes:
     """Return the note of a checkpoint that these logs signed and these validators cosigned."""
     lines = [log_signature(LOG_KEYS[country], checkpoint) for country in logs]
-    lines += [cosign(COSIGNERS[name], name, checkpoint, TIME_S + number) for number, name in enumerate(validators)]
+    lines += [cosign(COSIGNERS[name], name, checkpoint, time_s + number) for number, name in enumerate(validators)]
     return format_note(Note(checkpoint_body(checkpoint), tuple(lines)))
 
 

@@ -10,7 +10,10 @@ from xml.etree.ElementTree import fromstring
 import pytest
 
 from comity.api._messages import catalogue
+from comity.contracts._notices import AUTHORITY_KEYS, NOTICED_KINDS
+from comity.contracts.escort.v4.payloads import RESULTS
 from comity.contracts.queries.dwell import INTERVALS
+from comity.ledger.audit._attention import Category
 from comity.ledger.audit.report import AuditCheck
 from tests.benchmarks.auditing import make_archives
 from tests.commands import run_command
@@ -107,6 +110,10 @@ def test_every_text_of_the_page_is_in_the_catalogue():
     source = (ROOT / "nodes/cli/archives/audit_html.py").read_text()
     names = {*re.findall(r"""say\(\s*["']([\w.]+)["']""", source), *re.findall(r'"(limit\.\w+)"', source)}
     names |= {f"interval.{name}" for name in INTERVALS} | {f"check.{check.name.lower()}" for check in AuditCheck}
+    words = (ROOT / "nodes/cli/archives/_attention.py").read_text()
+    names |= {f"attention.{name}" for name in re.findall(r"""_say\(\S+ ["'](\w+)["']""", words)}
+    names |= {f"attention.count.{category}" for category in Category}
+    names |= {f"attention.what.{name}" for name in (*RESULTS, *NOTICED_KINDS, *AUTHORITY_KEYS)}
     assert {f"audit_report.{name}" for name in names} == set(catalogue("audit"))
     for check in AuditCheck:
         assert catalogue()[f"audit_report.check.{check.name.lower()}"][0] == check.sentence.replace("`", "")

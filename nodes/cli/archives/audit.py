@@ -98,8 +98,9 @@ def audit(
 ) -> None:
     """Audit a complete archive offline: check every hash, signature and block record, and re-execute every block.
 
-    The report lists all faults, each with its entry or file. Protect the file that --save writes as you protect the
-    policy file: an audit with --since trusts it, and does not read the earlier entries again.
+    The report of a valid archive opens with what needs attention: breaches, rulings, withdrawals and replaced keys.
+    That of an invalid one lists all faults, each with its entry or file. Protect the file that --save writes as you
+    protect the policy file: an audit with --since trusts it, and does not read the earlier entries again.
 
     Exit status: 0 the archive is valid, 1 it is invalid, 2 usage error, 3 a file cannot be read or written.
     """
@@ -335,10 +336,13 @@ def _write_evidence(
 def _print(directory: Path, report: Any) -> None:
     from comity.ledger.audit.report import AuditCheck
     from comity.ledger.time_format import signed_text
+    from comity.nodes.cli.archives._attention import text_lines
 
     origin = report.origin or "no readable checkpoint"
     click.echo(f"{directory}: {'holds' if report.holds else 'DOES NOT HOLD'}")
     click.echo(f"  {origin}: {report.size} entries, {report.statements} statements, {report.blocks} blocks")
+    if report.attention is not None:
+        click.echo("\n".join(text_lines(report.attention, report.before)))
     if report.before:
         click.echo(f"  the first {report.before} entries were audited before, and not read again")
     if report.root is not None:

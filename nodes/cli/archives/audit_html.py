@@ -11,16 +11,19 @@ from bisect import bisect_left
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
+from itertools import islice
 from urllib.parse import quote
 from xml.etree.ElementTree import Element, SubElement, tostring
 
 from comity.api._messages import render
 from comity.contracts.queries.audit_figures import AuditStatistics
 from comity.contracts.queries.dwell import EPOCH, INTERVALS
+from comity.ledger.audit._attention import Category
 from comity.ledger.audit.report import AuditCheck, AuditReport
 from comity.ledger.safe_text import escape_controls
 from comity.ledger.time_format import SHORT, time_text
 from comity.ledger.tlog.proof_check import Verdict
+from comity.nodes.cli.archives import _attention
 
 MAX_SHOWN_FAULTS = 1000
 MAX_SHOWN_CHANGES = 500
@@ -36,6 +39,8 @@ body { font: 15px/1.5 "Source Sans 3", "Segoe UI", "Helvetica Neue", Arial, sans
   max-width: 52rem; margin: 2.5rem auto; padding: 0 1.5rem; }
 h1 { font-size: 1.7rem; margin: 0 0 .3rem; } h2 { font-size: 1.15rem; margin: 2.2rem 0 .6rem;
   border-bottom: 1px solid var(--line); padding-bottom: .2rem; break-after: avoid; }
+h3 { font-size: 1rem; margin: 1.2rem 0 0; break-after: avoid; }
+h3 + table td:first-child { width: 4.5rem; } td.time { width: 7rem; } td.subject { width: 11rem; }
 p.soft, td.soft, figcaption { color: var(--soft); } code, td.code { font: 12.5px/1.45 ui-monospace, Consolas, monospace;
   overflow-wrap: anywhere; }
 .verdict { border-left: 6px solid var(--good); padding: .7rem 1rem; background: #f4f9f6; margin: 1.2rem 0; }
@@ -96,7 +101,8 @@ def audit_page(report: AuditReport, figures: AuditStatistics, heading: AuditPage
     _text(head, "style", _STYLE)
     body = SubElement(page, "body")
     _verdict(body, say, report, heading)
-    _checks(body, say, report)
+    _needs_attention(body, say, report, heading.language)
+    _checks(body, say, report, heading)
     _signers(body, say, report)
     _membership(body, say, report)
     _volumes(body, say, figures)
@@ -175,7 +181,36 @@ def _verdict(body: Element, say: _Texts, report: AuditReport, heading: AuditPage
             "p",
             say("not_compared", entry=entry, reason=reason),
         )
-    rows = [
+
+
+def _needs_attention(body: Element, say: _Texts, report: AuditReport, language: str) -> None:
+    attention = report.attention
+    if attention is None:
+        return
+    _text(body, "h2", say("attention"))
+    if not any(attention.counts.values()):
+        _text(body, "p", say("attention.nothing"))
+    elif report.before:
+        _text(body, "p", say("attention.since", entry=_number(report.before)), kind="soft")
+    for category in filter(attention.counts.get, Category):
+        _text(body, "h3", _attention.heading(language, attention, category))
+        rows = [
+            [
+                (_number(notice.entry), "number"),
+                (_time(notice.time_ms // 1000), "time"),
+                (notice.subject, "code subject"),
+                (_attention.describe(language, notice, lifted_by_entry), ""),
+            ]
+            for notice, lifted_by_entry in islice(attention.listed(category), _attention.MAX_SHOWN_IN_HTML)
+        ]
+        _table(body, (say("entry"), say("attention.time"), say("attention.subject"), say("attention.event")), rows)
+        if more := attention.counts[category] - len(rows):
+            _text(body, "p", say("attention.more", count=_number(more)), kind="soft")
+
+
+def _checks(body: Element, say: _Texts, report: AuditReport, heading: AuditPageHeader) -> None:
+    _text(body, "h2", say("checked"))
+    facts = [
         (say("root"), "" if report.root is None else report.root.hex()),
         (say("policy"), heading.policy),
         (say("policy_hash"), heading.policy_sha256),
@@ -183,12 +218,8 @@ def _verdict(body: Element, say: _Texts, report: AuditReport, heading: AuditPage
     ]
     if report.before:
         before = say("before_entries", count=_number(report.before))
-        rows.append((say("before"), before))
-    _table(body, (), [[(name, ""), (text, "code")] for name, text in rows])
-
-
-def _checks(body: Element, say: _Texts, report: AuditReport) -> None:
-    _text(body, "h2", say("checked"))
+        facts.append((say("before"), before))
+    _table(body, (), [[(name, ""), (text, "code")] for name, text in facts])
     rows = []
     for check in AuditCheck:
         faults, found = report.fault_count(check), report.verdict(check)

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from comity.ledger import cbor
 from comity.ledger.archive.export import export_archive
 from comity.ledger.audit import run
 from comity.ledger.audit.run import AuditCheck, AuditReport, SaveTarget, audit_archive
@@ -233,6 +234,16 @@ def test_a_forged_file_with_an_invalid_key_is_a_usage_error(tmp_path: Path, key:
     audit(archive, world, save=tmp_path / "saved")
     forge(tmp_path / "saved", tmp_path / "forged", 33, keys=(key,))
     with pytest.raises(Misuse, match="audit from the beginning"):
+        audit(archive, world, since=tmp_path / "forged")
+
+
+@pytest.mark.parametrize("rows", [7, [], [["1", []]] * 5, [[1, [["too", "few"]]]] * 5, [[1, [[0] * 9]]] * 5], ids=str)
+def test_a_forged_file_with_invalid_notices_is_a_usage_error(tmp_path: Path, rows: cbor.Encodable) -> None:
+    world = world_of(10)
+    archive = exported(world, tmp_path / "a")
+    audit(archive, world, save=tmp_path / "saved")
+    forge(tmp_path / "saved", tmp_path / "forged", 33, attention=cbor.encode(rows))
+    with pytest.raises(Misuse, match="notices of the saved audit cannot be read"):
         audit(archive, world, since=tmp_path / "forged")
 
 
