@@ -2,7 +2,7 @@
 
 It returns results only after it has verified the entries against the checkpoint that both authorities cosigned. The
 results equal those that a gateway gives an auditor at the same log size. It reads the archive once to execute it, and
-once more for each form of the identifier.
+once more for each form of the identifier and for all declarations of a participant.
 """
 
 from __future__ import annotations
@@ -17,9 +17,11 @@ from typing import Any, NamedTuple
 from comity.api.gateway._access.viewers import Principal, Viewers
 from comity.api.gateway._records.lookup import LookupPosition, look_up, parse_queries
 from comity.api.problems import Problem
+from comity.contracts.catalogue import read_record
 from comity.contracts.queries import search
 from comity.contracts.queries.mentions import Mention, search_terms
 from comity.contracts.state_from_archive import ArchivedState
+from comity.contracts.views import declaration_view
 from comity.ledger.audit.state import ScratchStore, SpillingCache
 from comity.ledger.statement import Statement, parse_statement
 from comity.nodes.cli.offline import read_archive, read_policy, stop
@@ -58,6 +60,7 @@ class ArchiveLookup:
         self._first_entries = first_entries
         self._mentioning: dict[str, dict[Mention, list[ArchiveMatch]]] = {}
         self._containing: dict[str, list[ArchiveMatch]] = {}
+        self._declared: set[str] = set()
 
     def find(self, identifier: str, *, kind: str = "", page_items: int = 100) -> Iterator[dict[str, Any]]:
         """Yield every record that an identifier belongs to, newest first. Without `kind`, the kind is detected."""
@@ -77,6 +80,10 @@ class ArchiveLookup:
 
         return certificate_of_archive(self._directory, read_policy(self._policy_path), mrn)
 
+    def declaration(self, ucr: str) -> dict[str, Any]:
+        """Return the current record of a declaration that was found."""
+        return declaration_view(read_record("declaration", self.record(f"declaration/{ucr}") or b"")[1])
+
     def record(self, key: str) -> bytes | None:
         return self._state.get(key)
 
@@ -84,8 +91,13 @@ class ArchiveLookup:
         if kind == search.TEXT:
             return self._page_of_parts(identifier, after, limit)
         if identifier not in self._mentioning:
-            self._mentioning[identifier] = self._mentions_of(identifier.encode(), lambda each: each[1] == identifier)
+            # One of a participant's declarations is seldom asked for alone, and each pass reads the whole archive.
+            wanted = self._declared if identifier in self._declared else {identifier}
+            found = self._mentions_of(b"" if len(wanted) > 1 else identifier.encode(), lambda each: each[1] in wanted)
+            self._mentioning |= dict.fromkeys(wanted, found)
         rows = self._mentioning[identifier].get((kind, identifier), [])
+        if kind == "participant" and not after:
+            self._declared |= {row.key.partition("/")[2] for row in rows if row.key.startswith("declaration/")}
         end = bisect_left(rows, after, key=lambda row: row.position) if after else len(rows)
         begin = max(0, end - limit)
         return ArchiveMatchPage(rows[begin:end][::-1], begin > 0, self._state.size)

@@ -9,7 +9,7 @@ import datetime
 import json
 from collections.abc import Iterator
 from contextlib import contextmanager
-from itertools import islice
+from itertools import chain, islice
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -82,31 +82,60 @@ def find(
     may see. In an archive it finds everything: it first compares every entry with the checkpoint that both
     authorities cosigned, and re-executes every block.
 
+    A declarant's declarations are each followed by their movements, so --from, --to and --out give a firm's crossings
+    in a period.
+
     Exit status: 0 found; 1 nothing that you may see was found, the gateway refused, or the archive is invalid; 2 usage
     error; 3 the gateway or a file is unavailable.
     """
     with _open_source(gateway, participant_id, key, archive, policy_path) as source:
         every = source.find(identifier, kind=kind or "", page_items=min(limit, 100))
-        found = list(islice(_within(every, first, last), limit + 1))
+        found = list(islice(_within(_with_movements(every, source), first, last), limit + 1))
         more = len(found) > limit
         del found[limit:]
-        if out is not None:
-            out.mkdir(parents=True, exist_ok=True)
-            for each in found:
-                if each["contract"] == "escort":
-                    made = source.certificate(each["subject"])
-                    write_new(out / f"{each['subject']}.crossing", made, PRIVATE_FILE_MODE)
+        written = {} if out is None else _write_certificates(found, source, out)
     if as_json:
-        click.echo(json.dumps({"found": found, "more": more}, indent=2, ensure_ascii=False))
+        files = {} if out is None else {"written": [str(path) for path in written.values()]}
+        click.echo(json.dumps({"found": found, "more": more, **files}, indent=2, ensure_ascii=False))
     else:
         for each in found:
-            _print(each)
+            _print(each, written.get(each["key"]))
         if more:
             click.echo(f"there are more than {limit} results: raise --limit to see them")
         if not found:
             where = f"that {participant_id} may see" if archive is None else f"in {archive}"
             click.echo(f"nothing {where} mentions {identifier}", err=True)
+    if out is not None and not written:
+        click.echo(f"{out}: no certificate was written, because the results have no movement", err=True)
     raise SystemExit(EXIT_OK if found else EXIT_FAILED)
+
+
+def _with_movements(found: Iterator[dict[str, Any]], source: Client | ArchiveLookup) -> Iterator[dict[str, Any]]:
+    """Yield each record once, and after a declarant's declaration its movements, which do not name the declarant.
+
+    A carrier that a declaration names is not followed: it may not be the one that carried the goods.
+    """
+    seen: set[str] = set()
+    for each in found:
+        by, ucr = each["found_by"], each["subject"]
+        is_of_party = (each["contract"], by["kind"]) == ("declaration", "participant")
+        is_own = is_of_party and source.declaration(ucr)["declarant"] == by["identifier"]
+        movements = (other for other in source.find(ucr, kind="ucr") if other["contract"] == "escort") if is_own else ()
+        for record in chain([each], movements):
+            if record["key"] not in seen:
+                seen.add(record["key"])
+                yield record
+
+
+def _write_certificates(found: list[dict[str, Any]], source: Client | ArchiveLookup, folder: Path) -> dict[str, Path]:
+    """Write the certificate of each movement, and return the files by the keys of their records."""
+    folder.mkdir(parents=True, exist_ok=True)
+    written = {}
+    for each in found:
+        if each["contract"] == "escort":
+            path = written[each["key"]] = folder / f"{each['subject']}.crossing"
+            write_new(path, source.certificate(each["subject"]), PRIVATE_FILE_MODE)
+    return written
 
 
 @contextmanager
@@ -167,11 +196,13 @@ def _times(each: dict[str, Any]) -> str:
     return ", ".join(f"{what} {time_text(at_ms // 1000, SHORT)}" for what, at_ms in times if at_ms)
 
 
-def _print(each: dict[str, Any]) -> None:
+def _print(each: dict[str, Any], certificate: Path | None) -> None:
     by = each["found_by"]
     click.echo(f"{each['key']}: {each['state']}")
     click.echo(f"  {_times(each)}")
     click.echo(f"  found by {by['kind']} {by['identifier']}, entries {each['first_entry']} to {each['last_entry']}")
+    if certificate is not None:
+        click.echo(f"  certificate written to {certificate}")
     for name, value in each["identifiers"].items():
         for text in _texts(value):
             click.echo(f"  {name} {text}")

@@ -75,11 +75,14 @@ def test_every_identifier_finds_what_it_finds_over_a_gateway(
     numbers = [text for each in own["declarations"] for text in each["numbers"].values() if text]
     asked = [c.MRN, c.UCR, own["vehicle"], own["truck"], *own["containers"], *own["seals"], *numbers]
     assert len(asked) >= 7
-    for text in [*asked, "kz/declarant/agro", own["vehicle"].lower()]:
+    for text in [*asked, own["vehicle"].lower()]:
         expected = validators.answer(text)
         found = run_command("find", text, *options, "--json")
         assert expected, text
         assert (found.exit_code, json.loads(found.stdout)) == (EXIT_OK, {"found": expected, "more": False}), text
+    of_declarant = json.loads(run_command("find", "kz/declarant/agro", *options, "--json").stdout)["found"]
+    declaration, registration = validators.answer("kz/declarant/agro")
+    assert of_declarant == [declaration, validators.answer(c.UCR)[0], registration]
     by_kind = run_command("find", numbers[0], *options, "--kind", "number", "--json")
     assert json.loads(by_kind.stdout)["found"] == validators.answer(numbers[0], "number")
     assert len(validators.answer(c.UCR)) == 2, "the declaration and its movement"

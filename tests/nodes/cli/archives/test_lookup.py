@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -52,6 +53,23 @@ def test_the_certificates_of_all_crossings_of_a_truck_are_put_into_a_folder(
     assert written == {f"{mrn}.crossing": f"certificate of {mrn}" for mrn in ("26KZ1", "26KZ2")}
     # Certificates show who was where, and when.
     assert {path.stat().st_mode & 0o777 for path in (tmp_path / "a").iterdir()} == {0o600}
+
+
+@pytest.mark.parametrize(("declarant", "keys"), [("kz/firm", "KZ26-1 26KZ1 26KZ2"), ("kz/other", "KZ26-1 26KZ2")])
+def test_movements_follow_a_declaration_only_for_its_declarant_and_come_once(
+    monkeypatch: pytest.MonkeyPatch, declarant: str, keys: str
+) -> None:
+    class Firm(Gateway):
+        def find(self, identifier: str, **_: Any) -> Iterator[dict[str, Any]]:
+            by = {"found_by": {"kind": "participant", "identifier": identifier}}
+            return iter(FOUND if identifier == "KZ26-1" else [each | by for each in FOUND[1:]])
+
+        def declaration(self, ucr: str) -> dict[str, Any]:
+            return {"ucr": ucr, "declarant": declarant}
+
+    monkeypatch.setattr(lookup, "open_client", lambda *_: nullcontext(Firm()))
+    done = run_command("find", "kz/firm", "--gateway", "http://127.0.0.1:1", "--as", "kz/auditor", "--json")
+    assert [each["subject"] for each in json.loads(done.stdout)["found"]] == keys.split()
 
 
 def test_a_movement_under_way_is_found_however_long_it_has_been_in_its_state(monkeypatch: pytest.MonkeyPatch) -> None:
