@@ -199,6 +199,40 @@ def make(files: tuple[Path, Path], policy_paths: tuple[Path, ...], archive: Path
     _write(made, policies, out)
 
 
+@evidence.command("compare")
+@click.argument("archives", nargs=2, metavar="ARCHIVE ARCHIVE", type=click.Path(path_type=Path, file_okay=False))
+@_policies
+@click.option("--out", type=_file, help="If the histories differ, write the bundle that proves it to this new file.")
+@_json
+def _compare(archives: tuple[Path, Path], policy_paths: tuple[Path, ...], out: Path | None, as_json: bool) -> None:
+    """Say whether two archives have one history: the shorter one is the beginning of the longer one.
+
+    Each archive's entries must match its checkpoint, and the checkpoint must be valid under one of the policies.
+
+    Exit status: 0 yes; 1 no, or an archive is invalid; 2 usage error; 3 a file is unavailable.
+    """
+    from comity.ledger.audit.archive_tree import ArchiveTree
+    from comity.ledger.errors import LedgerError
+    from comity.ledger.evidence.builder import conflicting_heads
+    from comity.ledger.evidence.bundle import SignedHead
+    from comity.nodes.cli.archives._comparison import compare_archives
+
+    found = compare_archives(archives, policy_paths)
+    click.echo(json.dumps(found.as_dict(), indent=2) if as_json else found.sentence)
+    if found.is_one_history:
+        return
+    if out is not None:
+        try:
+            shorter, longer = ArchiveTree(found.shorter), ArchiveTree(found.longer)
+            made = conflicting_heads(SignedHead(shorter.note), SignedHead(longer.note), longer)
+        except LedgerError as error:
+            stop(f"{out}: was not written: {error}", EXIT_FAILED)
+        if made is None:
+            stop(f"{out}: was not written: the two checkpoints prove no contradiction", EXIT_FAILED)
+        _write(made, [read_policy(path) for path in policy_paths], out, err=as_json)
+    raise SystemExit(EXIT_FAILED)
+
+
 def _checkpoint_in(data: bytes) -> bytes:
     """Extract the checkpoint note from a proof. Any other data is assumed to be a note itself."""
     from comity.contracts.proofs.certificate import parse_certificate
@@ -269,7 +303,7 @@ def export(gateway: str, participant_id: str | None, key: KeyLocation | None, ou
         click.echo(f"{gateway}: no evidence")
 
 
-def _write(made: Evidence, policies: list[bytes], out: Path) -> None:
+def _write(made: Evidence, policies: list[bytes], out: Path, *, err: bool = False) -> None:
     """Verify a bundle and write it. Exit with an error if it is invalid."""
     from comity.ledger.evidence.check import check_evidence
     from comity.ledger.tlog.proof_check import Verdict
@@ -280,4 +314,4 @@ def _write(made: Evidence, policies: list[bytes], out: Path) -> None:
         why = next(check for check in report.checks if check.verdict is Verdict.FAILS)
         stop(f"this is not evidence: {why.name}: {why.detail}", EXIT_FAILED)
     write_new(out, raw)
-    click.echo(f"{out}: {report.words}")
+    click.echo(f"{out}: {report.words}", err=err)
