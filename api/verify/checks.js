@@ -124,7 +124,7 @@ export const time = (seconds) => {
 
 const startsWith = (data, start) => data.length >= start.length && equal(data.subarray(0, start.length), start);
 const tagged = (members, tag) => concat(Uint8Array.of(0x80 | members), spellText(tag));
-const hashesOf = (bytes) => {
+export const hashesOf = (bytes) => {
   if (!(bytes instanceof Uint8Array) || bytes.length % 32) throw new Malformed("expected hashes of 32 bytes each");
   return Array.from({ length: bytes.length / 32 }, (_, at) => bytes.subarray(32 * at, 32 * at + 32));
 };

@@ -5,6 +5,7 @@ import { NOT_AUTHENTIC } from "./assessment.js";
 import { answers, lead } from "./assessment_text.js";
 import { equal, hex, messageOf } from "./cbor.js";
 import { isTypedInRussian, kindOf, verify } from "./checks.js";
+import { askGateway, NoAnswer, recordsOf } from "./freshness.js";
 import { MAX_JOURNEY_BYTES, verifyJourney } from "./journey.js";
 import { known, LANGUAGES, Said, said, say, words } from "./languages.js";
 import { canVerify, fromBase64, toBase64 } from "./notes.js";
@@ -220,9 +221,9 @@ async function verifyAll(read) {
 }
 
 async function report(name, bytes, statement) {
+  const trusted = [policy, ...otherLedgers].map((each) => each?.bytes);
   let found;
   try {
-    const trusted = [policy, ...otherLedgers].map((each) => each?.bytes);
     found = await (kindOf(bytes) === "journey"
       ? verifyJourney(bytes, trusted)
       : verify(bytes, { policy: policy?.bytes, statement, now: Math.floor(Date.now() / 1000) }));
@@ -232,7 +233,25 @@ async function report(name, bytes, statement) {
   }
   const matches = found.kind === "crossing" && named !== null ? hex(await sha256(bytes)) === named : null;
   const shown = make("section");
-  const write = () => written(shown, name, found, matches);
+  const mayAsk = found.holds && (await recordsOf(bytes)) !== null;
+  /** @type {Said | null} */
+  let failure = null;
+  const write = () => {
+    written(shown, name, found, matches);
+    if (mayAsk) shown.querySelector(".answers")?.after(askButton(ask, failure));
+  };
+  // Each click starts from the offline report, so that a failure does not leave an earlier answer standing.
+  const offline = found;
+  async function ask() {
+    [found, failure] = [offline, null];
+    try {
+      found = await askGateway(new URL("..", location.href), bytes, trusted[0], offline);
+    } catch (error) {
+      failure = error instanceof NoAnswer ? error.why : new Said("verify.bug", { name, error });
+    }
+    write();
+    shown.querySelector(".ask button")?.focus();
+  }
   write();
   open.set(shown, write);
   element("reports").prepend(shown);
@@ -305,6 +324,18 @@ function written(shown, name, found, matches) {
         isPass,
       ),
     );
+}
+
+// The page's only way to send anything. The text beside the button says what goes where.
+function askButton(ask, failure) {
+  const [shown, button] = [make("div", "ask"), make("button", "", t("fresh.ask"))];
+  button.addEventListener("click", () => {
+    button.disabled = true;
+    ask();
+  });
+  shown.append(button, make("p", "", t("fresh.sends", { host: location.host })));
+  if (failure) shown.appendChild(make("p", "trouble", failure.in(language))).setAttribute("role", "alert");
+  return shown;
 }
 
 function answerList(assessment) {

@@ -186,7 +186,7 @@ export function describe(timeline, id, title, time) {
   return text("one", { each: parts });
 }
 
-const documentRowKeys = (mrn) => [`documents/used/${mrn}`, `documents/for/movement/${mrn}`];
+export const documentRowKeys = (mrn) => [`documents/used/${mrn}`, `documents/for/movement/${mrn}`];
 export const documentOf = (value) => named(DOCUMENT, decode(value, MAX_RECORD_BYTES).slice(1));
 export const listsDocuments = (mrn, states) => documentRowKeys(mrn).every((key) => states.has(key));
 

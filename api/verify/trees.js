@@ -119,19 +119,23 @@ export function parseStateProof(fields) {
   return { pages, other };
 }
 
-export async function verifyStateProof(root, key, value, proof) {
+export const verifyStateProof = async (root, key, value, proof) =>
+  verifyValueHash(root, key, value && (await sha256(value)), proof);
+
+// Do the same for a value of which only the SHA-256 is known.
+export async function verifyValueHash(root, key, valueHash, proof) {
   const path = await sha256(new TextEncoder().encode(key));
   let found = EMPTY;
   if (proof.other !== null) {
     const otherPath = proof.other.subarray(0, 32);
-    if (value !== null) throw new Untrue("state proof shows another entry in place of the key, expected its value");
+    if (valueHash !== null) throw new Untrue("state proof shows another entry in place of the key, expected its value");
     if (equal(otherPath, path)) throw new Untrue("state proof of absence shows the key itself");
     for (let depth = 0; depth < proof.pages.length; depth++)
       if (digit(otherPath, depth) !== digit(path, depth))
         throw new Untrue("state proof shows an entry that does not sit where the key would");
     found = await sha256(Uint8Array.of(1), proof.other);
-  } else if (value !== null) {
-    found = await sha256(Uint8Array.of(1), path, await sha256(value));
+  } else if (valueHash !== null) {
+    found = await sha256(Uint8Array.of(1), path, valueHash);
   }
   for (let depth = proof.pages.length - 1; depth >= 0; depth--) {
     const siblings = proof.pages[depth];

@@ -438,8 +438,8 @@ export function checkTime(end, seconds, tolerance) {
 }
 
 // Call `weigh` with the period of the note's keys. Also return that period's `quorum`, and its
-// `end` if it has one.
-export async function weighInPeriod(policy, noteBytes) {
+// `end` if it has one. An answer about the present needs today's further cosigners.
+export async function weighInPeriod(policy, noteBytes, isPresent = false) {
   const { trust } = policy;
   if (!trust) return { ...(await weigh(policy, noteBytes)), quorum: policy.quorum };
   const note = parseNote(noteBytes);
@@ -450,7 +450,12 @@ export async function weighInPeriod(policy, noteBytes) {
   const period = await bestPeriod(trust, hasSigned, (end) => isWithin(end, checkpoint));
   const logEnd = (valid[0] ?? signed[0])?.end;
   if (period.met) for (const end of [period.end, logEnd]) checkTree(end, checkpoint);
-  const chosen = await policyOfPeriod(trust, period, valid.length ? valid : policy.logs, checkpoint.size);
+  const chosen = await policyOfPeriod(
+    trust,
+    period,
+    valid.length ? valid : policy.logs,
+    isPresent ? null : checkpoint.size,
+  );
   return { ...(await weigh(chosen, noteBytes)), quorum: chosen.quorum, end: period.end ?? logEnd };
 }
 

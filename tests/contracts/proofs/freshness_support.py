@@ -10,7 +10,9 @@ from types import SimpleNamespace
 from comity.api.certificates.builder import certificate_of_archive
 from comity.contracts.proofs._freshness.records import proven_records
 from comity.ledger.state._freshness_proof import make_freshness_proof, parse_freshness_proof
+from comity.ledger.tlog.checkpoint import parse_checkpoint
 from comity.ledger.tlog.entry import BlockRecord
+from comity.ledger.tlog.note import parse_note
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY
 from tests.contracts.escort.v4.post_support import CN
@@ -23,6 +25,24 @@ def answer_of(book, file, note=None):
     states = [(key, book.chain.state.get(key), book.chain.state.prove(key).encode()) for key in values]
     block = BlockRecord.decode(book.chain.entry(book.size - 1))
     return make_freshness_proof(tree.size, note or book.note(), block, states, book.read_tile)
+
+
+class Showing:
+    """A source with a ledger in memory. `changes` replace its methods."""
+
+    location = "there"
+
+    def __init__(self, book, note=None, **changes):
+        self.book, self.note, self.tile, self.presented = book, note or book.note(), book.chain.tile, []
+        self.origin = parse_checkpoint(parse_note(self.note).text).origin
+        vars(self).update(changes)
+
+    def checkpoints(self):
+        yield self.note
+
+    def freshness_proof(self, file, note):
+        self.presented.append(file)
+        return answer_of(self.book, file, note)
 
 
 def _files(post, mrns):

@@ -8,32 +8,12 @@ from comity.contracts.proofs._freshness.check import AFTERWARDS, NO_TREE
 from comity.contracts.proofs._freshness.records import proven_records
 from comity.contracts.proofs.certificate import parse_certificate
 from comity.ledger.evidence.bundle import Claim
-from comity.ledger.tlog.checkpoint import parse_checkpoint
-from comity.ledger.tlog.note import parse_note
 from comity.verify import Context, SourceUnavailable, verify_file
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY
-from tests.contracts.proofs.freshness_support import answer_of, false_answers, fork, later_day
+from tests.contracts.proofs.freshness_support import Showing, false_answers, fork, later_day
 from tests.ledger.evidence.bundles import BUNDLES, WORLD
 from tests.ledger.periods import Periods, three_periods
-
-
-class Showing:
-    """A source with a ledger in memory. `changes` replace its methods."""
-
-    location = "there"
-
-    def __init__(self, book, note=None, **changes):
-        self.book, self.note, self.tile, self.presented = book, note or book.note(), book.chain.tile, []
-        self.origin = parse_checkpoint(parse_note(self.note).text).origin
-        vars(self).update(changes)
-
-    def checkpoints(self):
-        yield self.note
-
-    def freshness_proof(self, file, note):
-        self.presented.append(file)
-        return answer_of(self.book, file, note)
 
 
 def compared(file, *sources):

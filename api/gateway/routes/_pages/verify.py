@@ -1,7 +1,8 @@
 """Serves the in-browser verification page as public static files.
 
-The page sends nothing to the gateway: it reads and verifies files locally. Users who do not trust a gateway's copy can
-serve it themselves from a checkout (`api/verify`).
+The page reads and verifies files locally. Only when its reader asks whether a file is current does it send that file,
+and only to this gateway. Users who do not trust a gateway's copy can serve it themselves from a checkout
+(`api/verify`).
 """
 
 from __future__ import annotations
@@ -17,8 +18,8 @@ from comity.api.gateway.routes.common import problems
 __all__ = ["HEADERS", "MEDIA_TYPES", "pages", "router"]
 
 CONTENT_SECURITY_POLICY = (
-    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; media-src blob:; "
-    "base-uri 'none'; form-action 'none'; frame-ancestors 'self'"
+    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' blob:; "
+    "media-src blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'self'"
 )
 HEADERS = {
     "Content-Security-Policy": CONTENT_SECURITY_POLICY,
@@ -46,7 +47,8 @@ async def get_verify() -> Response:
     "/verify/{name:path}",
     operation_id="getVerifyPage",
     summary="The page that verifies proofs, passes and certificates in the browser",
-    description="Static files; `/verify/` is the page. It verifies files locally and uploads nothing.",
+    description="Static files; `/verify/` is the page. It verifies files locally, and sends one to this gateway only "
+    "when its reader asks whether the file is current.",
     response_class=Response,
     responses={**FILE_OF_PAGE, **problems("not_found")},
 )

@@ -36,11 +36,12 @@ async def test_the_page_may_load_only_its_own_files(running: Running) -> None:
     ):
         assert policy.startswith("default-src 'none'; script-src 'self'; style-src 'self';")
         assert "unsafe" not in policy
-        assert "connect-src" not in policy, "default-src forbids it to speak to anybody"
+        assert "; connect-src 'self';" in policy, "it may speak only to the gateway that serves it"
     assert answer.headers["x-content-type-options"] == "nosniff"
     for name, content in pages().items():
         text = content.decode()
-        assert not re.search(r"https?://|fetch\(|XMLHttpRequest|WebSocket|innerHTML|eval\(|sendBeacon", text), name
+        assert not re.search(r"https?://|XMLHttpRequest|WebSocket|innerHTML|eval\(|sendBeacon", text), name
+        assert ("fetch(" in text) == (name == "freshness.js"), name
 
 
 async def test_files_outside_the_page_are_not_served(running: Running) -> None:
