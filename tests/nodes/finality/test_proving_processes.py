@@ -99,6 +99,7 @@ async def test_proofs_from_a_real_network_verify_offline(tmp_path: Path) -> None
             suspend = cast.sign("declaration.suspend_recognition", "cn-gacc/officer", c.UCR, c.decision())
             await cast.play(suspend)
             await _after_a_suspension(client, network)
+            await asyncio.to_thread(_no_longer_current, tmp_path, url)
             processes.kill("cn-gacc-1", "cn-gacc-2")
             await _without_the_other_authority(client, network, statements)
 
@@ -146,13 +147,19 @@ def _follow_the_page(directory: Path, cast: Cast, url: str, statements: list[Sta
     (directory / "officer.key").write_bytes(cast.keys["kz-kgd/officer"].to_pem())
     (directory / "kz-kgd.policy").write_bytes(cast.network.authorities[0].policy.read_bytes())
     here = {"http://127.0.0.1:7006": url, "KZ-2026-000123": c.UCR, "19GBCKKCQSXV2FGVA8": c.MRN, "CSQU3054383": c.BOX}
-    commands = documented_commands(PAGE, "Fetch", "Verify", "At a gate")
-    assert len(commands) == 7
+    commands = documented_commands(PAGE, "Fetch", "Verify", "Ask whether a file is current", "At a gate")
+    assert len(commands) == 8
     for words in commands:
         arguments = [here.get(word, str(directory / word) if "." in word else word) for word in words[1:]]
         result = run_command(*arguments)
         assert result.exit_code == 0, (arguments, result.output)
     assert (directory / "truck.svg").read_bytes().startswith(b"<?xml")
+
+
+def _no_longer_current(directory: Path, url: str) -> None:
+    options = ("--policy", directory / "kz-kgd.policy", "--against", url, "--require", "current")
+    result = run_command("verify", directory / "declaration.status-proof", *options, status=1)
+    assert f"Changed since: declaration/{c.UCR}" in result.output
 
 
 async def _after_a_suspension(client: AsyncClient, network: Any) -> None:

@@ -2,6 +2,9 @@
 
 import json
 import socket
+import threading
+from functools import partial
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
@@ -39,6 +42,15 @@ def test_a_later_change_is_named_and_stops_a_program_that_requires_a_current_fil
     assert "lacks records" in compare("withdrawn, cut", "--require", "current", status=1)
     assert json.loads(compare(later_day().absence, "--json"))["proofs"][0]["assessment"]["current"] == "yes"
     assert "its tree is not part of the ledger" in compare(fork()[1], status=1)
+
+
+def test_an_archive_on_a_web_server_is_compared_like_a_folder(compare, tmp_path):
+    with ThreadingHTTPServer(("127.0.0.1", 0), partial(SimpleHTTPRequestHandler, directory=tmp_path)) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            assert "proved a later change" in compare("ruled", against=f"http://127.0.0.1:{server.server_port}/archive")
+        finally:
+            server.shutdown()
 
 
 def test_a_source_that_cannot_answer_is_an_error(compare, tmp_path):
