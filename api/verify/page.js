@@ -240,10 +240,10 @@ async function report(name, bytes, statement) {
     written(shown, name, found, matches);
     if (mayAsk) shown.querySelector(".answers")?.after(askButton(ask, failure));
   };
-  // Each click starts from the offline report, so that a failure does not leave an earlier answer standing.
+  // A failure leaves an earlier answer standing: it was proven, and states its time.
   const offline = found;
   async function ask() {
-    [found, failure] = [offline, null];
+    failure = null;
     try {
       found = await askGateway(new URL("..", location.href), bytes, trusted[0], offline);
     } catch (error) {
