@@ -113,6 +113,7 @@ INTERNAL = """
     api.gateway.reference_check api.gateway.routes._log.events api.gateway.routes._log.log
     api.gateway.routes._network.governance api.gateway.upstream.* api.runtime.* contracts.escort.record_extension
     contracts.escort.v1_2.effects contracts.escort.v1_2.late_reports contracts.proofs.file_verifier
+    contracts.proofs._assessment.certificate
     contracts.queries.audit_figures ledger.algorithms ledger.algorithms.eddsa ledger.algorithms.es256
     ledger.algorithms.mldsa44 ledger.archive.* ledger.audit.* ledger.chain.* ledger.evidence.builder ledger.merkle
     ledger.state.* ledger.store.* ledger.tlog.attestation ledger.tlog.multiproof ledger.tlog.tiles

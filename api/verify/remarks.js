@@ -48,7 +48,9 @@ export function ofMovement(movement) {
 }
 
 function* ofTimeline(state, timeline) {
-  for (const { kind, subject } of timeline.breaches) yield* classified("breach", kind, subject);
+  // A later ruling that the goods never crossed keeps the entry, and clears the flag.
+  for (const { kind, subject } of timeline.breaches)
+    yield* classified("breach", kind, subject, { resolved: !timeline.flags.includes("breach") });
   for (const { kind, subject, expected, seen, verdict } of timeline.findings) {
     const resolved = verdict === "misread" || (Boolean(verdict) && TOPICS.finding.curable.includes(kind));
     yield* classified("finding", kind, subject, { resolved, expected, seen, answer: verdict || "open" });

@@ -12,7 +12,7 @@ from typing import Any
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort._account import account_of
 from comity.contracts.escort.record import Movement
-from comity.contracts.escort.timeline import JOURNEY, MISREAD, Timeline
+from comity.contracts.escort.timeline import BREACH, JOURNEY, MISREAD, Timeline
 from comity.contracts.kernel.notes import MAX_NOTES_KEPT, Note
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents import record as documents
@@ -62,7 +62,8 @@ def of_movement(record: Movement) -> list[Remark]:
 
 def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
     for breach in timeline.breaches:
-        yield from classified("breach", breach.kind, breach.subject)
+        # A later ruling that the goods never crossed keeps the entry, and clears the flag.
+        yield from classified("breach", breach.kind, breach.subject, resolved=BREACH not in timeline.flags)
     for each in timeline.findings:
         is_cured = bool(each.verdict) and each.kind in TOPICS["finding"].curable
         yield from classified(

@@ -126,6 +126,13 @@ def crossed_on_paper(x):
     x.post.rule(x.mrn, "handed_over")
 
 
+def mistaken_for_another_truck(x):
+    x.post.rule(x.mrn, "handed_over", breach="uncontrolled")
+    x.post.rule(x.mrn, "departing", happened_ms=x.post.now_ms - 150_000)
+    x.do("offer", GATE, x.reading(photo_sha256=c.PHOTO))
+    x.do("accept", FAR, x.reading())
+
+
 def still_on_the_road(x):
     x.awaited.append("the crossing")
     x.has_stopped = True
@@ -231,7 +238,7 @@ STAGES = (
         (seal_cut, accident, partly_destroyed),
     ),
     (
-        (handed_over, scale_misread, crossed_on_paper),
+        (handed_over, scale_misread, crossed_on_paper, mistaken_for_another_truck),
         (still_on_the_road, turned_back, loss_unanswered, crossed_uncontrolled),
     ),
     ((delivered,), (not_unloaded_yet, theft_confirmed, scan_differs)),
