@@ -1357,7 +1357,7 @@ export const WORDS = {
   "remark.note.findings": ["a test or an inspection found something", "исследование или досмотр выявили замечания", "зерттеу немесе тексеру ескертулер анықтады", "检测或查验发现问题"],
   "remark.note.pending": ["a result is still to come", "результат ожидается", "нәтиже күтілуде", "结果待出"],
   "remark.declaration": ["Declaration", "Декларация", "Декларация", "报关单"],
-  "remark.recognition": ["Recognition of declaration", "Признание декларации", "Декларацияны тану", "报关单认可"],
+  "remark.recognition": ["The other country's decision on declaration", "Решение другой стороны по декларации", "Екінші тараптың декларация бойынша шешімі", "对方对报关单的决定"],
   "remark.import": ["Import declaration", "Импортная декларация", "Импорттық декларация", "进口报关单"],
   "remark.document": ["Document", "Документ", "Құжат", "单证"],
   "remark.file": ["This file", "Этот файл", "Бұл файл", "此文件"],

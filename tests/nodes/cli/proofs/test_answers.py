@@ -44,7 +44,7 @@ def test_one_bad_file_among_good_ones_fails_the_requirement(verify):
 def test_a_withdrawal_is_printed_above_the_checks(verify):
     above = verify("no").stdout.partition("checks:")[0]
     assert "In order:  NO." in above
-    assert f"Declaration {played(*SCRIPTS['no']).ucr}: Recognition withdrawn" in above
+    assert f"decision on declaration {played(*SCRIPTS['no']).ucr}: Recognition withdrawn" in above
 
 
 def test_current_cannot_be_required_without_a_source(verify):
