@@ -120,7 +120,7 @@ INTERNAL = """
     ledger.tlog.witness_protocol nodes.cli.archives.* nodes.cli.declarations._import_run
     nodes.cli.declarations._inbound_recorder nodes.cli.files.attachments nodes.cli.files.documents
     nodes.cli.proofs.evidence nodes.demo.* nodes.docgen.* nodes.execution.* nodes.finality.* nodes.intake.*
-    api.formats.tabular._rows nodes.config._gateway api.bridge.config
+    api.formats.tabular._rows api.bridge.config
     nodes.membership.* nodes.monitoring.* nodes.ordering.* nodes.protocol_versions nodes.statesync.* nodes.storage.*
     nodes.transport.*
 """.split()  # noqa: SIM905
