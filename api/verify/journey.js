@@ -4,10 +4,11 @@
 import { assessed, NOT_AUTHENTIC } from "./assessment.js";
 import { decode, hex, Malformed } from "./cbor.js";
 import { Checks, kindOf, parseCrossing, verify } from "./checks.js";
-import { compare, difference, irregularities, listed } from "./comparison.js";
 import { Said, said } from "./languages.js";
-import { legOf, numberOf, sorted } from "./legs.js";
+import { legOf } from "./legs.js";
+import { Links } from "./links.js";
 import { classified } from "./remarks.js";
+import { ASPECTS, TOPICS } from "./tables.js";
 import { sha256 } from "./trees.js";
 import { parseAnyPolicy } from "./trust.js";
 
@@ -53,78 +54,29 @@ async function checkLeg(raw, trusted) {
   const detail = text("leg_holds", { ledger, says: report?.summary });
   // Here, citations are checked.
   const notChecked = (report?.notChecked ?? []).filter((/** @type {any} */ each) => each.key !== "journey.not.cited");
-  return { ...checked, verdict: "holds", detail, leg: legOf(certificate), notChecked, assessment: report?.assessment };
-}
-
-class Links {
-  constructor(checked) {
-    this.checked = checked;
-    this.legs = checked.flatMap(({ leg }, at) => (leg ? [{ at, leg }] : []));
-    // The declarations that cite each leg's goods.
-    this.citing = this.legs
-      .flatMap(({ leg }) => [...leg.declarations.values()].filter(Boolean))
-      .flatMap(({ ucr: by, citations }) => citations.map((each) => ({ at: this.positionOf(each), ucr: each.ucr, by })));
-  }
-
-  positionOf = ({ sha256: cited, mrn }) => this.checked.findIndex((each) => each.sha256 === cited && each.mrn === mrn);
-  isCited = (position) => this.citing.some(({ at }) => at === position);
-  citedBy = (position, goods) => this.citing.filter(({ at, ucr }) => at === position && ucr === goods);
-
-  *gaps({ at, leg }) {
-    const { mrn, crossed_g } = leg.transport;
-    if (this.legs.some((each) => each.at < at && each.leg.transport.mrn === mrn && each.leg.genesis === leg.genesis)) {
-      yield difference("repeated", mrn);
-      return;
-    }
-    if (!crossed_g.size) yield difference("not_crossed", mrn);
-    // A leg that was not verified may be the one that cites this one.
-    const isKnown = this.legs.length === this.checked.length;
-    if (isKnown && !this.isCited(at) && at < this.checked.length - 1) yield difference("unlinked", mrn);
-    for (const [ucr, goods] of leg.declarations) {
-      if (!goods) {
-        yield difference("hidden", ucr);
-        continue;
-      }
-      if (!goods.citations.length && goods.origin !== leg.from)
-        yield difference("missing_start", ucr, goods.origin, leg.from);
-      for (const citation of goods.citations) {
-        const cited = this.positionOf(citation);
-        if (cited < 0 || cited > at) yield difference(cited < 0 ? "missing_leg" : "order", numberOf(citation));
-      }
-      if (isKnown && !this.citedBy(at, ucr).length && goods.destination !== leg.to)
-        yield difference("missing_end", ucr, goods.destination, leg.to);
-    }
-  }
-
-  *differences({ at, leg }) {
-    const declared = [...leg.declarations.values()].filter(Boolean);
-    for (const goods of declared) {
-      const arrivals = goods.citations.map((each) => this.arrival(each, goods));
-      if (arrivals.length && arrivals.every((each) => each.leg)) yield* compare(arrivals, goods, leg.transport);
-    }
-    // Goods that take the place of others which were delivered leave the number of declarations as it was.
-    if (new Set(declared.map(({ citations }) => citations.map((each) => each.sha256).join())).size > 1)
-      yield difference("merged", "", "", listed(leg.transport.masses_g.keys()));
-    if (!this.isCited(at)) yield* irregularities(leg.transport);
-  }
-
-  arrival(citation, onward) {
-    const at = this.positionOf(citation);
-    const others = this.citedBy(at, citation.ucr).filter(({ by }) => by !== onward.ucr);
-    return { leg: this.checked[at]?.leg, ucr: citation.ucr, alsoCitedBy: sorted(others.map(({ by }) => by)) };
-  }
+  return {
+    ...checked,
+    verdict: "holds",
+    detail,
+    leg: legOf(certificate, report?.assessment),
+    notChecked,
+    assessment: report?.assessment,
+  };
 }
 
 // The union of the legs' own assessments, with the gaps and the differences between the legs.
-function assessmentOf(checked, findings) {
-  const legs = checked.map(({ assessment }) => assessment);
-  if (!legs.every(Boolean)) return NOT_AUTHENTIC;
+function assessmentOf(checked, counted, findings) {
+  if (!checked.every(({ assessment }) => assessment)) return NOT_AUTHENTIC;
+  const legs = counted.map((at) => checked[at].assessment);
   return assessed({
     remarks: [
-      ...legs.flatMap(({ remarks }, at) => remarks.map((each) => ({ ...each, leg: at + 1 }))),
-      ...findings.flatMap(({ kind, subject, expected, seen, leg }) =>
-        classified("journey", kind, subject, { expected, seen, leg }),
-      ),
+      ...counted.flatMap((at) => checked[at].assessment.remarks.map((each) => ({ ...each, leg: at + 1 }))),
+      // `irregular` only counts remarks that are here already.
+      ...findings
+        .filter(({ kind }) => kind !== "irregular")
+        .flatMap(({ kind, subject, expected, seen, leg }) =>
+          classified("journey", kind, subject, { expected, seen, leg }),
+        ),
     ],
     as_of_ms: Math.min(...legs.map(({ as_of_ms }) => as_of_ms)),
     signers: unique(legs.flatMap(({ signers }) => signers)),
@@ -138,7 +90,7 @@ function resultOf(checked, gaps, differences) {
   if (gaps.length) return "incomplete";
   const found = differences.filter(({ harmless }) => !harmless);
   if (!found.length) return "holds";
-  return found.every(({ kind }) => kind === "not_compared") ? "not_compared" : "differs";
+  return found.every(({ kind }) => TOPICS.journey.values[kind] === "not_shown") ? "not_compared" : "differs";
 }
 
 function describe({ leg, kind, subject, expected, seen }) {
@@ -150,15 +102,16 @@ function describe({ leg, kind, subject, expected, seen }) {
   return text("at_leg", { leg, text: text(kind, { subject, expected: spelled(expected), seen: spelled(seen) }) });
 }
 
-function checksOf(checked, gaps, differences) {
+function checksOf(checked, gaps, differences, agreed) {
   const checks = new Checks();
   for (const [at, { verdict, detail }] of checked.entries())
     checks.add(`leg ${at + 1}`, verdict === "not_checked" ? "not reached" : verdict, detail);
   const isKnown = checked.every(({ verdict }) => verdict === "holds");
+  const each = agreed.length ? agreed.map((aspect) => text(`compared.${aspect}`)) : said("none");
   for (const [name, findings] of Object.entries({ links: gaps, load: differences })) {
-    for (const each of findings) checks.add(name, each.harmless ? "holds" : "fails", describe(each));
+    for (const found of findings) checks.add(name, found.harmless ? "holds" : "fails", describe(found));
     if (!isKnown || (name === "load" && gaps.length)) checks.notReached(name, "a whole journey whose legs all hold");
-    else if (!findings.length) checks.holds(name, text(`${name}_hold`));
+    else if (findings.every(({ harmless }) => harmless)) checks.holds(name, text(`${name}_hold`, { each }));
   }
   return checks.made;
 }
@@ -188,19 +141,26 @@ export async function verifyJourney(data, policies) {
   const checked = [];
   for (const raw of certificates) checked.push(await checkLeg(raw, trusted));
   const links = new Links(checked);
-  const found = (find) =>
-    unique(links.legs.flatMap((each) => [...find(each)].map((one) => ({ leg: each.at + 1, ...one }))));
-  const [gaps, differences] = [found((each) => links.gaps(each)), found((each) => links.differences(each))];
+  const comparisons = links.comparisons();
+  const between = comparisons.flatMap(({ legs, differences: found }) =>
+    found.map(([each, mrn]) => [(legs.findLast(({ transport }) => transport.mrn === mrn) ?? legs[0]).at, each]),
+  );
+  const [gaps, differences] = [[...links.gaps()], [...links.ofSingleLegs(), ...between]].map((findings) =>
+    unique(findings.map(([at, each]) => ({ leg: at + 1, ...each }))).sort((one, other) => one.leg - other.leg),
+  );
+  const agreed = ASPECTS.filter((name) => comparisons.length && comparisons.every(({ agrees }) => agrees.get(name)));
   const result = resultOf(checked, gaps, differences);
-  const countries = checked.map(({ leg }) => (leg ? `${leg.from}-${leg.to}` : "?"));
+  const countries = unique(checked.map(({ leg }) => (leg ? `${leg.from}-${leg.to}` : "?")));
+  const counted = links.legs.map(({ at }) => at);
   return {
     ...report,
     holds: result === "holds",
     result,
     gaps,
     differences,
-    assessment: assessmentOf(checked, [...gaps, ...differences]),
-    checks: checksOf(checked, gaps, differences),
+    assessment: assessmentOf(checked, counted, [...gaps, ...differences]),
+    checks: checksOf(checked, gaps, differences, agreed),
+    agreed,
     summary: text("summary", { countries, result: text(`result.${result}`) }),
     notChecked: unique([...notChecked, ...checked.flatMap((each) => each.notChecked)], String),
   };

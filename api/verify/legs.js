@@ -3,17 +3,21 @@
 
 import { accountOf } from "./account.js";
 import { decode, hex } from "./cbor.js";
+import { declaredTotals, HS_DIGITS } from "./quantities.js";
 import { readRecord } from "./records.js";
+import { isAdverse } from "./remarks.js";
+import { DEFAULT_PARAMETERS } from "./tables.js";
 import { readTimeline } from "./timeline.js";
 
 const CITATION_KIND = "crossing certificate";
 const MAX_RECORD_BYTES = 1024 * 1024;
-const HS_DIGITS = 6;
 // Positions in a declaration's record (contracts/declaration/record.py).
-const HOME_COUNTRY = 5;
-const CONTENT = 16;
+const [VERSION, HOME_COUNTRY, LODGED_MS, CONTENT, EXTENSION] = [3, 5, 10, 16, 28];
 
 export const sorted = (names) => [...new Set(names)].sort();
+export const sum = (numbers) => [...numbers].reduce((total, each) => total + each, 0);
+// The product of two masses in grams can exceed 2^53.
+export const share = (mass_g, part_g, whole_g) => Number((BigInt(mass_g) * BigInt(part_g)) / BigInt(whole_g));
 export const numberOf = ({ mrn, ucr }) => `${mrn} ${ucr}`.trim();
 
 function citationsOf(documents) {
@@ -51,19 +55,24 @@ function contentOf(fields) {
       destination,
       gross_mass_g,
       items: [
-        ...goods.map(([hs, description, mass_g]) => [hs, mass_g, description]),
-        ...(listed?.[3] ?? []).map((hs) => [hs, 0, ""]),
+        ...goods.map(([hs, description, mass_g, packages]) => ({ hs, description, mass_g, packages })),
+        ...(listed?.[3] ?? []).map((hs) => ({ hs })),
       ],
       documents: documents.map(([kind, number, sha256]) => ({ kind, number, sha256 })),
     };
   }
   const content = decode(fields[0], MAX_RECORD_BYTES);
-  const { origin, destination, gross_mass_g, goods = [], goods_list = new Map() } = Object.fromEntries(content);
-  const items = [
-    ...goods.map((item) => [item.get("hs"), item.get("mass_g") ?? 0, item.get("description") ?? ""]),
-    ...listedCodes(goods_list).map((hs) => [hs, 0, ""]),
-  ];
-  return { origin, destination, gross_mass_g, items, documents: documentsOf(content) };
+  const {
+    origin,
+    destination,
+    gross_mass_g,
+    packages,
+    goods = [],
+    goods_list = new Map(),
+  } = Object.fromEntries(content);
+  const items = [...goods.map((item) => Object.fromEntries(item)), ...listedCodes(goods_list).map((hs) => ({ hs }))];
+  const listed = goods_list.get("quantities");
+  return { origin, destination, gross_mass_g, packages, items, listed, documents: documentsOf(content) };
 }
 
 // Ten digits if one country has them, else six (contracts/declaration/list_summary.py).
@@ -78,7 +87,12 @@ function listedCodes(summary) {
 }
 
 // Return the tariff code, net mass and description of each item in a declaration's record.
-export const itemsOf = (value) => contentOf(decode(value, MAX_RECORD_BYTES)[CONTENT]).items;
+export const itemsOf = (value) =>
+  contentOf(decode(value, MAX_RECORD_BYTES)[CONTENT]).items.map(({ hs, mass_g = 0, description = "" }) => [
+    hs,
+    mass_g,
+    description,
+  ]);
 
 // Return when the destination side last got custody, or null if it never had it.
 export function crossedAt({ custody, destination }) {
@@ -86,14 +100,36 @@ export function crossedAt({ custody, destination }) {
   return custody.findLast((_, at) => isAbroad(at) && !isAbroad(at - 1))?.happened_ms ?? null;
 }
 
-function declaredGoods(ucr, value) {
+function declaredGoods(genesis, ucr, value) {
   const record = decode(value, MAX_RECORD_BYTES);
-  const { items, documents, ...content } = contentOf(record[CONTENT]);
-  const codes = items.map(([hs, mass_g]) => [hs.slice(0, HS_DIGITS), mass_g]);
-  const net_g = new Map(sorted(codes.map(([code]) => code)).map((code) => [code, 0]));
-  for (const [code, mass_g] of codes) net_g.set(code, net_g.get(code) + mass_g);
-  for (const [code, mass_g] of codes) if (!mass_g) net_g.set(code, 0);
-  return { ucr, home_country: record[HOME_COUNTRY], ...content, net_g, citations: citationsOf(documents) };
+  const { origin, destination, gross_mass_g, packages, items, listed, documents } = contentOf(record[CONTENT]);
+  const [underWay = [], gone = []] = record[EXTENSION]?.[0] ?? [];
+  // The sum of only some items would look like a shortfall.
+  const ofItems = items.map((item) => item.packages);
+  return {
+    ...{ genesis, ucr, origin, destination, gross_mass_g },
+    key: `${genesis} ${ucr}`,
+    route: `${origin}-${destination}`,
+    home_country: record[HOME_COUNTRY],
+    totals: declaredTotals(items, listed),
+    packages: packages || (ofItems.every(Boolean) ? sum(ofItems) : 0),
+    citations: citationsOf(documents),
+    version: record[VERSION],
+    lodged_ms: record[LODGED_MS],
+    movements: [...gone, ...underWay].map(([mrn]) => mrn),
+  };
+}
+
+// Divide between the declarations aboard what the last undisputed or confirmed weighing lacks of their count.
+function lostSinceCount({ lots, measures, supplement }) {
+  const removed = (ucr) => supplement.removed.filter((each) => each.ucr === ucr && each.abroad);
+  const aboard = lots
+    .filter(({ place }) => place === "aboard")
+    .map(({ ucr, mass_g }) => [ucr, mass_g - sum(removed(ucr).map((each) => each.mass_g))]);
+  const counted_g = sum(aboard.map(([, mass_g]) => mass_g));
+  const measure = measures.find(({ unit }) => unit === "g");
+  if (!measure || counted_g <= Math.max(0, measure.latest)) return new Map();
+  return new Map(aboard.map(([ucr, mass_g]) => [ucr, share(mass_g, counted_g - measure.latest, counted_g)]));
 }
 
 function transportOf(mrn, value, timeline) {
@@ -106,36 +142,54 @@ function transportOf(mrn, value, timeline) {
     if (crossed && left_g) crossed_g.set(ucr, (crossed_g.get(ucr) ?? 0) + left_g);
   }
   const crossed_ms = crossedAt(timeline);
+  const lost_g = lostSinceCount(timeline);
+  const weighing = timeline.readings.findLast(({ mass_g, goods_g }) => mass_g && goods_g !== null);
+  const containers = sorted(timeline.containers);
   return {
     mrn,
     masses_g,
     isLoaded: timeline.milestone !== "planned",
     isSealed: !["planned", "loaded"].includes(timeline.milestone),
     isWeighed: [...timeline.readings, ...timeline.rulings].some(({ goods_g }) => goods_g !== null),
+    isForwarded: timeline.steps.some((step) => step.what === "forwarded" && !step.void),
     vehicle,
     trailer: timeline.trailer,
-    containers: sorted(timeline.containers),
+    containers,
+    loadSpace: containers.join(" ") || timeline.trailer || vehicle,
     seals: sorted(seals?.keys()),
     intactSeals: sorted([...(seals ?? [])].filter(([, state]) => state === "intact").map(([id]) => id)),
     started_ms: timeline.steps.find((step) => step.event === "start" && !step.void)?.happened_ms ?? crossed_ms,
     crossed_ms,
     crossed_g,
-    irregularities: timeline.findings.filter(({ verdict }) => !verdict).length + timeline.breaches.length,
+    arrived_g: new Map([...crossed_g].map(([ucr, mass_g]) => [ucr, Math.max(0, mass_g - (lost_g.get(ucr) ?? 0))])),
+    tare_g: weighing ? weighing.mass_g - weighing.goods_g : 0,
   };
 }
 
-// Read a leg from a certificate that holds. Its `declarations` have null for those that it does not show.
-export function legOf({ mrn, record: [value], genesis, entries, states }) {
+// Read a leg from a certificate that holds, and its assessment.
+// Its `declarations` have null for those that it does not show.
+export function legOf({ mrn, record: [value], genesis, entries, states }, { as_of_ms, remarks }) {
+  const founding = hex(entries[0].raw);
   const timeline = readTimeline(value);
   const transport = transportOf(mrn, value, timeline);
   const countryOf = (authority) => genesis.authorities.find(({ name }) => name === authority)?.country ?? "";
   const records = new Map(states);
   const declared = (ucr) => {
     const record = records.get(`declaration/${ucr}`);
-    return record ? declaredGoods(ucr, record) : null;
+    return record ? declaredGoods(founding, ucr, record) : null;
   };
+  const tolerance = ["mass_tolerance_permille", "mass_tolerance_g", "goods_tolerances"].map((name) => [
+    name,
+    genesis.parameters.get(name) ?? DEFAULT_PARAMETERS[name],
+  ]);
   return {
-    genesis: hex(entries[0].raw),
+    genesis: founding,
+    movement: `${founding} ${mrn}`,
+    // A certificate with its movement's record has the last block of its checkpoint.
+    tree_size: Number(entries.findLast(({ block }) => block).index) + 1,
+    as_of_ms,
+    tolerance: Object.fromEntries(tolerance),
+    adverse: remarks.filter((each) => isAdverse(each) && !each.resolved).length,
     from: countryOf(timeline?.departure),
     to: countryOf(timeline?.destination),
     transport,

@@ -9,7 +9,7 @@ import { documentOf, documentRows, listsDocuments, named } from "./timeline.js";
 const MAX_RECORD_BYTES = 1024 * 1024;
 // Positions in a declaration's record (contracts/declaration/record.py).
 const [UCR, STATUS, RECOGNITION, EXTENSION] = [1, 2, 23, 28];
-const isAdverse = ({ severity }) => ["critical", "major", "minor"].includes(severity);
+export const isAdverse = ({ severity }) => ["critical", "major", "minor"].includes(severity);
 const idOf = (statement) => (statement === null ? null : hex(statement));
 
 // Return the remark for a value, or nothing if it is ordinary.

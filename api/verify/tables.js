@@ -637,6 +637,12 @@ export const TIMELINE_ENTRIES = {
     "booked",
     "booked_g"
   ],
+  "measures": [
+    "unit",
+    "reference",
+    "latest",
+    "findings_before"
+  ],
   "steps": [
     "event",
     "what",
@@ -905,8 +911,36 @@ export const MAX_NOTES_KEPT = 64;
 export const DEFAULT_PARAMETERS = {
   "corridor": "none",
   "posts": "CNBKT KZ/BAKHTY",
-  "zones": "CN+0800 KZ+0500"
+  "zones": "CN+0800 KZ+0500",
+  "mass_tolerance_permille": 5,
+  "mass_tolerance_g": 50000,
+  "goods_tolerances": "10:15 12:15 2701:30 2710:15"
 };
+
+export const MEASURED_UNITS = [
+  "BLL",
+  "HLT",
+  "KGM",
+  "LPA",
+  "LTR",
+  "MTK",
+  "MTQ",
+  "MTR",
+  "TNE"
+];
+
+export const ASPECTS = [
+  "goods",
+  "mass",
+  "net_mass",
+  "quantity",
+  "packages",
+  "vehicle",
+  "trailer",
+  "containers",
+  "seals",
+  "time"
+];
 
 export const PILOT_POSTS = [
   {
@@ -1203,6 +1237,8 @@ export const TOPICS = {
     "values": {
       "goods": "critical",
       "net_mass": "critical",
+      "quantity": "critical",
+      "packages": "critical",
       "declared_mass": "critical",
       "mass": "critical",
       "not_carried": "critical",
@@ -1210,25 +1246,32 @@ export const TOPICS = {
       "country": "major",
       "route": "major",
       "time": "major",
-      "vehicle": "major",
-      "trailer": "major",
-      "containers": "major",
       "seals": "major",
-      "unsealed": "major",
-      "split": "major",
-      "merged": "major",
       "irregular": "major",
       "not_crossed": "pending",
       "missing_leg": "not_shown",
+      "missing_truck": "not_shown",
       "missing_start": "not_shown",
       "missing_end": "not_shown",
       "repeated": "not_shown",
       "order": "not_shown",
       "unlinked": "not_shown",
       "hidden": "not_shown",
+      "maybe_older": "not_shown",
       "not_compared": "not_shown",
       "unweighed": "not_shown",
-      "tractor": "notice"
+      "vehicle": "notice",
+      "tractor": "notice",
+      "trailer": "notice",
+      "containers": "notice",
+      "resealed": "notice",
+      "unsealed": "notice",
+      "split": "notice",
+      "merged": "notice",
+      "part": "notice",
+      "predates": "notice",
+      "quantity_not_compared": "notice",
+      "packages_not_compared": "notice"
     },
     "curable": []
   },

@@ -4,7 +4,8 @@ A citation is one of the declaration's open documents:
 
     {"kind": "crossing certificate", "number": "<MRN> <UCR>", "sha256": <of the certificate file>, "name": <ledger>}
 
-The hash binds the certificate, and with it the genesis record of its ledger. The ledger's name is for people only.
+The hash binds the certificate, and with it the genesis record of its ledger. With the ledger's name, a journey file can
+have a later certificate of that movement instead.
 No contract checks a citation: a ledger has no keys of another one.
 """
 
@@ -15,7 +16,7 @@ from hashlib import sha256
 from typing import Any, NamedTuple
 
 CITATION_KIND = "crossing certificate"
-# Of one declaration, that gateways check. More than one is a merged load, and a difference in any case.
+# Of one declaration, that gateways check.
 MAX_CITATIONS = 16
 
 

@@ -20,6 +20,7 @@ from comity.contracts.escort.timeline import (
     CustodyPeriod,
     Finding,
     Lot,
+    Measure,
     Reading,
     Removal,
     Ruling,
@@ -28,11 +29,14 @@ from comity.contracts.escort.timeline import (
     Timeline,
 )
 from comity.contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
+from comity.contracts.escort.v4._quantities import _MEASURED
 from comity.contracts.kernel.notes import MAX_NOTES_KEPT, Note
 from comity.contracts.kernel.parameters import PARAMETERS
 from comity.contracts.official_documents.record import OfficialDocument
 from comity.contracts.proofs._assessment import table
 from comity.contracts.proofs._assessment.result import Severity
+from comity.contracts.proofs._journey.comparison import ASPECTS
+from comity.contracts.proofs._journey.legs import Tolerance
 from comity.contracts.proofs.crossing_history import (
     ESCORT,
     IRREVERSIBLE_EVENTS,
@@ -76,6 +80,7 @@ def tables_js() -> str:
             for name, kind in (
                 ("custody", CustodyPeriod),
                 ("lots", Lot),
+                ("measures", Measure),
                 ("steps", Step),
                 ("readings", Reading),
                 ("findings", Finding),
@@ -93,7 +98,11 @@ def tables_js() -> str:
         "DOCUMENT": [each.name for each in fields(OfficialDocument)],
         "EVENTS": EVENTS,
         "MAX_NOTES_KEPT": MAX_NOTES_KEPT,
-        "DEFAULT_PARAMETERS": {name: PARAMETERS[name].default for name in ("corridor", "posts", "zones")},
+        "DEFAULT_PARAMETERS": {
+            name: PARAMETERS[name].default for name in ("corridor", "posts", "zones", *Tolerance._fields)
+        },
+        "MEASURED_UNITS": sorted(_MEASURED),
+        "ASPECTS": list(ASPECTS),
         "PILOT_POSTS": [{"code": each.code, "names": each.names} for each in pilot_corridor().posts],
         "SEVERITIES": list(Severity),
         "TOPICS": {name: topic._asdict() for name, topic in table.TOPICS.items()},

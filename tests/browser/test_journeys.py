@@ -1,16 +1,22 @@
-"""The verification page says of every journey what `comity verify` says."""
+"""The verification page and the PDF say of every journey what `comity verify` says, and all of them are right."""
 
 import json
 import subprocess
 from pathlib import Path
 
+import pypdfium2
+import pytest
+
 from comity.api._assessment_text import answers, assessment_json, lead
 from comity.api._messages import catalogue
+from comity.api.certificates._journey_pdf import journey_pdf
 from comity.contracts.proofs._journey.check import RESULTS
-from comity.contracts.proofs._journey.comparison import DIFFERENCES
+from comity.contracts.proofs._journey.comparison import ASPECTS
+from comity.contracts.proofs._journey.differences import DIFFERENCES
 from comity.contracts.proofs._journey.file import MAX_LEGS, TAG
 from comity.contracts.proofs.file_verifier import Context, verify_file
 from comity.ledger.cbor import encode
+from tests.contracts.proofs.journey_script_support import plays
 from tests.contracts.proofs.journey_support import journeys
 from tests.waiting import scaled
 
@@ -19,11 +25,39 @@ def test_the_catalogue_has_the_texts_of_the_command_line():
     english = {code: texts[0] for code, texts in catalogue("verify").items()}
     assert {kind: english[f"journey.{kind}"] for kind in DIFFERENCES} == DIFFERENCES
     assert {name: english[f"journey.result.{name}"] for name in RESULTS} == RESULTS
+    assert {name: english[f"journey.compared.{name}"] for name in ASPECTS} == ASPECTS
 
 
 def test_the_page_and_the_command_agree_on_every_journey(node, tmp_path):
     malformed = ([], [1], [journeys().first] * (MAX_LEGS + 1))
     cases = journeys().cases | {str(len(legs)): (encode((TAG, legs)), journeys().policies) for legs in malformed}
+    verified_by_both(cases, node, tmp_path)
+
+
+@pytest.mark.parametrize("seed", [1])
+def test_every_format_says_in_order_exactly_when_nothing_went_wrong(seed, node, tmp_path):
+    played = plays(seed)
+    cases = {play.name: (play.file, play.policies) for play in played}
+    altered = {
+        f"{play.name}, altered {number}": (file, play.policies)
+        for play in played
+        if play.trouble
+        for number, file in enumerate(play.altered())
+    }
+    found = verified_by_both(cases | altered, node, tmp_path)
+    for play in played:
+        answer = "not_yet" if play.trouble.startswith("not ended") else "no" if play.trouble else "yes"
+        assert (found[play.name].assessment.in_order, found[play.name].holds) == (answer, answer != "no"), play.name
+        page = pypdfium2.PdfDocument(journey_pdf(play.policies, play.file)[0])[0].get_textpage().get_text_range()
+        printed = " ".join(page.split()).partition("In order ")[2]
+        assert printed.startswith({"yes": "Yes.", "no": "NO.", "not_yet": "NOT YET."}[answer]), play.name
+    # An altered file that is not authentic would show nothing about the second answer.
+    assert [name for name in altered if found[name].assessment.in_order in ("yes", "unknown")] == []
+
+
+def verified_by_both(cases, node, tmp_path):
+    """Return what the command says of each file, after checking that the page says the same."""
+    found = {}
     given = {name: [each.hex() for each in (file, *policies)] for name, (file, policies) in cases.items()}
     (tmp_path / "cases.json").write_text(json.dumps(given))
     command = ["--no-warnings", Path(__file__).with_name("journeys.mjs"), tmp_path / "cases.json"]
@@ -32,6 +66,7 @@ def test_the_page_and_the_command_agree_on_every_journey(node, tmp_path):
     reports = json.loads(done.stdout)
     for name, (file, (policy, *others)) in cases.items():
         expected, report = verify_file(file, "", Context(policy, 0, other_policies=tuple(others))), reports[name]
+        found[name] = expected
         assert (report["holds"], report["summary"]) == (expected.holds, expected.summary), name
         for key in ("gaps", "differences"):
             findings = [{k: v for k, v in each.items() if k != "text"} for each in expected.facts.get(key, ())]
@@ -51,3 +86,4 @@ def test_the_page_and_the_command_agree_on_every_journey(node, tmp_path):
             assert said == worded, name
         assert report["notChecked"] == list(expected.not_checked), name
         assert not [text for text in report["said"] if "{" in text or text.startswith("journey.")], name
+    return found

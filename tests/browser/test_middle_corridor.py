@@ -116,7 +116,7 @@ class People:
         expect(report("whole", 2)).to_have_class("report holds")
         short = report("short", 3)
         expect(short).to_have_class("report fails")
-        expect(short).to_contain_text("gross mass: 19000 kg arrived, and 12000 kg go on")
+        expect(short).to_contain_text("gross mass: 19,000 kg arrived, and 12,000 kg go on")
 
 
 @pytest.fixture
@@ -180,7 +180,7 @@ def test_two_consignments_cross_two_ledgers_and_the_page_can_be_followed(tmp_pat
         result = run_command(*shlex.split(command)[1:])
         assert (result.exit_code, failure in result.output) == (int(bool(failure)), True), (line, result.output)
     assert (out / "apples.journey").read_bytes() == (out / "papers" / "whole.journey").read_bytes()
-    assert "NOTHING DIFFERS" in pypdfium2.PdfDocument(out / "apples.pdf")[0].get_textpage().get_text_range()
+    assert "in agreement" in pypdfium2.PdfDocument(out / "apples.pdf")[0].get_textpage().get_text_range()
 
     [printing] = (line for line in COMMANDS if "journey pdf" in line)
     lost = printing.replace("apples.journey", "papers/short.journey").replace("apples.pdf", "short.pdf")

@@ -19,7 +19,7 @@ from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.timeline import FINDING_KINDS
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS
-from comity.contracts.proofs._journey.comparison import DIFFERENCES
+from comity.contracts.proofs._journey.differences import DIFFERENCES
 from comity.contracts.reference.json_schema import payload_schema
 from comity.contracts.registry.v1_2 import contract as registry
 from comity.ledger.evidence.bundle import Claim

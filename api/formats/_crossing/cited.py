@@ -15,8 +15,17 @@ from comity.contracts.declaration._citations import CITATION_KIND, Citation
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, decode_movement
-from comity.contracts.proofs._journey.comparison import Arrival, masses_agree
-from comity.contracts.proofs._journey.legs import FAILS, Leg, by_ledger, check_leg, declaration_records, leg_of
+from comity.contracts.proofs._assessment.remarks import of_movement
+from comity.contracts.proofs._journey.comparison import Arrival, is_whole
+from comity.contracts.proofs._journey.legs import (
+    FAILS,
+    Leg,
+    by_ledger,
+    check_leg,
+    declaration_records,
+    declared_goods,
+    leg_of,
+)
 from comity.contracts.proofs.certificate import parse_certificate
 from comity.ledger.errors import LedgerError
 
@@ -28,7 +37,11 @@ class CitedGoods:
 
     @property
     def mass_g(self) -> int:
-        return self.leg.transport.crossed_g[self.record.ucr]
+        return self.leg.transport.arrived_g[self.record.ucr]
+
+    @property
+    def is_whole(self) -> bool:
+        return is_whole(declared_goods(self.record), self.mass_g, [self.leg.transport.mrn], self.leg.tolerance)
 
     @property
     def document(self) -> Document:
@@ -46,6 +59,7 @@ def cited_goods(raw: bytes, previous: PreviousLeg, report: Report) -> CitedGoods
     if checked.verdict == FAILS:
         raise FormatError("malformed", Message("import.certificate_fails", why=message_of(checked.detail)))
     leg, records, weighed_g = _read(raw)
+    leg = checked.leg or leg
     if checked.leg is None:
         if previous.must_verify:
             message = Message("import.other_trust_file", ledger=f"{leg.ledger:.128}", given=_some(trusted))
@@ -69,9 +83,9 @@ def cited_goods(raw: bytes, previous: PreviousLeg, report: Report) -> CitedGoods
 
 def _warn_of_leg(arrival: Arrival, weighed_g: int | None, report: Report) -> None:
     leg, transport = arrival.leg, arrival.leg.transport
-    recorded_g = sum(transport.masses_g.values())
+    recorded_g = sum(transport.arrived_g.values())
     # The record keeps its mass until an officer answers the finding.
-    if transport.irregularities and weighed_g is not None and not masses_agree(weighed_g, recorded_g):
+    if weighed_g is not None:
         weighed, recorded = kilograms(weighed_g), kilograms(recorded_g)
         report.warn(Message("import.last_weighing", mrn=transport.mrn, weighed=weighed, recorded=recorded))
     goods = leg.declarations.get(arrival.ucr)
@@ -79,8 +93,9 @@ def _warn_of_leg(arrival: Arrival, weighed_g: int | None, report: Report) -> Non
         report.warn(Message("import.at_destination", ucr=arrival.ucr, country=leg.to_country))
 
 
-def _last_weighing_g(record: Movement) -> int | None:
-    return next((each.goods_g for each in reversed(timeline_of(record).readings) if each.goods_g is not None), None)
+def _unanswered_weighing_g(record: Movement) -> int | None:
+    findings = reversed(timeline_of(record).open_findings())
+    return next((each.seen for each in findings if each.kind == "mass" and isinstance(each.seen, int)), None)
 
 
 def _read(raw: bytes) -> tuple[Leg, dict[str, Declaration | None], int | None]:
@@ -89,7 +104,8 @@ def _read(raw: bytes) -> tuple[Leg, dict[str, Declaration | None], int | None]:
         raise FormatError("unsupported_version", Message("import.certificate_too_old"))
     try:
         record = decode_movement(certificate.record[0])
-        return leg_of(raw, certificate, record), declaration_records(certificate, record), _last_weighing_g(record)
+        leg = leg_of(raw, certificate, record, of_movement(record))
+        return leg, declaration_records(certificate, record), _unanswered_weighing_g(record)
     # Without a trust file these records are anybody's bytes, and their decoders expect the ledger's own.
     except Exception as error:
         why = message_of(error if isinstance(error, LedgerError) else "its records cannot be read")

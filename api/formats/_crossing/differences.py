@@ -9,16 +9,18 @@ from typing import Any
 from comity.api._messages import Message
 from comity.api.formats.model import plain
 from comity.api.formats.report import Report
-from comity.contracts.proofs._journey.comparison import Difference, compare
+from comity.contracts.proofs._journey.comparison import Onward, compare, irregularities, listed
+from comity.contracts.proofs._journey.differences import Difference
 from comity.contracts.proofs._journey.legs import Transport, goods_in
 
 
 def warn_of_differences(ucr: str, home_country: str, content: Mapping[str, Any], report: Report) -> None:
     """Compare a valid content with the legs that it cites. Of the onward truck, only what is declared is known."""
-    differences = compare(report.arrivals, goods_in(ucr, home_country, content), ())
-    for arrival in report.arrivals:
-        differences += _of_declared_transport(arrival.leg.transport, content, report.seals)
-    for found in differences:
+    arrivals = report.arrivals
+    differences = [each for arrival in arrivals for each in irregularities(arrival.leg)]
+    differences += compare(arrivals, [Onward(goods_in(ucr, home_country, content))]).differences
+    differences += _of_declared_transport([each.leg.transport for each in arrivals], content, report.seals)
+    for found in dict.fromkeys(differences):
         values = {"subject": found.subject, "expected": _spelled(found.expected), "seen": _spelled(found.seen)}
         report.warn(Message("import.previous_leg", text=Message(f"journey.{found.kind}", **values)))
 
@@ -32,19 +34,23 @@ def warn_of_other_home(home: str, report: Report) -> None:
 
 
 def _of_declared_transport(
-    arrived: Transport, content: Mapping[str, Any], seals: Sequence[str]
+    arrived: Sequence[Transport], content: Mapping[str, Any], seals: Sequence[str]
 ) -> Iterator[Difference]:
     vehicles = content.get("vehicles", ())
     plates = {_bare(each["id"]) for each in vehicles}
-    if plates and _bare(arrived.vehicle.partition("/")[2]) not in plates:
+    is_same_vehicle = not plates or all(_bare(each.vehicle.partition("/")[2]) in plates for each in arrived)
+    if not is_same_vehicle:
         declared = ("/".join(filter(None, (each.get("country"), each["id"]))) for each in vehicles)
-        yield Difference("vehicle", "", arrived.vehicle, ", ".join(declared))
-    before, after = set(arrived.containers), set(content.get("containers", ()))
+        yield Difference("vehicle", "", listed(each.vehicle for each in arrived), ", ".join(declared))
+    before, after = {box for each in arrived for box in each.containers}, set(content.get("containers", ()))
     # Of several declarations on one truck, each may be in only some of its containers.
-    if after - before or (before - after and len(arrived.crossed_g) == 1):
-        yield Difference("containers", "", ", ".join(sorted(before)), ", ".join(sorted(after)))
-    if seals and not set(map(_bare, arrived.intact_seals)) <= set(map(_bare, seals)):
-        yield Difference("seals", "", ", ".join(arrived.intact_seals), f"{', '.join(seals):.400}")
+    is_repacked = bool(after - before or (before - after and all(len(each.crossed_g) == 1 for each in arrived)))
+    if is_repacked:
+        yield Difference("containers", "", listed(before), listed(after))
+    intact = {seal for each in arrived for seal in each.intact_seals}
+    if seals and not set(map(_bare, intact)) <= set(map(_bare, seals)):
+        is_transshipped = is_repacked or not (before or is_same_vehicle)
+        yield Difference("resealed" if is_transshipped else "seals", "", listed(intact), f"{', '.join(seals):.400}")
 
 
 def _bare(number: str) -> str:

@@ -13,7 +13,6 @@ from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.model import Declaration, Item, Valuation, Vehicle, plain
 from comity.api.formats.report import Report
 from comity.contracts.declaration._citations import CITATION_KIND
-from comity.contracts.proofs._journey.comparison import masses_agree
 from comity.contracts.proofs.file_verifier import kind_of
 
 # They acted before the earlier country's customs only.
@@ -31,7 +30,7 @@ def read(file: InputFile, options: ReadOptions, report: Report) -> Declaration:
     if sealed:
         report.warn(Message("import.still_sealed", fields=f"{', '.join(sealed):.400}"))
     onward = _in_transit(from_content("", content, options.tables), cited)
-    if not masses_agree(cited.mass_g, content["gross_mass_g"]):
+    if not cited.is_whole:
         onward = _part_of(onward, Decimal(cited.mass_g).scaleb(-3), report)
     _take_transport(onward, cited)
     report.note("the earlier declaration's number, offices, procedure, national fields and files are not carried")

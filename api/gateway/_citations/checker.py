@@ -23,7 +23,8 @@ from comity.contracts.declaration._recorded_citations import recorded_citations
 from comity.contracts.declaration.record import Declaration, decode_declaration
 from comity.contracts.escort.record import HELD, LOADED, SEALED, decode_movement, movement_key
 from comity.contracts.kernel.notes import Note
-from comity.contracts.proofs._journey.comparison import Arrival, Difference, compare
+from comity.contracts.proofs._journey.comparison import Arrival, Onward, compare, irregularities
+from comity.contracts.proofs._journey.differences import Difference
 from comity.contracts.proofs._journey.legs import Transport, declared_goods, transport_of
 from comity.contracts.queries.lists import _CITATIONS, ALL, MOVEMENTS, OPEN
 from comity.ledger.cbor import encode
@@ -126,9 +127,11 @@ class CitationChecker:
         arrivals = [
             Arrival(each.leg, each.citation.ucr, ucrs) for each, ucrs in zip(cited, others, strict=True) if each.leg
         ]
-        is_complete = len(arrivals) == len(cited)
-        differences = compare(arrivals, declared_goods(record), transports) if is_complete else []
-        return CitationResult(record, tuple(cited), transports, tuple(differences))
+        differences: list[Difference] = []
+        if len(arrivals) == len(cited):
+            differences += (each for arrival in arrivals for each in irregularities(arrival.leg))
+            differences += compare(arrivals, [Onward(declared_goods(record), transports)]).differences
+        return CitationResult(record, tuple(cited), transports, tuple(dict.fromkeys(differences)))
 
     async def _citing(self, citation: Citation) -> Sequence[str]:
         reply = await self._pool.listed(_CITATIONS, [(citation.key,)], limit=_OTHERS_SHOWN + 1)

@@ -118,11 +118,14 @@ TOPICS: Mapping[str, Topic] = {
     "journey": Topic(
         "journey",
         _values(
-            (CRITICAL, "goods net_mass declared_mass mass not_carried cited_twice"),
-            (MAJOR, "country route time vehicle trailer containers seals unsealed split merged irregular"),
+            (CRITICAL, "goods net_mass quantity packages declared_mass mass not_carried cited_twice"),
+            (MAJOR, "country route time seals irregular"),
             (PENDING, "not_crossed"),
-            (NOT_SHOWN, "missing_leg missing_start missing_end repeated order unlinked hidden not_compared unweighed"),
-            (NOTICE, "tractor"),
+            (NOT_SHOWN, "missing_leg missing_truck missing_start missing_end repeated order unlinked"),
+            (NOT_SHOWN, "hidden maybe_older not_compared unweighed"),
+            (NOTICE, "vehicle tractor trailer containers resealed unsealed split merged part predates"),
+            # Many transit declarations have neither. The gross and net masses are still compared.
+            (NOTICE, "quantity_not_compared packages_not_compared"),
         ),
     ),
     "file": Topic("remark.file", _values((CRITICAL, "evidence"), (MAJOR, "no_record no_key may_not_pass"))),

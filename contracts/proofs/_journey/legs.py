@@ -6,19 +6,24 @@ maker of a certificate can leave some out.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from hashlib import sha256
-from typing import Any
+from typing import Any, NamedTuple
 
 from comity.contracts.declaration._citations import Citation, citations_of
-from comity.contracts.declaration.list_summary import listed_codes
+from comity.contracts.declaration.comparison import declared_totals, six_digit_codes
+from comity.contracts.declaration.quantities import Totals
 from comity.contracts.declaration.record import Declaration, declaration_key, decode_declaration
 from comity.contracts.escort._account import RETURNED, account_of, crossed_at_ms
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import INTACT, LOADED, PLANNED, Movement
-from comity.contracts.escort.timeline import DESTROYED, MISSING
+from comity.contracts.escort.timeline import ABOARD, DESTROYED, GRAMS, MISSING, Timeline
+from comity.contracts.escort.v4._quantities import _MEASURED
+from comity.contracts.kernel.goods_tolerances import goods_permille
+from comity.contracts.kernel.parameters import PARAMETERS
 from comity.contracts.proofs._assessment.certificate import assess_certificate
+from comity.contracts.proofs._assessment.result import Remark
 from comity.contracts.proofs._freshness.check import compare_with_ledger
 from comity.contracts.proofs.certificate import Certificate, parse_certificate
 from comity.contracts.proofs.certificate_check import check_certificate
@@ -27,23 +32,50 @@ from comity.ledger.errors import Malformed
 from comity.ledger.tlog.policy import parse_policy
 from comity.ledger.tlog.proof_check import Check, Verdict
 
-_HS_DIGITS = 6
 HOLDS, FAILS, NOT_CHECKED = "holds", "fails", "not_checked"
 # Trust files, by the name of their ledger.
 TrustFiles = Mapping[str, Sequence[bytes]]
 
 
+class Tolerance(NamedTuple):
+    """A ledger's parameters of these names, applied as the `escort` contract applies them to two readings."""
+
+    mass_tolerance_permille: int
+    mass_tolerance_g: int
+    goods_tolerances: str
+
+    def masses_agree(self, expected_g: int, seen_g: int, codes: Iterable[str] = (), tare_g: int = 0) -> bool:
+        """A scale errs by a share of all that is on it, so give the vehicle's mass if one of the two was weighed."""
+        of_scale = (max(expected_g, seen_g) + tare_g) * self.mass_tolerance_permille
+        of_goods = expected_g * goods_permille(self.goods_tolerances, codes)
+        return 1000 * abs(seen_g - expected_g) <= max(of_scale, of_goods, 1000 * self.mass_tolerance_g)
+
+    def amounts_agree(self, expected: int, seen: int, code: str, unit: str) -> bool:
+        """What is counted has no tolerance."""
+        permille = max(self.mass_tolerance_permille, goods_permille(self.goods_tolerances, [code]))
+        return 1000 * abs(seen - expected) <= (expected * permille if unit in _MEASURED else 0)
+
+
 @dataclass(frozen=True, slots=True)
 class DeclaredGoods:
-    """A declaration. `net_g` has each six-digit code with its net mass, or with 0 if that is not known."""
+    """A declaration. `totals` has each six-digit code with its known quantities. `packages` is 0 if unknown."""
 
     ucr: str
     home_country: str
     origin: str
     destination: str
     gross_mass_g: int
-    net_g: Mapping[str, int]
+    totals: Totals
+    packages: int
     citations: tuple[Citation, ...]
+    # Once it is on the ledger.
+    version: int = 1
+    lodged_ms: int = 0
+    movements: tuple[str, ...] = ()  # those that are under way or have crossed
+
+    @property
+    def route(self) -> str:
+        return f"{self.origin}-{self.destination}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +87,7 @@ class Transport:
     is_loaded: bool
     is_sealed: bool
     is_weighed: bool
+    is_forwarded: bool
     vehicle: str
     trailer: str
     containers: tuple[str, ...]
@@ -62,8 +95,14 @@ class Transport:
     intact_seals: tuple[str, ...]
     started_ms: int | None
     crossed_ms: int | None
-    crossed_g: Mapping[str, int]
-    irregularities: int  # open findings and breaches
+    crossed_g: Mapping[str, int]  # as counted at the handover
+    arrived_g: Mapping[str, int]  # less what was lost since
+    tare_g: int  # at the last weighing
+
+    @property
+    def load_space(self) -> str:
+        """What the seals close."""
+        return " ".join(self.containers) or self.trailer or self.vehicle
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,11 +112,20 @@ class Leg:
     sha256: bytes
     ledger: str
     genesis_sha256: bytes
+    tree_size: int
+    as_of_ms: int
+    tolerance: Tolerance  # of the ledger's founding: a certificate proves no later parameters
     from_country: str
     to_country: str
     to_authority: str
     transport: Transport
     declarations: Mapping[str, DeclaredGoods | None]
+    remarks: tuple[Remark, ...]
+
+    @property
+    def movement(self) -> tuple[bytes, str]:
+        """The same for every certificate of this movement, and for no other ledger's."""
+        return self.genesis_sha256, self.transport.mrn
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,22 +143,24 @@ class CheckedLeg:
 
 
 def declared_goods(record: Declaration) -> DeclaredGoods:
-    return goods_in(record.ucr, record.home_country, record.content.payload())
+    count = record.consignment
+    movements = () if count is None else tuple(mrn for mrn, _ in (*count.gone, *count.under_way))
+    goods = goods_in(record.ucr, record.home_country, record.content.payload())
+    return replace(goods, version=record.version, lodged_ms=record.lodged_ms, movements=movements)
 
 
 def goods_in(ucr: str, home_country: str, content: Mapping[str, Any]) -> DeclaredGoods:
-    masses: dict[str, list[int]] = {}
-    for item in content.get("goods", ()):
-        masses.setdefault(item["hs"][:_HS_DIGITS], []).append(item.get("mass_g", 0))
-    for code in listed_codes(content["goods_list"]) if "goods_list" in content else ():
-        masses[code[:_HS_DIGITS]] = [0]
+    totals = declared_totals(content)
+    # The sum of only some items would look like a shortfall.
+    packages = [item.get("packages", 0) for item in content.get("goods", ())]
     return DeclaredGoods(
         ucr=ucr,
         home_country=home_country,
         origin=content["origin"],
         destination=content["destination"],
         gross_mass_g=content["gross_mass_g"],
-        net_g={code: sum(each) if all(each) else 0 for code, each in sorted(masses.items())},
+        totals={code: totals.get(code, {}) for code in sorted(six_digit_codes(content))},
+        packages=content.get("packages") or (sum(packages) if all(packages) else 0),
         citations=citations_of(content),
     )
 
@@ -128,12 +178,15 @@ def transport_of(record: Movement) -> Transport:
     starts = (step.happened_ms for step in timeline.steps if step.event == "start" and not step.void)
     crossed_ms = crossed_at_ms(record.plan, timeline)
     stated_g = (*(each.goods_g for each in timeline.readings), *(each.goods_g for each in timeline.rulings))
+    tares_g = [each.mass_g - each.goods_g for each in timeline.readings if each.mass_g and each.goods_g is not None]
+    lost_g = _lost_since_count_g(timeline)
     return Transport(
         mrn=record.plan.mrn,
         masses_g=masses_g,
         is_loaded=timeline.milestone != PLANNED,
         is_sealed=timeline.milestone not in (PLANNED, LOADED),
         is_weighed=any(each is not None for each in stated_g),
+        is_forwarded=any(step.what == "forwarded" and not step.void for step in timeline.steps),
         vehicle=record.vehicle,
         trailer=timeline.trailer,
         containers=tuple(sorted(record.plan.containers)),
@@ -142,8 +195,19 @@ def transport_of(record: Movement) -> Transport:
         started_ms=next(starts, crossed_ms),
         crossed_ms=crossed_ms,
         crossed_g=crossed_g,
-        irregularities=sum(not each.verdict for each in timeline.findings) + len(timeline.breaches),
+        arrived_g={ucr: max(0, mass_g - lost_g.get(ucr, 0)) for ucr, mass_g in crossed_g.items()},
+        tare_g=tares_g[-1] if tares_g else 0,
     )
+
+
+def _lost_since_count_g(timeline: Timeline) -> dict[str, int]:
+    """Divide between the declarations aboard what the last undisputed or confirmed weighing lacks of their count."""
+    removed_g, measure = timeline.supplement.removed_g, timeline.measure(GRAMS)
+    aboard_g = {lot.ucr: lot.mass_g - removed_g(lot.ucr, abroad=True) for lot in timeline.lots if lot.place == ABOARD}
+    counted_g = sum(aboard_g.values())
+    if measure is None or counted_g <= max(0, measure.latest):
+        return {}
+    return {ucr: mass_g * (counted_g - measure.latest) // counted_g for ucr, mass_g in aboard_g.items()}
 
 
 def declaration_records(certificate: Certificate, record: Movement) -> dict[str, Declaration | None]:
@@ -153,14 +217,20 @@ def declaration_records(certificate: Certificate, record: Movement) -> dict[str,
     return {ucr: None if raw is None else decode_declaration(raw) for ucr, raw in raws.items()}
 
 
-def leg_of(raw: bytes, certificate: Certificate, record: Movement) -> Leg:
+def leg_of(raw: bytes, certificate: Certificate, record: Movement, remarks: Iterable[Remark]) -> Leg:
     """Read a leg from a certificate and the movement's record in it. Nothing is verified here."""
     countries = {each.name: each.country for each in certificate.genesis.authorities}
     transport, records = transport_of(record), declaration_records(certificate, record)
+    parameters: Mapping[str, Any] = certificate.genesis.parameters
+    # A certificate with its movement's record has the last block of its checkpoint.
+    index, last_block = certificate.block_records[-1]
     return Leg(
         sha256=sha256(raw).digest(),
         ledger=certificate.genesis.origin,
         genesis_sha256=sha256(certificate.raw_entries[0][1]).digest(),
+        tree_size=index + 1,
+        as_of_ms=last_block.time_ms,
+        tolerance=Tolerance(*(parameters.get(name, PARAMETERS[name].default) for name in Tolerance._fields)),
         from_country=countries[record.plan.departure],
         to_country=countries.get(record.plan.destination, ""),
         to_authority=record.plan.destination,
@@ -170,6 +240,7 @@ def leg_of(raw: bytes, certificate: Certificate, record: Movement) -> Leg:
             for ucr, each in records.items()
             if ucr in transport.masses_g
         },
+        remarks=tuple(remarks),
     )
 
 
@@ -208,7 +279,7 @@ def check_leg(raw: bytes, trusted: TrustFiles, context: Context | None = None) -
     found = compare_with_ledger(found, raw, replace(context or Context(policy, 0), policy=policy, other_policies=()))
     if failure := _first_failure(found.checks):
         return CheckedLeg(digest, FAILS, failure, ledger, mrn)
-    leg = leg_of(raw, certificate, report.record)
+    leg = leg_of(raw, certificate, report.record, found.assessment.remarks)
     return CheckedLeg(digest, HOLDS, report.summary, ledger, mrn, leg, found, policy)
 
 

@@ -6,9 +6,10 @@ from pathlib import Path
 
 import click
 
-from comity.contracts.proofs._journey.check import RESULTS, in_order_of_travel, link, verification_of
+from comity.contracts.proofs._journey.check import RESULTS, link, verification_of
 from comity.contracts.proofs._journey.file import MAX_JOURNEY_BYTES, START, encode_journey, parse_journey
 from comity.contracts.proofs._journey.legs import HOLDS, by_ledger, check_leg
+from comity.contracts.proofs._journey.links import in_order_of_travel
 from comity.ledger.errors import LedgerError
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
@@ -42,8 +43,8 @@ def journey() -> None:
 def journey_make(files: tuple[Path, ...], policy_paths: tuple[Path, ...], out: Path, as_json: bool) -> None:
     """Join crossing certificates and earlier journey files, given in any order, and verify the result.
 
-    Give the very certificates that the onward declarations were made from: they are cited by their hash. The file is
-    written if every leg holds, even if the journey is not finished or has differences.
+    Give a certificate of every truck, fetched after its leg has ended. Of several certificates of one movement, the
+    latest counts. The file is written if every leg holds, even if the journey is not finished or has differences.
 
     Exit status: 0 the journey holds, 1 it does not, 2 usage error, 3 a file is unavailable.
     """
@@ -72,14 +73,15 @@ def journey_make(files: tuple[Path, ...], policy_paths: tuple[Path, ...], out: P
 def journey_pdf(
     file: Path, policy_paths: tuple[Path, ...], out: Path, disclosures: tuple[Path, ...], languages: tuple[str, ...]
 ) -> None:
-    """Verify the journey in FILE and print it as one PDF: the result, and then the certificate of each leg.
+    """Verify the journey in FILE and print it as one PDF: the three answers, then the certificate of each leg.
 
-    The PDF is written if every leg holds. If the journey is not finished or has differences, its first page says so.
+    The PDF is written if every leg holds. Its first page says whether the journey is in order.
     Needs the extra `certificate`.
 
     Exit status: 0 the journey holds, 1 it does not, 2 usage error, 3 a file or the extra is unavailable.
     """
     language, second = _printing.first_and_second(languages)
+    from comity.api._assessment_text import answers
     from comity.api.certificates import _journey_pdf
 
     policies, raw = [read_policy(path) for path in policy_paths], read_small_file(file, MAX_JOURNEY_BYTES)
@@ -91,6 +93,8 @@ def journey_pdf(
         stop(f"{file}: {error}; nothing was written", EXIT_FAILED)
     write_new(out, pdf, _FILE_MODE)
     click.echo(f"{out}: {len(pdf)} bytes; journey {found.countries}: {RESULTS[found.result]}")
+    for answer in answers(found.assessment):
+        click.echo(f"  {answer.question}: {answer.text}")
     if found.result != HOLDS:
         raise SystemExit(EXIT_FAILED)
 

@@ -91,12 +91,13 @@ def check_middle_corridor(run: DemoRun, _network: Network) -> None:
         policies = [part for name in ("cn-kz", "kz-az") for part in ("--policy", str(trust_file(run, name)))]
         ended = run_comity("verify", *map(str, journeys), *policies, "--json")
         whole, short = ended.report()["proofs"]
-        require(whole["holds"], f"the unchanged consignment does not verify: {whole['checks']}")
+        is_in_order = whole["holds"] and whole["assessment"]["in_order"] == "yes"
+        require(is_in_order, f"the unchanged consignment is not in order: {whole}")
         found = [each["kind"] for each in short["differences"]]
         require((ended.status, short["result"], found) == (1, "differs", ["mass"]), f"the loss was missed: {short}")
         run.report["journeys"] = [
             {"file": f"papers/{path.name}", **{name: each[name] for name in ("result", "legs", "differences")}}
             for path, each in zip(journeys, (whole, short), strict=True)
         ]
-        step.detail = f"whole.journey holds; short.journey does not: {short['differences'][0]['text']}"
+        step.detail = f"whole.journey is in order; short.journey is not: {short['differences'][0]['text']}"
         step.summary = f"Offline, {step.detail}"

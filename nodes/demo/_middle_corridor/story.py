@@ -45,6 +45,7 @@ class Consignment:
     serial: int
     vehicle: str
     leaving_g: int
+    mrn: str = ""
     onward_ucr: str = ""
     onward_mrn: str = ""
 
@@ -73,6 +74,7 @@ async def tell(run: DemoRun, east: Border, west: Border) -> None:
         step.summary = step.detail = "Two trucks with 19 t each crossed from China to Kazakhstan"
     with run.steps.step("onward", "Their certificates become the onward declarations") as step:
         await asyncio.gather(*(_declare_onward(run, west, each) for each in both))
+        await asyncio.gather(*(_forward(east, each) for each in both))
         step.summary = step.detail = "Both onward declarations were made from the certificates; nothing was retyped"
     with run.steps.step("compare", "The gateways compare the trucks at Aktau with those that entered") as step:
         for each in both:
@@ -85,7 +87,7 @@ async def tell(run: DemoRun, east: Border, west: Border) -> None:
         note = {"kind": "remark", "sha256": bytes.fromhex(found["digest"]), "note": "7 t missing; duties are claimed"}
         await west.say(west.officer, "declaration.note", short.onward_ucr, note)
         await eventually("an empty queue", west.client(west.officer).citation_queue, lambda queue: not queue["count"])
-        await asyncio.gather(*(_leave(run, west, each) for each in both))
+        await asyncio.gather(*(_leave(run, east, west, each) for each in both))
         step.summary = step.detail = "An officer answered the difference, and both trucks crossed to Azerbaijan"
 
 
@@ -98,7 +100,7 @@ async def _enter(run: DemoRun, east: Border, consignment: Consignment) -> None:
     lodging = {"home": east.home.name, "partner": east.partner.name, "carrier": east.carrier}
     await east.say(east.declarant, "declaration.lodge", ucr, {**lodging, "content": sealed.content})
     await east.release(ucr, consignment.serial)
-    mrn = await east.load(ucr, consignment.serial, consignment.vehicle, consignment.seal, LOADED_G)
+    consignment.mrn = mrn = await east.load(ucr, consignment.serial, consignment.vehicle, consignment.seal, LOADED_G)
     await east.cross(mrn, consignment.seal, LOADED_G)
     # From the gateway that has just proven the handover.
     certificate = await east.client(east.far_officer).certificate(mrn)
@@ -139,12 +141,22 @@ async def _check_queues(west: Border, whole: Consignment, short: Consignment) ->
     return dict(page["declarations"][0])
 
 
-async def _leave(run: DemoRun, west: Border, consignment: Consignment) -> None:
+async def _forward(east: Border, consignment: Consignment) -> None:
+    """End the first leg: customs send the truck on under the onward declaration, with its seal intact."""
+    seals = [{"id": consignment.seal, "state": "intact"}]
+    onward = {"country": "KZ", "number": consignment.onward_ucr}
+    await east.say(east.far_gate, "escort.arrive", consignment.mrn)
+    await east.say(east.far_officer, "escort.forward", consignment.mrn, {"seals": seals, "onward": onward})
+
+
+async def _leave(run: DemoRun, east: Border, west: Border, consignment: Consignment) -> None:
     mrn = consignment.onward_mrn
     reading = await west.cross(mrn, consignment.seal, consignment.leaving_g)
     await west.say(west.far_gate, "escort.arrive", mrn)
     await west.say(west.far_officer, "escort.unload", mrn, {**reading, "as_declared": True})
     second = await west.client(west.far_officer).certificate(mrn)
     consignment.file(run, "-2.crossing").write_bytes(second)
-    first = consignment.file(run, "-1.crossing").read_bytes()
+    # The cited certificate ends at the handover, so the journey gets a later one.
+    first = await east.client(east.far_officer).certificate(consignment.mrn)
+    consignment.file(run, "-1-ended.crossing").write_bytes(first)
     consignment.file(run, ".journey").write_bytes(encode_journey([first, second]))

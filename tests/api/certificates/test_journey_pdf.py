@@ -33,7 +33,8 @@ def test_the_first_page_has_the_result_and_each_certificate_follows(legs):
     policies, first, whole, _ = legs
     raw = encode_journey([first, whole])
     overview, *rest = pages(journey_pdf(policies, raw)[0])
-    assert "EVERY LEG HOLDS, AND NOTHING DIFFERS BETWEEN THEM" in overview
+    assert all(text in overview for text in ("KZ/777ABC18", "Authentic Yes.", "In order Yes.", "Current Not checked."))
+    assert "in agreement: tariff codes, gross mass, net masses, vehicles, seals, times" in overview
     assert sha256(raw).hexdigest() in overview
     assert sha256(first).hexdigest() in rest[0]
     assert sha256(whole).hexdigest() in rest[-1]
@@ -44,17 +45,18 @@ def test_the_first_page_has_the_result_and_each_certificate_follows(legs):
 def test_a_loss_is_printed_in_both_languages(legs):
     policies, first, _, short = legs
     printed = pages(journey_pdf(policies, encode_journey([first, short]), language="en", second="zh")[0])
-    assert "THERE ARE DIFFERENCES" in printed[0]
+    assert "NO. The record has adverse facts." in printed[0]
     assert "leg 2: gross mass: 19,000 kg arrived, and 12,000 kg go on" in printed[0]
     assert "第2段" in printed[0]
-    assert "times agree" not in printed[0]
+    assert "in agreement" not in printed[0]
     assert "[U+" not in "".join(printed)
 
 
 def test_a_missing_leg_never_reads_as_an_agreement(legs):
     policies, first, whole, _ = legs
     overview, *rest = pages(journey_pdf(policies, encode_journey([whole]))[0])
-    assert all(text in overview for text in ("NOT ONE WHOLE JOURNEY", "is not in the file", "not compared in full"))
+    assert all(text in overview for text in ("In order NOT SHOWN.", "is not in the file"))
+    assert "in agreement" not in overview
     for printed in (" ".join(rest), " ".join(pages(certificate_pdf(policies[1], whole)))):
         cited = printed.partition("Cited, and NOT CHECKED.")[2][:200]
         assert "comity.example/cn-kz" in cited

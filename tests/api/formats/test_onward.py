@@ -96,6 +96,19 @@ def test_a_part_of_a_declaration_has_the_mass_that_crossed_and_no_guessed_figure
     assert [each.code for each in result.warnings] == ["import.part_crossed", "import.previous_leg"]
 
 
+def test_a_whole_load_that_weighs_a_little_less_than_declared_keeps_its_figures():
+    certificate, _ = CorridorLedger("CN", "KZ").cross(content(value=PRICE), 18.7)
+    result = onward(certificate)
+    declared = result.payload["content"]
+    assert (declared["gross_mass_g"], declared["value"], declared["goods"]) == (19 * T, PRICE, content()["goods"])
+    assert result.warnings == ()
+    # The same mass is only a part if another truck has the rest.
+    china = CorridorLedger("CN", "KZ")
+    mrn = china.carry([ucr := china.declare(content())], 18)
+    china.carry([ucr], 1, vehicle="KZ/778ABC18", seals=["CN0000002"])
+    assert onward(china.certificate(mrn)).payload["content"]["gross_mass_g"] == 18 * T
+
+
 def test_only_goods_that_provably_crossed_go_on():
     false, _ = CorridorLedger("CN", "KZ", founder="impostor").cross(content())
     assert [each.code for each in onward(false, trusted=False).warnings] == ["import.certificate_not_checked"]
@@ -123,7 +136,7 @@ def test_a_shortage_that_nobody_has_answered_is_not_hidden():
     for result in (onward(certificate), onward(TRANSIT_SAMPLE.read_bytes(), cites=[certificate])):
         assert result.warnings == (
             f"the load of movement {mrn} last weighed 12000 kg, but 19000 kg are on record",
-            f"previous leg: movement {mrn} has open findings or breaches: 1",
+            f"previous leg: movement {mrn} has adverse facts on record: 2",
         )
 
 
@@ -165,12 +178,12 @@ def test_the_declared_vehicle_containers_and_seals_are_compared_with_those_that_
     truck = CorridorLedger("CN", "KZ").cross(content())[0]
     assert warnings("777ABC18", "777 abc-18", truck) == ()
     assert warnings("777ABC18", "999ZZZ01", truck) == (
-        "previous leg: vehicle: KZ/777ABC18 arrived, and KZ/999ZZZ01 goes on",
+        "previous leg: the goods go on in another vehicle: KZ/999ZZZ01 in place of KZ/777ABC18",
     )
     assert warnings("CN0000001", "KZ999", truck) == ("previous leg: seals: CN0000001 arrived, and KZ999 go on",)
     boxed = CorridorLedger("CN", "KZ").cross(content(containers=[BOX]), containers=[BOX])[0]
     assert onward(boxed).warnings == ()
-    assert warnings("", "", boxed) == (f"previous leg: containers: {BOX} arrived, and none go on",)
+    assert warnings("", "", boxed) == (f"previous leg: the containers were changed: none in place of {BOX}",)
 
 
 def test_an_authority_that_did_not_receive_the_goods_is_not_assumed_to_be_in_their_country():

@@ -10,6 +10,7 @@ from comity.api.attachments.documents import Document, seal_document
 from comity.api.attachments.kinds import DOCUMENT
 from comity.api.gateway.routes._records import citations
 from tests.api.gateway.document_support import DECLARANT, KZ, KZ_OFFICER, PUBLIC_KEYS, corridor, problem
+from tests.contracts.corridor import decision
 from tests.contracts.proofs.journey_support import APPLES, PASTE, CorridorLedger, T, citation, content
 
 __all__ = ["corridor"]  # a fixture
@@ -81,11 +82,23 @@ async def test_a_loss_is_queued_as_soon_as_the_truck_is_weighed_until_an_officer
         assert await post.queue() == [ucr]
         post.publish(ucr)
         assert await post.queue() == queue
-    post.carry(ucr, 7, vehicle="KZ/111AAA02", seals=["KZ9999999"])
-    assert await post.result(ucr) == ("differs", "split", "vehicle", "seals")
+    post.carry(ucr, 5, vehicle="KZ/111AAA02", seals=["KZ9999999"])
+    assert await post.result(ucr) == ("differs", "mass", "split", "vehicle")
     assert await post.queue() == [ucr]
     logged = (await post.side.get(KZ_OFFICER, "/v1/openings")).json()["openings"]
     assert [(each["by"], each["purpose"]) for each in logged] == [("kz-kgd-gateway", "citation")]
+
+
+async def test_a_transshipment_calls_no_officer_and_a_withdrawn_recognition_does(post):
+    ucr = await post.lodge("KZ-1")
+    post.carry(ucr, vehicle="KZ/111AAA02", seals=["KZ9999999"])
+    assert (await post.result(ucr), await post.queue()) == (("agrees", "vehicle", "resealed"), [])
+    china = CorridorLedger("CN", "KZ")
+    china.declare(content())
+    mrn = china.carry([earlier := china.declare(content())])
+    china.must("declaration.withdraw_recognition", KZ_OFFICER, earlier, decision())
+    other = await post.lodge("KZ-2", (china.certificate(mrn), earlier))
+    assert (await post.result(other), await post.queue()) == (("differs", "irregular"), [other])
 
 
 async def test_goods_cannot_be_cited_twice_even_with_another_certificate_of_them(post):

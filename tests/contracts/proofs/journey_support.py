@@ -201,7 +201,15 @@ class Journeys:
         self.cited = citation(self.first, self.ucr)
         self.second = self.onward()
         self.cases = {}
-        for part in (self._files, self._loads, self._consolidations, self._first_legs):
+        for part in (
+            self._files,
+            self._loads,
+            self._consolidations,
+            self._first_legs,
+            self._convoys,
+            self._counts,
+            self._later_certificates,
+        ):
             part()
 
     def add(self, name, *certificates, policies=None):
@@ -219,7 +227,9 @@ class Journeys:
         self.add("reordered", second, first)
         self.add("repeated", first, first, second)
         self.add("last leg repeated", first, second, second)
-        self.add("swapped", CorridorLedger("CN", "KZ", 1).cross(content())[0], second)
+        china = CorridorLedger("CN", "KZ")
+        china.cross(content())
+        self.add("swapped", china.cross(content())[0], second)
         self.add("forged", first.replace(b"KZ/777ABC18", b"KZ/999ABC18"), second)
         self.add("no certificate", b"\x80", second)
         self.add("no trust file", first, second, policies=self.policies[1:])
@@ -242,8 +252,8 @@ class Journeys:
         first, cites = self.first, [self.cited]
         self.add("7 t lost", first, self.onward(tonnes=12))
         self.add("7 t not declared", first, self.onward(content(12, cites), 12))
-        self.add("within tolerance", first, self.onward(tonnes=18.905))
-        self.add("beyond tolerance", first, self.onward(tonnes=18.904))
+        self.add("within tolerance", first, self.onward(tonnes=18.83))
+        self.add("beyond tolerance", first, self.onward(tonnes=18.829))
         self.add("circuits", first, self.onward(content(19, cites, {CIRCUITS: 18})))
         self.add("proportions", first, self.onward(content(19, cites, {APPLES: 1, PASTE: 17})))
         self.add("net masses left out", first, self.onward(content(19, cites, {APPLES: 0, PASTE: 0})))
@@ -251,6 +261,7 @@ class Journeys:
         self.add("resealed", first, self.onward(seals=["KZ9999999"]))
         self.add("seal added", first, self.onward(seals=["CN0000001", "KZ9999999"]))
         self.add("reloaded", first, self.onward(vehicle="KZ/111AAA02", trailer="KZ/22BBB02"))
+        self.add("transshipped", first, self.onward(vehicle="KZ/111AAA02", seals=["KZ9999999"]))
         self.add("unweighed", first, self.onward(weighed=False))
         self.add("origin changed", first, self.onward(content(19, cites, origin="KZ")))
         self.add("too early", first, self.onward(border=CorridorLedger("KZ", "AZ", -2)))
@@ -259,14 +270,14 @@ class Journeys:
         self.add("country skipped", first, self.onward(border=border), policies=[*self.policies, border.policy])
 
     def _consolidations(self):
-        border, half = CorridorLedger("KZ", "AZ", 3), content(9.5, [self.cited])
+        border, half = CorridorLedger("KZ", "AZ", 3), content(9.5, [self.cited], {APPLES: 8.5, PASTE: 0.5})
         self.add("cited twice", self.first, self.onward(border=border), self.onward(border=border))
         self.add("split", self.first, *(self.onward(half, 9.5, border) for _ in range(2)))
         ucrs = [border.declare(content(cites=[self.cited])), border.declare(content(5, origin="KZ"))]
         self.add("goods added", self.first, border.certificate(border.carry(ucrs, 24)))
         china = CorridorLedger("CN", "KZ")
         two = [china.cross(content()) for _ in range(2)]
-        merged = self.onward(content(38, [citation(*each) for each in two]), 38)
+        merged = self.onward(content(38, [citation(*each) for each in two], {APPLES: 34, PASTE: 2}), 38)
         self.add("merged", two[0][0], two[1][0], merged)
         for name, destination in (("groupage", "AZ"), ("goods exchanged", "KZ")):
             ucrs = [china.declare(content(10)), china.declare(content(9, destination=destination))]
@@ -302,6 +313,97 @@ class Journeys:
         mrn = china.carry([ucr := china.declare(content())], until="accept")
         china.must("escort.read", "kz/terminal", mrn, {"mass_g": 27 * T})
         add("open finding", china.certificate(mrn), ucr)
+        china.must("escort.resume", "kz-customs/officer", mrn, {"note": "weighed again"})
+        lost = china.certificate(mrn)
+        add("lost and refilled", lost, ucr)
+        self.add("lost and truthful", lost, self.onward(content(12, [citation(lost, ucr)]), 12))
+        add("another seal on the container", *boxed, containers=[BOX], vehicle="AZ/10AA100", seals=["KZ9999999"])
+        add("scales below the declarations", *CorridorLedger("CN", "KZ").cross(content(), 18.85), tonnes=18.85)
+        for name, code, tonnes in (
+            ("coal", "270112", 18.43),
+            ("less coal", "270112", 18.42),
+            ("apples", APPLES, 18.43),
+        ):
+            first, ucr = CorridorLedger("CN", "KZ").cross(content(goods={code: 18}))
+            self.add(f"{name}, 3% lighter", first, self.onward(content(19, [citation(first, ucr)], {code: 18}), tonnes))
+
+    def _convoys(self):
+        def convoy(border, declared, loads, seals=("CN0000001", "CN0000002")):
+            ucr = border.declare(declared)
+            trucks = zip(loads, seals, ("KZ/777ABC18", "KZ/778ABC18"), strict=True)
+            mrns = [border.carry([ucr], tonnes, seals=[seal], vehicle=plate) for tonnes, seal, plate in trucks]
+            return [border.certificate(each) for each in mrns], ucr
+
+        first, ucr = convoy(CorridorLedger("CN", "KZ"), content(35), (19, 16))
+        declared = content(35, [citation(each, ucr) for each in first])
+        for name, *trucks in (
+            ("convoy", (19, 16)),
+            ("convoy, 3 t lost", (19, 13)),
+            ("convoy, 3 t moved under seal", (16, 19)),
+            ("convoy, one resealed", (19, 16), ("CN0000001", "KZ9999999")),
+        ):
+            second, _ = convoy(CorridorLedger("KZ", "AZ", 3), declared, *trucks)
+            self.add(name, *first, *second)
+        self.add("convoy without a truck", *first, second[0])
+        border = CorridorLedger("KZ", "AZ", 3)
+        own = [
+            self.onward(
+                content(tonnes, [citation(each, ucr)], {APPLES: tonnes - 1, PASTE: 0.5}), tonnes, border, **truck
+            )
+            for each, tonnes, truck in zip(
+                first, (19, 16), ({}, {"seals": ["CN0000002"], "vehicle": "KZ/778ABC18"}), strict=True
+            )
+        ]
+        self.add("convoy with a declaration for each truck", *first, *own)
+
+    def _counts(self):
+        def counted(pieces="8000", litres="1000", packages=800, cites=()):
+            quantities = [{"unit": unit, "amount": n} for unit, n in (("H87", pieces), ("LTR", litres)) if n]
+            item = {"hs": APPLES, "description": "goods", "quantities": quantities}
+            return content(19, cites) | {"goods": [item | ({"packages": packages} if packages else {})]}
+
+        first, ucr = CorridorLedger("CN", "KZ").cross(counted())
+        for name, changes in {
+            "counted": {"litres": "995.5"},
+            "one piece fewer": {"pieces": "7999"},
+            "fewer litres": {"litres": "994.5"},
+            "fewer packages": {"packages": 80},
+            "counts left out": {"pieces": "", "packages": 0},
+        }.items():
+            self.add(name, first, self.onward(counted(**changes, cites=[citation(first, ucr)])))
+
+    def _later_certificates(self):
+        china = CorridorLedger("CN", "KZ")
+        mrn = china.carry([ucr := china.declare(content())], until="accept")
+        handed_over = china.certificate(mrn)
+        china.must("escort.arrive", "kz/terminal", mrn, {})
+        cited = china.certificate(mrn)
+        second = self.onward(content(cites=[citation(cited, ucr)]))
+        reading = {"seals": [{"id": "CN0000001", "state": "intact"}], "mass_g": 34 * T}
+        china.must("escort.forward", "kz-customs/officer", mrn, {**reading, "onward": ONWARD})
+        forwarded = china.certificate(mrn)
+        china.time_ms += 4 * DAY_MS
+        china.declare(content())
+        later = china.certificate(mrn)
+        china.must("declaration.withdraw_recognition", "kz-customs/officer", ucr, c.decision())
+        self.add("not ended", cited, second)
+        self.add("earlier than the cited one", handed_over, second)
+        self.add("earlier beside the cited one", cited, handed_over, second)
+        self.add("forwarded", forwarded, second)
+        self.add("later", later, second)
+        self.add("later beside the cited one", cited, second, later)
+        self.add("withdrawn later", china.certificate(mrn), later, second)
+        self.add(
+            "one truck cited as two",
+            cited,
+            later,
+            self.onward(content(38, [citation(each, ucr) for each in (cited, later)]), 38),
+        )
+        self.add(
+            "later, of a ledger of that name", CorridorLedger("CN", "KZ", 9, "impostor").cross(content())[0], second
+        )
+        other = CorridorLedger("CN", "UZ", 9)
+        self.add("later, of another ledger", other.cross(content())[0], second, policies=[*self.policies, other.policy])
 
 
 journeys = cache(Journeys)

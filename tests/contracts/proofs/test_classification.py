@@ -104,7 +104,7 @@ def test_every_event_is_classified(name):
 
 def test_every_remark_has_its_words():
     words = catalogue("verify")
-    keys = {f"remark.{name}" for name in TOPICS}
+    keys = {f"remark.{name}" for name in TOPICS if name != "journey"}  # its values are whole sentences
     keys |= {f"{topic.words}.{value}" for topic in TOPICS.values() for value, rank in topic.values.items() if rank}
     assert keys - set(words) == set()
 

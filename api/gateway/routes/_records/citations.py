@@ -24,7 +24,7 @@ from comity.api.gateway.routes.common import (
 from comity.api.gateway.routes.subjects import UcrInPath, check_sees_declaration
 from comity.api.problems import Problem
 from comity.contracts.declaration.record import declaration_key, decode_declaration
-from comity.contracts.proofs._journey.comparison import DIFFERENCES, Difference
+from comity.contracts.proofs._journey.differences import DIFFERENCES, Difference
 
 router = APIRouter(tags=["records"])
 
@@ -104,7 +104,7 @@ _PROBLEMS = (*AUTHENTICATION, "bad_request", "not_found", "overloaded", "validat
     summary="The previous leg that a declaration cites, and the differences from it",
     description=(
         "For customs and auditors. The gateway opens the attached crossing certificate, which it logs, and verifies it "
-        "under the trust files in its `other_ledgers`. It then compares goods, mass, vehicle, containers, seals and "
+        "under the trust files in its `other_ledgers`. It then compares goods, masses, counts, vehicles, seals and "
         "times with the declaration and its movements."
     ),
     response_model=Citations,
