@@ -128,6 +128,8 @@ def _crossing(crossing: Overview, language: str) -> list[str]:
 
 def _goods(goods: Goods, language: str) -> str:
     parts = [] if goods.mass_g is None else [mass(goods.mass_g, language)]
+    if parts and goods.declared_g is not None and goods.declared_g != goods.mass_g:
+        parts = [translate(language, "answer.of_declared", mass=parts[0], declared=mass(goods.declared_g, language))]
     parts += goods.items or [translate(language, "answer.goods_not_shown")]
     if goods.more_items:
         parts.append(translate(language, "answer.more_items", n=goods.more_items))

@@ -45,9 +45,15 @@ function crossingLines({ mrn, vehicle, carrier, goods, exit_post, entry_post, cr
   ];
 }
 
-function goodsLine({ ucr, mass_g, items, more_items }, language) {
+function massText({ mass_g, declared_g }, language) {
+  if (declared_g === null || declared_g === mass_g) return mass(mass_g, language);
+  return say(language, "answer.of_declared", { mass: mass(mass_g, language), declared: mass(declared_g, language) });
+}
+
+function goodsLine(goods, language) {
+  const { ucr, mass_g, items, more_items } = goods;
   const each = [
-    ...(mass_g === null ? [] : [mass(mass_g, language)]),
+    ...(mass_g === null ? [] : [massText(goods, language)]),
     ...(items.length ? items : [say(language, "answer.goods_not_shown")]),
     ...(more_items ? [say(language, "answer.more_items", { n: more_items })] : []),
   ];

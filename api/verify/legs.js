@@ -94,6 +94,8 @@ export const itemsOf = (value) =>
     description,
   ]);
 
+export const grossMassOf = (value) => contentOf(decode(value, MAX_RECORD_BYTES)[CONTENT]).gross_mass_g;
+
 // Return when the destination side last got custody, or null if it never had it.
 export function crossedAt({ custody, destination }) {
   const isAbroad = (at) => custody[at]?.authority === destination;

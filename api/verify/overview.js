@@ -2,7 +2,7 @@
 // (contracts/proofs/_assessment/certificate.py). Tests compare the two.
 
 import { accountOf } from "./account.js";
-import { crossedAt, itemsOf } from "./legs.js";
+import { crossedAt, grossMassOf, itemsOf } from "./legs.js";
 import { DEFAULT_PARAMETERS, PILOT_POSTS } from "./tables.js";
 
 const MAX_ITEMS_NAMED = 3;
@@ -34,7 +34,7 @@ function goodsOf(ucr, mass_g, value) {
       chars.length > MAX_DESCRIPTION_CHARS ? `${chars.slice(0, MAX_DESCRIPTION_CHARS - 1).join("")}…` : description;
     return short ? `${short} (HS ${code})` : `HS ${code}`;
   });
-  return { ucr, mass_g, items, more_items: all.length - items.length };
+  return { ucr, mass_g, items, more_items: all.length - items.length, declared_g: value ? grossMassOf(value) : null };
 }
 
 // Return the posts and zones of a ledger's founding (contracts/_corridors/in_force.py).

@@ -28,7 +28,7 @@ export function ofMovement(movement) {
   const { controls = [], control_count = 0 } = extension;
   const undone = new Set(steps.filter((step) => step.void).map(({ statement }) => idOf(statement)));
   const found = classified("movement", state);
-  if (timeline) found.push(...ofTimeline(state, timeline));
+  if (timeline) found.push(...ofTimeline(state, timeline, extension));
   else
     for (const seen of [...movement.differences, ...movement.findings])
       found.push(...classified("finding", "reported", "", { seen }));
@@ -47,7 +47,7 @@ export function ofMovement(movement) {
   return found;
 }
 
-function* ofTimeline(state, timeline) {
+function* ofTimeline(state, timeline, extension) {
   // A later ruling that the goods never crossed keeps the entry, and clears the flag.
   for (const { kind, subject } of timeline.breaches)
     yield* classified("breach", kind, subject, { resolved: !timeline.flags.includes("breach") });
@@ -56,10 +56,17 @@ function* ofTimeline(state, timeline) {
     yield* classified("finding", kind, subject, { resolved, expected, seen, answer: verdict || "open" });
   }
   for (const { status, ucr, mass_g } of accountOf(timeline)) yield* classified("goods", status, ucr, { seen: mass_g });
+  yield* ofMass(timeline, extension);
   yield* ofStates(state, timeline);
   for (const { result } of timeline.rulings) yield* classified("ruling", result);
   for (const [name] of timeline.amendments.flatMap(({ changes }) => changes)) yield* classified("amendment", name);
   yield* ofNotes(timeline.notes);
+}
+
+function ofMass({ lots, readings, assumed_tare_g }, { tare_g = null }) {
+  if (!lots.length) return [];
+  if (readings.every(({ goods_g }) => goods_g === null)) return classified("mass", "not_weighed");
+  return tare_g === null && assumed_tare_g ? classified("mass", "assumed_tare", "", { seen: assumed_tare_g }) : [];
 }
 
 // Yield the adverse states that a movement is in or has been in. A discharge also ends a trip that went wrong.

@@ -1115,6 +1115,14 @@ export const TOPICS = {
     },
     "curable": []
   },
+  "mass": {
+    "words": "remark.mass",
+    "values": {
+      "assumed_tare": "notice",
+      "not_weighed": "notice"
+    },
+    "curable": []
+  },
   "ruling": {
     "words": "remark.ruling",
     "values": {

@@ -93,7 +93,7 @@ def _goods(ucr: str, mass_g: int | None, declaration: Declaration | None) -> Goo
     items = [(each.get("description", ""), each["hs"]) for each in content.get("goods", ())]
     items += [("", code) for code in (listed_codes(content["goods_list"]) if "goods_list" in content else ())]
     names = tuple(_item_name(*each) for each in items[:MAX_ITEMS_NAMED])
-    return Goods(ucr, mass_g, names, len(items) - len(names))
+    return Goods(ucr, mass_g, names, len(items) - len(names), content.get("gross_mass_g"))
 
 
 def _item_name(description: str, code: str) -> str:

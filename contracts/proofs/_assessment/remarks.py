@@ -77,6 +77,7 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
         )
     for entry in account_of(record):
         yield from classified("goods", entry.status, entry.ucr, seen=entry.mass_g)
+    yield from _of_mass(record, timeline)
     yield from _of_states(record.state, timeline)
     for ruling in timeline.rulings:
         yield from classified("ruling", ruling.result)
@@ -84,6 +85,15 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
         for name, _, _ in amendment.changes:
             yield from classified("amendment", name)
     yield from _of_notes(timeline.notes)
+
+
+def _of_mass(record: Movement, timeline: Timeline) -> list[Remark]:
+    if not timeline.lots:
+        return []
+    if all(each.goods_g is None for each in timeline.readings):
+        return classified("mass", "not_weighed")
+    is_assumed = record.extension.tare_g is None and timeline.assumed_tare_g
+    return classified("mass", "assumed_tare", seen=timeline.assumed_tare_g) if is_assumed else []
 
 
 def _of_states(state: str, timeline: Timeline) -> Iterator[Remark]:

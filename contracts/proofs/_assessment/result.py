@@ -77,12 +77,16 @@ class Remark:
 
 @dataclass(frozen=True, slots=True)
 class Goods:
-    """The goods of one declaration on a truck. `items` names the first few, and is empty without its record."""
+    """The goods of one declaration on a truck, with their gross mass.
+
+    `items` names the first few, and `declared_g` is the mass of the whole declaration. Both need its record.
+    """
 
     ucr: str
     mass_g: int | None
     items: tuple[str, ...] = ()
     more_items: int = 0
+    declared_g: int | None = None
 
 
 @dataclass(frozen=True, slots=True)

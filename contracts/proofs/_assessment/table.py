@@ -69,6 +69,8 @@ TOPICS: Mapping[str, Topic] = {
         "timeline.account",
         _values((CRITICAL, "destroyed missing"), (MAJOR, "returned"), (ORDINARY, "planned loaded under_way crossed")),
     ),
+    # How the mass was found, unless it is a weighing less a stated tare.
+    "mass": Topic("remark.mass", _values((NOTICE, "assumed_tare not_weighed"))),
     # What a ruling or an amendment found is also in the state, the findings and the breaches.
     "ruling": Topic("remark.ruling", _values((NOTICE, "departing handed_over delivered returned lost"))),
     "amendment": Topic(

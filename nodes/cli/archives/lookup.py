@@ -17,11 +17,12 @@ import click
 
 from comity.contracts.catalogue import CONTRACTS
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
+from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.time_format import SHORT, time_text
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
-from comity.nodes.cli.offline import DAY, stop
+from comity.nodes.cli.offline import DAY, read_small_file, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 
 if TYPE_CHECKING:
@@ -133,9 +134,30 @@ def _write_certificates(found: list[dict[str, Any]], source: Client | ArchiveLoo
     written = {}
     for each in found:
         if each["contract"] == "escort":
-            path = written[each["key"]] = folder / f"{each['subject']}.crossing"
-            write_new(path, source.certificate(each["subject"]), PRIVATE_FILE_MODE)
+            written[each["key"]] = _save_certificate(folder, each["subject"], source.certificate(each["subject"]))
     return written
+
+
+def _save_certificate(folder: Path, mrn: str, raw: bytes) -> Path:
+    """Return the file that has these records. An earlier certificate is evidence, so a changed one gets a new name."""
+    path, number = folder / f"{mrn}.crossing", 1
+    while path.exists():
+        if _records_of(read_small_file(path)) == _records_of(raw):
+            return path
+        number += 1
+        path = folder / f"{mrn}-{number}.crossing"
+    write_new(path, raw, PRIVATE_FILE_MODE)
+    return path
+
+
+def _records_of(raw: bytes) -> object:
+    """Return what a certificate says, without its checkpoint and proofs, which change with every block."""
+    from comity.contracts.proofs._freshness.records import proven_records
+
+    try:
+        return proven_records(raw).values or raw
+    except LedgerError:
+        return raw
 
 
 @contextmanager

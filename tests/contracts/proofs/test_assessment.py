@@ -11,6 +11,7 @@ from comity.verify import Context, verify_file
 from tests.contracts import floods
 from tests.contracts.crossings import POLICY, crossed
 from tests.contracts.escort.v4.post_support import T
+from tests.contracts.escort.v5.certificate_support import certificates
 from tests.contracts.proofs.assessment_support import SEED, crossings, cut, cuts, played
 
 
@@ -73,6 +74,18 @@ def test_the_lead_names_the_truck_its_goods_its_way_and_the_signers():
     assert way.startswith("Crossed from Bakhty (KZ) to Baketu (CN) on ")
     assert way.endswith(" UTC+8.")
     assert all(side in signers for side in ("kz-kgd", "cn-gacc"))
+
+
+def test_a_mass_that_no_scale_showed_says_where_it_comes_from():
+    for name, expected in (("assumed tare", [("assumed_tare", 3 * T)]), ("not weighed", [("not_weighed", None)])):
+        assessment = verified(certificates()[name]).assessment
+        assert [(each.value, each.seen) for each in assessment.remarks if each.topic == "mass"] == expected
+    assert "mass" not in {topic for topic, _, _ in remarks(played("nothing", "handed_over", "delivered").certificate)}
+
+
+def test_a_part_load_names_the_declared_mass():
+    assessment = verified(certificates()["not weighed"]).assessment
+    assert "30,000\u00a0kg of 900,000\u00a0kg declared" in lead(assessment)[1]
 
 
 def test_a_truck_that_has_not_crossed_says_so():

@@ -96,6 +96,9 @@ def certificates():
     post.rule(movements["lifted"], "delivered", lift_breaches=True)
     movements["seal added"] = _seals_amended(post, "KZ1", add_seals=[bolt("CN1")])
     movements["seal restated"] = _seals_amended(post, "KZ2", seals=[bolt("KZ2"), bolt("CN2")])
+    movements["assumed tare"] = post.trip(post.declare(), "started", mass=33, tare=0, containers=[box(3)])
+    estimated = {"not_weighed": "the lane has no scale", "mass_g": None, "estimate_g": 30 * T}
+    movements["not weighed"] = post.trip(post.declare(900), "started", load=estimated)
     movements["shared"], documents = shared_truck(post)
     with tempfile.TemporaryDirectory() as folder:
         post.book.export(archive := Path(folder) / "archive")

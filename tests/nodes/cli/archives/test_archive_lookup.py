@@ -18,6 +18,7 @@ from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXI
 from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY, RealLedger, crossed
+from tests.contracts.timelines_support import ChainedPost
 from tests.ledger.corridor import ORIGIN
 from tests.nodes.cli_support import run_light
 
@@ -114,3 +115,22 @@ def test_invalid_queries_and_invalid_archives_give_errors(options: tuple[str | P
     assert run_command("find", c.MRN, "--archive", tmp_path / "none", *policy).exit_code == EXIT_UNAVAILABLE
     (tmp_path / "empty").mkdir()
     assert run_command("find", c.MRN, "--archive", tmp_path / "empty", *policy).exit_code == EXIT_FAILED
+
+
+def test_fetching_again_keeps_an_earlier_certificate_and_adds_one_only_if_the_records_changed(tmp_path: Path) -> None:
+    post = ChainedPost(5)
+    mrn, folder = post.trip(post.declare(), "started"), tmp_path / "trips"
+    (tmp_path / "border.policy").write_bytes(POLICY)
+
+    def fetch(name: str) -> list[str]:
+        post.book.export(tmp_path / name)
+        source = ("--archive", tmp_path / name, "--policy", tmp_path / "border.policy")
+        return json.loads(run_command("find", mrn, *source, "--out", folder, "--json").stdout)["written"]
+
+    (first,) = fetch("on the road")
+    kept = Path(first).read_bytes()
+    post.declare()
+    assert fetch("another declaration") == [first]
+    post.on(mrn, "discharged")
+    assert fetch("discharged") == fetch("again") == [str(folder / f"{mrn}-2.crossing")]
+    assert Path(first).read_bytes() == kept
