@@ -20,7 +20,7 @@ from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import INTACT, LOADED, PLANNED, Movement
 from comity.contracts.escort.timeline import ABOARD, DESTROYED, GRAMS, MISSING, Timeline
 from comity.contracts.escort.v4._quantities import _MEASURED
-from comity.contracts.kernel.goods_tolerances import goods_permille
+from comity.contracts.kernel.goods_tolerances import check_goods_tolerances, goods_permille
 from comity.contracts.kernel.parameters import PARAMETERS
 from comity.contracts.proofs._assessment.certificate import assess_certificate
 from comity.contracts.proofs._assessment.result import Remark
@@ -221,7 +221,6 @@ def leg_of(raw: bytes, certificate: Certificate, record: Movement, remarks: Iter
     """Read a leg from a certificate and the movement's record in it. Nothing is verified here."""
     countries = {each.name: each.country for each in certificate.genesis.authorities}
     transport, records = transport_of(record), declaration_records(certificate, record)
-    parameters: Mapping[str, Any] = certificate.genesis.parameters
     # A certificate with its movement's record has the last block of its checkpoint.
     index, last_block = certificate.block_records[-1]
     return Leg(
@@ -230,7 +229,7 @@ def leg_of(raw: bytes, certificate: Certificate, record: Movement, remarks: Iter
         genesis_sha256=sha256(certificate.raw_entries[0][1]).digest(),
         tree_size=index + 1,
         as_of_ms=last_block.time_ms,
-        tolerance=Tolerance(*(parameters.get(name, PARAMETERS[name].default) for name in Tolerance._fields)),
+        tolerance=_tolerance_of(certificate.genesis.parameters),
         from_country=countries[record.plan.departure],
         to_country=countries.get(record.plan.destination, ""),
         to_authority=record.plan.destination,
@@ -242,6 +241,13 @@ def leg_of(raw: bytes, certificate: Certificate, record: Movement, remarks: Iter
         },
         remarks=tuple(remarks),
     )
+
+
+def _tolerance_of(parameters: Mapping[str, int | str]) -> Tolerance:
+    """Raises at once for an invalid value, which a certificate that was not verified can have."""
+    permille, mass_g, of_goods = (parameters.get(name, PARAMETERS[name].default) for name in Tolerance._fields)
+    check_goods_tolerances(str(of_goods))
+    return Tolerance(int(permille), int(mass_g), str(of_goods))
 
 
 def by_ledger(policies: Sequence[bytes]) -> dict[str, list[bytes]]:

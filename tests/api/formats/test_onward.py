@@ -126,6 +126,9 @@ def test_only_goods_that_provably_crossed_go_on():
             onward(certificate)
     with pytest.raises(FormatError, match="does not hold"):
         onward(false.replace(b"movement.v1", b"movement.v9"), trusted=False)
+    coal, _ = CorridorLedger("CN", "KZ", goods_tolerances="2701:30").cross(content(60))
+    with pytest.raises(FormatError, match="goods_tolerances"):
+        onward(coal.replace(b"2701:30", b"2701:xx"), trusted=False)
 
 
 def test_a_shortage_that_nobody_has_answered_is_not_hidden():

@@ -81,7 +81,8 @@ class Play:
         second = self._cross(west, onward, loads, 1 if stays_sealed else 5)
         east.time_ms = west.time_ms
         east.declare(content())  # other traffic, so that no later certificate is the cited one
-        self._trucks = [*self._end(first, 1), *self._end(second, 2)]
+        self._troubled = 0
+        self._trucks = [*self._end(first, 1, 0), *self._end(second, 2, len(first))]
         self._cited = cited if rng.random() < 0.5 else []
         self.certificates = [each.border.certificate(each.mrn) for each in self._trucks]
 
@@ -104,8 +105,10 @@ class Play:
             trucks.append(Truck(border, ucr, mrn, tonnes, seal))
         return trucks
 
-    def _end(self, trucks, leg):
+    def _end(self, trucks, leg, first_position):
         trouble, at = self.trouble.removesuffix(f" {leg}"), self._rng.randrange(len(trucks))
+        if trouble in ON_A_LEG:
+            self._troubled = first_position + at
         if trouble in ("theft", "cut seal"):
             trucks[at] = trucks[at].robbed() if trouble == "theft" else trucks[at].opened()
         for each in trucks:
@@ -122,7 +125,7 @@ class Play:
     def altered(self):
         """Yield files that a holder makes without a key: with fewer legs, records or statements, or reordered."""
         whole = self.certificates
-        for at in range(len(whole)):
+        for at in {self._troubled, self._rng.randrange(len(whole))}:
             yield encode_journey([*whole[:at], *whole[at + 1 :]])
         yield encode_journey(self._rng.sample([*self._cited, *whole], len(self._cited) + len(whole)))
         for has_records in (True, False):

@@ -60,12 +60,12 @@ def content(tonnes=19, cites=(), goods=None, origin="CN", destination="AZ", **mo
 class CorridorLedger(RealLedger):
     """The ledger on which goods go from `home` to `partner`. Another `founder` has other keys under the same name."""
 
-    def __init__(self, home, partner, day=0, founder=""):
+    def __init__(self, home, partner, day=0, founder="", **governed):
         self.home, self.partner = home, partner
         self.origin = f"comity.example/{home}-{partner}".lower()
         self._signers = {side: NoteSigner(seed(f"{founder} {self.origin} {side}")) for side in (home, partner)}
         self._logs = {side: NoteSigner(seed(f"{founder} {self.origin} {side} log")) for side in (home, partner)}
-        parameters = {"posts": " ".join(sorted(f"{side}/POST" for side in self._signers))}
+        parameters = {"posts": " ".join(sorted(f"{side}/POST" for side in self._signers)), **governed}
         authorities = tuple(map(self._authority, (home, partner)))
         self.genesis = Genesis(self.origin, START_MS, authorities, parameters, default_versions())
         self.chain = Chain.open(MemoryStore())
@@ -318,6 +318,8 @@ class Journeys:
         add("lost and refilled", lost, ucr)
         self.add("lost and truthful", lost, self.onward(content(12, [citation(lost, ucr)]), 12))
         add("another seal on the container", *boxed, containers=[BOX], vehicle="AZ/10AA100", seals=["KZ9999999"])
+        strict = CorridorLedger("CN", "KZ", mass_tolerance_permille=1)
+        add("a ledger with finer scales", *strict.cross(content()), tonnes=18.9)
         add("scales below the declarations", *CorridorLedger("CN", "KZ").cross(content(), 18.85), tonnes=18.85)
         for name, code, tonnes in (
             ("coal", "270112", 18.43),

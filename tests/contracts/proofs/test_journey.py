@@ -38,6 +38,7 @@ EXPECTED = {
     "coal, 3% lighter": ("holds", "", ""),
     "less coal, 3% lighter": ("differs", "", "mass"),
     "apples, 3% lighter": ("differs", "", "mass"),
+    "a ledger with finer scales": ("differs", "", "mass"),
     "scales below the declarations": ("holds", "", ""),
     "circuits": ("differs", "", "goods"),
     "proportions": ("differs", "", "net_mass net_mass"),
