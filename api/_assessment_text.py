@@ -76,7 +76,8 @@ def remark_text(remark: Remark, language: str = "en") -> str:
         text = translate(language, "journey.at_leg", leg=remark.leg, text=text)
     if remark.resolved:
         return translate(language, "remark.resolved", text=text)
-    return translate(language, "remark.notice", text=text) if remark.severity is Severity.NOTICE else text
+    is_marked = remark.severity in (Severity.PENDING, Severity.NOTICE)
+    return translate(language, f"remark.{remark.severity}", text=text) if is_marked else text
 
 
 def assessment_json(assessment: Assessment) -> dict[str, Any]:

@@ -125,5 +125,5 @@ function remarkText(remark, language) {
   let text = (remark.topic === "journey" ? sentence : labelledValue)(remark, language);
   if (remark.leg !== null) text = say(language, "journey.at_leg", { leg: remark.leg, text });
   if (remark.resolved) return say(language, "remark.resolved", { text });
-  return remark.severity === "notice" ? say(language, "remark.notice", { text }) : text;
+  return ["pending", "notice"].includes(remark.severity) ? say(language, `remark.${remark.severity}`, { text }) : text;
 }

@@ -1345,6 +1345,7 @@ export const WORDS = {
   "answer.not_crossed": ["Has NOT crossed from {exit} to {entry}.", "Граница НЕ пересечена: {exit} – {entry}.", "Шекарадан ӨТПЕГЕН: {exit} – {entry}.", "未从{exit}过境至{entry}。"],
   "remark.resolved": ["Resolved: {text}", "Урегулировано: {text}", "Реттелген: {text}", "已解决：{text}"],
   "remark.notice": ["For information: {text}", "К сведению: {text}", "Мәлімет үшін: {text}", "供参考：{text}"],
+  "remark.pending": ["Not ended: {text}", "Не завершено: {text}", "Аяқталмаған: {text}", "尚未结束：{text}"],
   "remark.movement": ["Movement", "Перевозка", "Тасымалдау", "运输"],
   "remark.finding": ["Finding", "Расхождение", "Сәйкессіздік", "差异"],
   "remark.breach": ["BREACH", "НАРУШЕНИЕ", "БҰЗУШЫЛЫҚ", "违规"],
