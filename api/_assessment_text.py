@@ -124,7 +124,8 @@ def _crossing(crossing: Overview, language: str) -> list[str]:
     if crossing.crossed_ms is None:
         return [*lines, translate(language, "answer.not_crossed", **way)]
     time = _time(crossing.crossed_ms, crossing.entry_post.utc_offset_min or 0)
-    return [*lines, translate(language, "answer.crossed", **way, time=time)]
+    closed = [translate(language, "answer.closed")] if crossing.is_closed else []
+    return [*lines, translate(language, "answer.crossed", **way, time=time), *closed]
 
 
 def _goods(goods: Goods, language: str) -> str:

@@ -30,7 +30,7 @@ export function lead({ crossings, signers }, language) {
   return signers.length ? [...lines, say(language, "answer.signers", { names: signers })] : lines;
 }
 
-function crossingLines({ mrn, vehicle, carrier, goods, exit_post, entry_post, crossed_ms }, language) {
+function crossingLines({ mrn, vehicle, carrier, goods, exit_post, entry_post, crossed_ms, is_closed }, language) {
   const place = ({ code, names }) => {
     const name = names[language] ?? names.en;
     return name ? `${name} (${code.slice(0, 2)})` : code;
@@ -42,6 +42,7 @@ function crossingLines({ mrn, vehicle, carrier, goods, exit_post, entry_post, cr
     crossed_ms === null
       ? say(language, "answer.not_crossed", way)
       : say(language, "answer.crossed", { ...way, time: time(crossed_ms, entry_post.utc_offset_min ?? 0) }),
+    ...(crossed_ms !== null && is_closed ? [say(language, "answer.closed")] : []),
   ];
 }
 

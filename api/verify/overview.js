@@ -13,17 +13,28 @@ export function overviewOf(genesis, movement, declarations) {
   const masses_g = new Map();
   // Before `escort` 4, the record has no account of the goods.
   for (const { ucr, status, mass_g } of movement.timeline ? accountOf(movement.timeline) : [])
-    if (status !== "returned") masses_g.set(ucr, (masses_g.get(ucr) ?? 0) + mass_g);
+    if (status !== "returned")
+      masses_g.set(ucr, (masses_g.get(ucr) ?? 0) + (["destroyed", "missing"].includes(status) ? 0 : mass_g));
+  const crossed_ms = movement.timeline ? crossedAt(movement.timeline) : movement.handed_over_ms;
   const corridor = corridorOf(genesis.parameters);
   return {
     mrn: movement.mrn,
-    vehicle: movement.vehicle,
+    vehicle: vehicleAt(movement, crossed_ms),
     carrier: movement.carrier,
     goods: [...declarations].map(([ucr, value]) => goodsOf(ucr, masses_g.get(ucr) ?? null, value)),
     exit_post: placeOf(corridor, movement.exit_post),
     entry_post: placeOf(corridor, movement.entry_post),
-    crossed_ms: movement.timeline ? crossedAt(movement.timeline) : movement.handed_over_ms,
+    crossed_ms,
+    is_closed: movement.state === "discharged" && movement.isAbroad,
   };
+}
+
+// Return the vehicle that crossed, although another may have taken the goods on.
+function vehicleAt({ timeline, vehicle }, crossed_ms) {
+  const later = (timeline?.amendments ?? []).filter(
+    ({ happened_ms }) => crossed_ms !== null && happened_ms > crossed_ms,
+  );
+  return later.flatMap(({ changes }) => changes).find(([name]) => name === "vehicle")?.[1] ?? vehicle;
 }
 
 function goodsOf(ucr, mass_g, value) {

@@ -51,8 +51,11 @@ function* ofTimeline(state, timeline, extension) {
   // A later ruling that the goods never crossed keeps the entry, and clears the flag.
   for (const { kind, subject } of timeline.breaches)
     yield* classified("breach", kind, subject, { resolved: !timeline.flags.includes("breach") });
-  for (const { kind, subject, expected, seen, verdict } of timeline.findings) {
-    const resolved = verdict === "misread" || (Boolean(verdict) && TOPICS.finding.curable.includes(kind));
+  const restored_ms = wholeLoadRuledAt(timeline);
+  for (const { kind, subject, expected, seen, verdict, recorded_ms } of timeline.findings) {
+    const isOverturned = kind === "mass" && recorded_ms <= restored_ms;
+    const isCured = Boolean(verdict) && (TOPICS.finding.curable.includes(kind) || isOverturned);
+    const resolved = isCured || verdict === "misread";
     yield* classified("finding", kind, subject, { resolved, expected, seen, answer: verdict || "open" });
   }
   for (const { status, ucr, mass_g } of accountOf(timeline)) yield* classified("goods", status, ucr, { seen: mass_g });
@@ -60,7 +63,21 @@ function* ofTimeline(state, timeline, extension) {
   yield* ofStates(state, timeline);
   for (const { result } of timeline.rulings) yield* classified("ruling", result);
   for (const [name] of timeline.amendments.flatMap(({ changes }) => changes)) yield* classified("amendment", name);
+  const reasons = [
+    ...timeline.amendments.map(({ reason_code }) => reason_code),
+    ...timeline.rulings.flatMap(({ signatures }) => signatures.map(([, , , code]) => code)),
+  ];
+  for (const code of reasons.filter(Boolean)) yield* classified("reason", code);
   yield* ofNotes(timeline.notes);
+}
+
+const lastDeliveryRuling = (rulings) => (rulings.at(-1)?.result === "delivered" ? rulings.at(-1) : null);
+
+// Return when both sides ruled that the mass before any difference was delivered after all, or else 0.
+function wholeLoadRuledAt({ rulings, findings }) {
+  const ruling = lastDeliveryRuling(rulings);
+  const loaded_g = findings.find(({ kind }) => kind === "mass")?.expected ?? null;
+  return ruling !== null && loaded_g !== null && ruling.goods_g === loaded_g ? ruling.recorded_ms : 0;
 }
 
 function ofMass({ lots, readings, assumed_tare_g }, { tare_g = null }) {
@@ -70,11 +87,15 @@ function ofMass({ lots, readings, assumed_tare_g }, { tare_g = null }) {
 }
 
 // Yield the adverse states that a movement is in or has been in. A discharge also ends a trip that went wrong.
-function* ofStates(state, { phase, flags, steps }) {
+function* ofStates(state, { phase, flags, steps, rulings }) {
   const flagged = JOURNEY.includes(phase) ? flags.map((flag) => (Object.hasOwn(FLAGS, flag) ? FLAGS[flag] : flag)) : [];
   const present = [state, ...flagged.filter(Boolean)];
-  for (const each of [...present, ...steps.filter((step) => !step.void).map((step) => step.state)]) {
-    const resolved = TOPICS.movement.curable.includes(each) && !present.includes(each);
+  const past = steps.filter((step) => !step.void);
+  // A ruling that the goods were delivered overturns the states that only rulings had caused.
+  const standing = past.filter(({ event }) => event !== "rule" || lastDeliveryRuling(rulings) === null);
+  for (const each of [...present, ...past.map((step) => step.state)]) {
+    const hasEnded = TOPICS.movement.curable.includes(each) || standing.every((step) => step.state !== each);
+    const resolved = hasEnded && !present.includes(each);
     yield* classified("movement", each, "", { resolved }).filter(isAdverse);
   }
 }
@@ -94,7 +115,11 @@ export function ofDeclaration(value) {
   return [
     ...classified("declaration", record[STATUS], ucr),
     ...classified("recognition", record[RECOGNITION][0], ucr),
-    ...imports.flatMap(([number, state]) => classified("import", state, number)),
+    ...imports.flatMap(([number, state], at) => {
+      const { curable } = TOPICS.import;
+      const resolved = curable.includes(state) && imports.slice(at + 1).some(([, later]) => !curable.includes(later));
+      return classified("import", state, number, { resolved });
+    }),
     ...ofNotes(notes, ucr),
   ];
 }

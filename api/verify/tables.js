@@ -1159,6 +1159,28 @@ export const TOPICS = {
     },
     "curable": []
   },
+  "reason": {
+    "words": "reason",
+    "values": {
+      "goods_differ": "critical",
+      "seal_damaged": "major",
+      "health": "major",
+      "quantity_differs": "notice",
+      "document_missing": "notice",
+      "legal_order": "notice",
+      "checked": null,
+      "inspection": null,
+      "natural_change": null,
+      "data_error": null,
+      "equipment_fault": null,
+      "vehicle_fault": null,
+      "outage": null,
+      "quota": null,
+      "trader_request": null,
+      "other": null
+    },
+    "curable": []
+  },
   "inspection": {
     "words": "remark.inspection",
     "values": {
@@ -1214,15 +1236,17 @@ export const TOPICS = {
   "import": {
     "words": "import.state",
     "values": {
-      "under_control": "notice",
+      "cancelled": "minor",
+      "under_control": "pending",
       "released_on_guarantee": "notice",
-      "cancelled": "notice",
       "none": null,
       "declared": null,
       "released": null,
       "cleared": null
     },
-    "curable": []
+    "curable": [
+      "cancelled"
+    ]
   },
   "document": {
     "words": "document.state",

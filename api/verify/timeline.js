@@ -36,6 +36,7 @@ export function readMovement(value) {
     ...named(MOVEMENT_PROGRESS, progress),
     ...{ mrn, carrier, exit_post, entry_post, seals, incidents, extension },
     declarations: declarationsOf(plan, extension),
+    isAbroad: custody[0] === destination,
     handed_over_ms: authority === destination ? since_ms : null,
     timeline: readTimeline(value),
   };
@@ -231,5 +232,5 @@ export function withWarnings(timeline, summary) {
   const byRule = timeline.findings.filter(({ answered_by }) => answered_by === BY_RULE).length;
   let says = byRule ? said("says.by_rule", { says: summary, count: byRule }) : summary;
   if (open) says = said("says.findings", { says, count: open });
-  return timeline.breaches.length ? said("says.breach", { says }) : says;
+  return timeline.flags.includes("breach") ? said("says.breach", { says }) : says;
 }

@@ -1376,6 +1376,8 @@ export const WORDS = {
   "remark.declaration": ["Declaration", "Декларация", "Декларация", "报关单"],
   "remark.recognition": ["The other country's decision on declaration", "Решение другой стороны по декларации", "Екінші тараптың декларация бойынша шешімі", "对方对报关单的决定"],
   "remark.import": ["Import declaration", "Импортная декларация", "Импорттық декларация", "进口报关单"],
+  "remark.reason": ["Reason that customs gave", "Причина, указанная таможней", "Кеден көрсеткен себеп", "海关所述原因"],
+  "answer.closed": ["Customs have closed the trip at its destination.", "Таможня завершила перевозку в месте назначения.", "Кеден тасымалдауды межелі жерде аяқтады.", "海关已在目的地办结此次运输。"],
   "remark.mass": ["Mass", "Масса", "Масса", "重量"],
   "remark.mass.not_weighed": ["no scale has weighed the goods", "товары не взвешивались", "тауарлар өлшенбеген", "货物未经称重"],
   "remark.mass.assumed_tare": ["the scales showed more than the goods, and as no tare was stated, the rest is taken to be the container", "весы показали больше массы товаров; тара не указана, поэтому остаток принят за массу контейнера", "таразы тауар массасынан артық көрсетті; тара көрсетілмегендіктен, қалғаны контейнер массасы деп алынды", "称重结果高于货物重量；因未申报皮重，差额按集装箱自重计"],

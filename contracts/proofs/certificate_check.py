@@ -29,7 +29,7 @@ from decimal import Decimal
 
 from comity.contracts.escort._account import account_of
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
-from comity.contracts.escort.timeline import BY_RULE
+from comity.contracts.escort.timeline import BREACH, BY_RULE
 from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.contracts.proofs._recorded_history import RecordedHistory
 from comity.contracts.proofs.certificate import Abridgement, Certificate, belongs_in_certificate, parse_certificate
@@ -187,7 +187,7 @@ class CertificateReport:
                 said += f"; findings closed by rule: {by_rule}"
             if story.timeline.open_findings():
                 said += f"; open findings: {len(story.timeline.open_findings())}"
-            if story.timeline.breaches:
+            if BREACH in story.timeline.flags:
                 said = f"BREACH recorded: {said}"
         if self.abridgement is not None:
             said = f"ABRIDGED, {self._omitted_count} statements omitted: {said}"

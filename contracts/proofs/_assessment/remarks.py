@@ -12,7 +12,7 @@ from typing import Any
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort._account import account_of
 from comity.contracts.escort.record import Movement
-from comity.contracts.escort.timeline import BREACH, JOURNEY, MISREAD, Timeline
+from comity.contracts.escort.timeline import BREACH, JOURNEY, MISREAD, Ruling, Timeline
 from comity.contracts.kernel.notes import MAX_NOTES_KEPT, Note
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents import record as documents
@@ -64,8 +64,10 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
     for breach in timeline.breaches:
         # A later ruling that the goods never crossed keeps the entry, and clears the flag.
         yield from classified("breach", breach.kind, breach.subject, resolved=BREACH not in timeline.flags)
+    restored_ms = _whole_load_ruled_ms(timeline)
     for each in timeline.findings:
-        is_cured = bool(each.verdict) and each.kind in TOPICS["finding"].curable
+        is_overturned = each.kind == "mass" and each.recorded_ms <= restored_ms
+        is_cured = bool(each.verdict) and (each.kind in TOPICS["finding"].curable or is_overturned)
         yield from classified(
             "finding",
             each.kind,
@@ -84,7 +86,22 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
     for amendment in timeline.amendments:
         for name, _, _ in amendment.changes:
             yield from classified("amendment", name)
+    reasons = [each.reason_code for each in timeline.amendments]
+    reasons += [code for ruling in timeline.rulings for _, _, _, code, _ in ruling.signatures]
+    for code in filter(None, reasons):
+        yield from classified("reason", code)
     yield from _of_notes(timeline.notes)
+
+
+def _last_delivery_ruling(timeline: Timeline) -> Ruling | None:
+    return timeline.rulings[-1] if timeline.rulings and timeline.rulings[-1].result == "delivered" else None
+
+
+def _whole_load_ruled_ms(timeline: Timeline) -> int:
+    """Return when both sides ruled that the mass before any difference was delivered after all, or else 0."""
+    ruling = _last_delivery_ruling(timeline)
+    loaded_g = next((each.expected for each in timeline.findings if each.kind == "mass"), None)
+    return ruling.recorded_ms if ruling is not None and loaded_g is not None and ruling.goods_g == loaded_g else 0
 
 
 def _of_mass(record: Movement, timeline: Timeline) -> list[Remark]:
@@ -100,8 +117,11 @@ def _of_states(state: str, timeline: Timeline) -> Iterator[Remark]:
     """Yield the adverse states that a movement is in or has been in. A discharge also ends a trip that went wrong."""
     flags = timeline.flags if timeline.phase in JOURNEY else ()
     present = [state, *filter(None, (FLAGS.get(flag, flag) for flag in flags))]
-    for each in (*present, *(step.state for step in timeline.steps if not step.void)):
-        is_over = each in TOPICS["movement"].curable and each not in present
+    past = [step for step in timeline.steps if not step.void]
+    # A ruling that the goods were delivered overturns the states that only rulings had caused.
+    standing = {step.state for step in past if step.event != "rule" or _last_delivery_ruling(timeline) is None}
+    for each in (*present, *(step.state for step in past)):
+        is_over = (each in TOPICS["movement"].curable or each not in standing) and each not in present
         yield from (remark for remark in classified("movement", each, resolved=is_over) if remark.severity.is_adverse)
 
 
@@ -117,9 +137,16 @@ def of_declaration(record: Declaration) -> list[Remark]:
     return [
         *classified("declaration", record.status, record.ucr),
         *classified("recognition", record.recognition.state, record.ucr),
-        *(remark for each in record.imports for remark in classified("import", each.state, each.number)),
+        *_of_imports(record),
         *_of_notes(record.notes, record.ucr),
     ]
+
+
+def _of_imports(record: Declaration) -> Iterator[Remark]:
+    curable = TOPICS["import"].curable
+    for at, each in enumerate(record.imports):
+        is_replaced = each.state in curable and any(later.state not in curable for later in record.imports[at + 1 :])
+        yield from classified("import", each.state, each.number, resolved=is_replaced)
 
 
 def of_documents(record: Movement, states: States) -> Iterator[Remark]:

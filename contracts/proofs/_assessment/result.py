@@ -100,7 +100,11 @@ class Place:
 
 @dataclass(frozen=True, slots=True)
 class Overview:
-    """What a person first asks about a crossing. `crossed_ms` is None if the goods were never handed over."""
+    """What a person first asks about a crossing.
+
+    `crossed_ms` is None if the goods were never handed over. `is_closed` says that customs discharged the movement in
+    the country of destination.
+    """
 
     mrn: str
     vehicle: str
@@ -109,6 +113,7 @@ class Overview:
     exit_post: Place
     entry_post: Place
     crossed_ms: int | None
+    is_closed: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -83,6 +83,17 @@ TOPICS: Mapping[str, Topic] = {
             ),
         ),
     ),
+    # An officer's reason for an amendment or a ruling can be the only trace of what was found.
+    "reason": Topic(
+        "reason",
+        _values(
+            (CRITICAL, "goods_differ"),
+            (MAJOR, "seal_damaged health"),
+            (NOTICE, "quantity_differs document_missing legal_order"),
+            (ORDINARY, "checked inspection natural_change data_error equipment_fault vehicle_fault outage quota"),
+            (ORDINARY, "trader_request other"),
+        ),
+    ),
     "inspection": Topic(
         "remark.inspection", _values((CRITICAL, "differs"), (NOTICE, "inconclusive"), (ORDINARY, "conforms"))
     ),
@@ -100,12 +111,16 @@ TOPICS: Mapping[str, Topic] = {
         "recognition.state",
         _values((MAJOR, "refused suspended withdrawn"), (PENDING, "none"), (ORDINARY, "recognised")),
     ),
-    # The importer's own procedure follows the crossing, and does not change it.
+    # A cancelled import declaration may be a refusal of the goods, so it stands until another follows it.
     "import": Topic(
         "import.state",
         _values(
-            (NOTICE, "under_control released_on_guarantee cancelled"), (ORDINARY, "none declared released cleared")
+            (MINOR, "cancelled"),
+            (PENDING, "under_control"),
+            (NOTICE, "released_on_guarantee"),
+            (ORDINARY, "none declared released cleared"),
         ),
+        curable=("cancelled",),
     ),
     "document": Topic(
         "document.state",

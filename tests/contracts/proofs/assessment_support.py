@@ -11,7 +11,20 @@ from comity.contracts.proofs.certificate import Abridgement, make_certificate, p
 from comity.ledger.errors import Misuse
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import AGRO, CN, CN_SYSTEM, DAY, FAR, GATE, KZ, KZ_SYSTEM, WHY, T, bolt
+from tests.contracts.escort.v4.post_support import (
+    AGRO,
+    CN,
+    CN_SYSTEM,
+    DAY,
+    FAR,
+    GATE,
+    KZ,
+    KZ_SYSTEM,
+    WHY,
+    T,
+    bolt,
+    grams,
+)
 from tests.contracts.timelines_support import ChainedPost
 
 SEED = 1
@@ -46,6 +59,11 @@ class Crossing:
         (seal,) = self.post.movement(self.mrn).seals_in_force()
         self.do("incident", who, {"code": code, "seal": seal})
         self.do("resume", KZ, {"seals": [bolt(f"{seal}A")]})
+
+    def declare_import(self):
+        number = c.make_cn_number(900_000 + self.post.height)
+        self.do("declaration.declare_import", CN_SYSTEM, {"number": number})
+        return number
 
     def inspect(self, result):
         inspection = {"method": "scan", "result": result}
@@ -165,6 +183,31 @@ def delivered(x):
     x.post.deliver(x.mrn, x.tonnes)
 
 
+def ruled_lost_in_error(x):
+    x.post.rule(x.mrn, "lost")
+    x.post.rule(x.mrn, "delivered", goods_g=grams(x.tonnes - 15))
+
+
+def loss_overturned(x):
+    x.post.deliver(x.mrn, x.tonnes)
+    for tonnes in (x.tonnes - 22, x.tonnes - 15):
+        x.post.rule(x.mrn, "delivered", goods_g=grams(tonnes))
+    x.do("discharge", CN, WHY)
+
+
+@troubled
+def loss_ruled(x):
+    x.post.deliver(x.mrn, x.tonnes)
+    x.post.rule(x.mrn, "delivered", goods_g=grams(x.tonnes - 22))
+    x.do("discharge", CN, WHY)
+
+
+@troubled
+def seal_found_cut(x):
+    x.do("amend", CN, {"seals": [bolt(f"CN{x.mrn[8:16]}")], "reason_code": "seal_damaged"})
+    x.post.deliver(x.mrn, x.tonnes)
+
+
 def not_unloaded_yet(x):
     x.do("arrive", FAR)
     x.awaited.append("the unloading")
@@ -196,9 +239,22 @@ def recognition_resumed(x):
 
 
 def imported_on_guarantee(x):
-    number = c.make_cn_number(900_000 + int(x.ucr[-6:]))
-    x.do("declaration.declare_import", CN_SYSTEM, {"number": number})
-    x.do("declaration.release_import", CN_SYSTEM, {"number": number, "guarantee": True})
+    x.do("declaration.release_import", CN_SYSTEM, {"number": x.declare_import(), "guarantee": True})
+
+
+def import_declared_again(x):
+    x.do("declaration.cancel_import", CN_SYSTEM, {"number": x.declare_import(), "reason": "wrong code"})
+    x.declare_import()
+
+
+def import_under_control(x):
+    x.do("declaration.control_import", CN_SYSTEM, {"number": x.declare_import()})
+    x.awaited.append("the import control")
+
+
+@troubled
+def import_refused(x):
+    x.do("declaration.cancel_import", CN_SYSTEM, {"number": x.declare_import(), "reason": "pests"})
 
 
 def sample_taken(x):
@@ -241,10 +297,21 @@ STAGES = (
         (handed_over, scale_misread, crossed_on_paper, mistaken_for_another_truck),
         (still_on_the_road, turned_back, loss_unanswered, crossed_uncontrolled),
     ),
-    ((delivered,), (not_unloaded_yet, theft_confirmed, scan_differs)),
     (
-        (nothing, recognition_resumed, imported_on_guarantee, sample_clean),
-        (sample_taken, sample_bad, recognition_suspended, recognition_withdrawn, permit_withdrawn),
+        (delivered, ruled_lost_in_error, loss_overturned),
+        (not_unloaded_yet, theft_confirmed, scan_differs, loss_ruled, seal_found_cut),
+    ),
+    (
+        (nothing, recognition_resumed, imported_on_guarantee, import_declared_again, sample_clean),
+        (
+            sample_taken,
+            import_under_control,
+            import_refused,
+            sample_bad,
+            recognition_suspended,
+            recognition_withdrawn,
+            permit_withdrawn,
+        ),
     ),
 )
 
@@ -262,7 +329,7 @@ def _play(post, steps):
     x.permit = post.issue("quota", f"Q-{x.ucr}", holders=[AGRO], mass_g=30 * T)
     post.do("document.recognise", CN, x.permit)
     post.do("document.present", AGRO, x.permit, {"ucr": x.ucr})
-    x.mrn = post.trip(x.ucr, "started", limit_to_border_s=DAY, limit_to_destination_s=DAY)
+    x.mrn = post.trip(x.ucr, "started", limit_to_border_s=2 * DAY, limit_to_destination_s=2 * DAY)
     for step in steps:
         if not x.has_stopped:
             x.script.append(step.__name__)

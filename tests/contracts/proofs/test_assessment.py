@@ -68,7 +68,8 @@ def test_the_lead_names_the_truck_its_goods_its_way_and_the_signers():
     (overview,) = assessment.crossings
     assert (overview.vehicle, overview.goods[0].mass_g) == (f"fleet/T-{x.mrn}", 30 * T)
     assert overview.crossed_ms == x.post.movement(x.mrn).custody.since_ms
-    truck, goods, way, signers = lead(assessment)
+    truck, goods, way, closed, signers = lead(assessment)
+    assert closed == "Customs have closed the trip at its destination."
     assert f"fleet/T-{x.mrn}" in truck
     assert goods.endswith("30,000\u00a0kg, goods (HS 843351).")
     assert way.startswith("Crossed from Bakhty (KZ) to Baketu (CN) on ")
@@ -86,6 +87,18 @@ def test_a_mass_that_no_scale_showed_says_where_it_comes_from():
 def test_a_part_load_names_the_declared_mass():
     assessment = verified(certificates()["not weighed"]).assessment
     assert "30,000\u00a0kg of 900,000\u00a0kg declared" in lead(assessment)[1]
+
+
+def test_goods_far_beyond_their_declaration_are_adverse_although_the_record_has_no_breach():
+    found = verified(certificates()["excess"])
+    assert found.facts["breaches"] == []
+    worst = found.assessment.remarks[0]
+    assert (found.assessment.in_order, worst.value, worst.expected, worst.seen) == ("no", "excess", 15 * T, 25 * T)
+
+
+def test_the_lead_has_the_vehicle_that_crossed_and_only_the_goods_that_are_left():
+    assert verified(certificates()["other tractor"]).assessment.crossings[0].vehicle == "KZ/125ABC18"
+    assert verified(certificates()["destroyed"]).assessment.crossings[0].goods[0].mass_g == 25 * T
 
 
 def test_a_truck_that_has_not_crossed_says_so():

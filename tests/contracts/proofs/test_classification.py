@@ -77,6 +77,7 @@ VALUES = {
     "goods": lambda: set(_account.STATUSES),
     "ruling": lambda: choices("escort", "rule", "result"),
     "amendment": amended_particulars,
+    "reason": lambda: choices("escort", "amend", "reason_code") | choices("escort", "rule", "reason_code"),
     "inspection": lambda: choices("document", "issue", "inspection", "result"),
     "control": lambda: choices("escort", "control", "result"),
     "note": lambda: choices("escort", "note", "result"),

@@ -24,6 +24,7 @@ from tests.contracts.escort.v4.post_support import (
     bolt,
     box,
     grams,
+    intact,
 )
 from tests.contracts.timelines_support import ChainedPost
 
@@ -64,6 +65,23 @@ def _seals_amended(post, first, **terms):
     return mrn
 
 
+def _ruled_beyond_a_declaration(post):
+    first, second = post.declare(15), post.declare(15)
+    mrn = post.trip([first, second], "arrived")
+    read = {"seals": intact(*post.movement(mrn).seals_in_force()), "as_declared": True}
+    post.do("unload", CN, mrn, {**read, "declarations": [first], "new_seals": [bolt("CN7")]})
+    post.do("arrive", FAR, mrn)
+    post.do("unload", CN, mrn, {"seals": intact("CN7"), "as_declared": True})
+    post.rule(mrn, "delivered", shares=[{"ucr": first, "mass_g": 25 * T}, {"ucr": second, "mass_g": 5 * T}])
+    return mrn
+
+
+def _taken_on(post):
+    mrn = post.trip(post.declare(), "handed_over", vehicle="KZ/125ABC18")
+    post.do("amend", CN, mrn, {"vehicle": "CN/A12345", **WHY})
+    return mrn
+
+
 def shared_truck(post):
     """Two declarants share a truck, each with a quota. Return its MRN, and their documents."""
     documents, ucrs = {}, []
@@ -99,6 +117,7 @@ def certificates():
     movements["assumed tare"] = post.trip(post.declare(), "started", mass=33, tare=0, containers=[box(3)])
     estimated = {"not_weighed": "the lane has no scale", "mass_g": None, "estimate_g": 30 * T}
     movements["not weighed"] = post.trip(post.declare(900), "started", load=estimated)
+    movements["excess"], movements["other tractor"] = _ruled_beyond_a_declaration(post), _taken_on(post)
     movements["shared"], documents = shared_truck(post)
     with tempfile.TemporaryDirectory() as folder:
         post.book.export(archive := Path(folder) / "archive")
