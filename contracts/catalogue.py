@@ -19,11 +19,10 @@ from comity.contracts.declaration.v2.contract import DECLARATION_2
 from comity.contracts.declaration.v3.contract import DECLARATION_3
 from comity.contracts.document._v2 import DOCUMENT_2
 from comity.contracts.document.v1.contract import DOCUMENT
-from comity.contracts.escort._v5 import queries as movements
-from comity.contracts.escort._v5.contract import ESCORT_5
+from comity.contracts.escort._rules import queries as movements
+from comity.contracts.escort._rules.definition import ESCORT_4, ESCORT_5
 from comity.contracts.escort.v1_2.contract import ESCORT, ESCORT_2
 from comity.contracts.escort.v3.contract import ESCORT_3
-from comity.contracts.escort.v4.contract import ESCORT_4
 from comity.contracts.governance._v5 import GOVERNANCE_5
 from comity.contracts.governance.v1_3.contract import GOVERNANCE, GOVERNANCE_2, GOVERNANCE_3
 from comity.contracts.governance.v4.contract import GOVERNANCE_4

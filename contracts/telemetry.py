@@ -20,7 +20,7 @@ from dataclasses import asdict, dataclass
 from itertools import pairwise
 from typing import NamedTuple, cast
 
-from comity.contracts.escort.v1_2.payloads import MAX_BATCH_FIXES, MAX_SPEED_MM_S, MAX_TIME_MS
+from comity.contracts.escort._base.fields import MAX_BATCH_FIXES, MAX_SPEED_MM_S, MAX_TIME_MS
 from comity.contracts.kernel.identifiers import MAX_LATITUDE_UDEG, MAX_LONGITUDE_UDEG
 from comity.ledger.cbor import decode, encode
 from comity.ledger.errors import Malformed, Misuse, Untrue

@@ -37,8 +37,8 @@ SUBJECTS: dict[str, str] = {
     " contracts.declaration.goods_list contracts.declaration.list_summary",
     "private fields": "contracts.declaration.commitments contracts.proofs.disclosure",
     "movements of one declaration": "contracts.declaration.consignment:MAX_UNDER_WAY",
-    "movement": "contracts.escort.v1_2.payloads contracts.escort.v3.payloads contracts.escort.v3.exception_guards"
-    " contracts.escort.v4.* contracts.escort._v5.* contracts.escort.timeline",
+    "movement": "contracts.escort._base.fields contracts.escort.v3.exception_guards contracts.escort._rules.*"
+    " contracts.escort.timeline",
     "notes on a record": "contracts.kernel.notes",
     "official document": "contracts.document.* contracts.official_documents.*"
     " api.gateway.routes._files.official_documents",
@@ -112,7 +112,7 @@ INTERNAL = """
     api.gateway.files._storage.threads api.gateway.files.legal_holds contracts._corridors.plausibility
     api.gateway.reference_check api.gateway.routes._log.events api.gateway.routes._log.log
     api.gateway.routes._network.governance api.gateway.upstream.* api.runtime.* contracts.escort.record_extension
-    contracts.escort.v1_2.effects contracts.escort.v1_2.late_reports contracts.proofs.file_verifier
+    contracts.escort._base.positions contracts.escort._base.records contracts.proofs.file_verifier
     contracts.proofs._assessment.certificate
     contracts.queries.audit_figures ledger.algorithms ledger.algorithms.eddsa ledger.algorithms.es256
     ledger.algorithms.mldsa44 ledger.archive.* ledger.audit.* ledger.chain.* ledger.evidence.builder ledger.merkle

@@ -52,7 +52,7 @@ from comity.api.client.exchange import (
     UntrueStatement,
 )
 from comity.api.client.outbox import Outbox
-from comity.contracts.escort.v1_2.payloads import MAX_BATCH_FIXES
+from comity.contracts.escort._base.fields import MAX_BATCH_FIXES
 from comity.contracts.payloads import validate_signable, validate_subject
 from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry
 from comity.ledger.algorithms import PrivateKey

@@ -10,13 +10,13 @@ import asyncio
 from typing import Any
 
 from comity.api.gateway.upstream.pool import ValidatorPool
+from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.declaration.record import ACCEPTED, LODGED, REGISTERED, UNDER_CONTROL
-from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.queries.lists import ALL, DECLARATIONS, MOVEMENTS, OPEN, phase_of
 
 COUNT_LIMIT = 1_000
 CACHE_TTL_S = 2.0
-UNDER_WAY = tuple(state for state in ESCORT_3.machines[0].states if phase_of(state) == OPEN)
+UNDER_WAY = tuple(state for state in CONTRACTS["escort", 3].machines[0].states if phase_of(state) == OPEN)
 _WAITING = (LODGED, REGISTERED, ACCEPTED, UNDER_CONTROL)
 
 

@@ -1,10 +1,11 @@
 """Keeps programs working that were written against an earlier release. All aliases and adapters are here.
 
-- `_renames` lists the modules, names and arguments of releases 0.2.0 and 0.3.0 that have since moved or been renamed.
+- `_renames` lists the modules, names and arguments of releases 0.2.0 to 0.4.0 that have since moved or been renamed.
 - `_imported_names` lists what released modules imported and import no longer. It is generated.
 - `_layout_0_1` maps the top-level packages of release 0.1.0 (`api`, `ledger`, ...) to the modules of 0.2.0.
 - `_calls_0_1` translates calls whose arguments have changed, and `_removed` keeps what Comity itself does not use.
 - `_calls_0_2_*` and `_calls_0_3` translate calls of those releases in the same way. They are always registered.
+- `_escort_4` stands in for the released module of `escort` 4, whose rules are now part of one rule set.
 - `_finder` is the import hook that applies them, so that no other module has to mention an old name.
 
 An old name gives the same object as the new one: `isinstance` and `except` work across both.

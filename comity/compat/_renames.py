@@ -1,4 +1,4 @@
-"""Modules and names of releases 0.2.0 and 0.3.0 that have moved or been renamed. Module names omit `comity.`."""
+"""Modules and names of releases 0.2.0 to 0.4.0 that have moved or been renamed. Module names omit `comity.`."""
 
 from typing import Final
 
@@ -242,6 +242,9 @@ MODULES: Final[dict[str, str]] = {
     "contracts.escort.payloads_3": "contracts.escort.v3.payloads",
     "contracts.escort.sides": "contracts.escort.v1_2.sides",
     "contracts.escort.sides_3": "contracts.escort.v3.sides",
+    "contracts.escort.v4": "contracts.escort._rules",
+    "contracts.escort.v4.contract": "compat._escort_4",
+    "contracts.escort.v4.payloads": "contracts.escort._rules.payloads",
     "contracts.governance.contract": "contracts.governance.v1_3.contract",
     "contracts.governance.further_cosigners": "contracts.governance.extra_cosigners",
     "contracts.governed": "contracts.queries.governed_settings",
@@ -855,6 +858,13 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "api.formats.wco.schemas": {
         "Schemas": "SchemaValidator",
     },
+    "compat._escort_4": {
+        "Draft": "MovementDraft",
+        "OUTCOMES": "contracts.escort._rules.invariants:OUTCOMES",
+        "PHASES": "contracts.escort._rules.definition:PHASES",
+        "commit": "contracts.escort._rules.commit:commit",
+        "violations": "contracts.escort._rules.invariants:violations",
+    },
     "compat._finder": {
         "OldNames": "CompatFinder",
     },
@@ -942,12 +952,25 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "MAX_LISTED_DANGERS": "contracts.declaration.content_schemas:MAX_LISTED_DANGERS",
         "MAX_LISTED_ITEMS": "contracts.declaration.content_schemas:MAX_LISTED_ITEMS",
     },
+    "contracts.escort._rules.payloads": {
+        "REASONED": "compat._escort_4:REASONED",
+        "SCHEMAS": "compat._escort_4:SCHEMAS",
+    },
     "contracts.escort.changeover": {
         "course_of": "timeline_of",
     },
     "contracts.escort.timeline": {
         "Course": "Timeline",
         "decode_course": "decode_timeline",
+    },
+    "contracts.escort.v1_2.effects": {
+        "position": "contracts.escort._base.positions:record_fixes",
+    },
+    "contracts.escort.v1_2.payloads": {
+        "MAX_BATCH_FIXES": "contracts.escort._base.fields:MAX_BATCH_FIXES",
+        "MAX_SPEED_MM_S": "contracts.escort._base.fields:MAX_SPEED_MM_S",
+        "MAX_TIME_MS": "contracts.escort._base.fields:MAX_TIME_MS",
+        "TIME": "contracts.escort._base.fields:TIME",
     },
     "contracts.proofs.certificate": {
         "COURSE_START": "TIMELINE_START",
@@ -1018,18 +1041,35 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "standings_changed": "reservation_changes",
     },
     "contracts.escort.v1_2.guards": {
+        "corridor_is_narrow_enough": "contracts.escort._base.guards:corridor_is_narrow_enough",
+        "mrn_is_of_departure_country": "contracts.escort._base.guards:mrn_is_of_departure_country",
         "vehicle_from_now": "resuming_vehicle",
     },
     "contracts.escort.v1_2.late_reports": {
+        "UNDER_WAY": "contracts.escort._base.positions:UNDER_WAY",
         "ending": "with_journey_end",
+        "its_truck_now_or_before": "contracts.escort._base.sides:its_truck_now_or_before",
         "part_over_ms": "truck_part_ended_ms",
+        "position": "contracts.escort._base.positions:record_fixes_and_delay",
+        "report_is_not_too_late": "contracts.escort._base.positions:report_is_not_too_late",
+        "report_is_of_its_journey": "contracts.escort._base.positions:report_is_of_its_journey",
+        "truck_part_ended_ms": "contracts.escort._base.positions:truck_part_ended_ms",
     },
     "contracts.escort.v1_2.sides": {
+        "CUSTOMS_WITH_CUSTODY": "contracts.escort._base.sides:CUSTOMS_WITH_CUSTODY",
+        "DEPARTURE": "contracts.escort._base.sides:DEPARTURE",
+        "DEPARTURE_TERMINAL": "contracts.escort._base.sides:DEPARTURE_TERMINAL",
+        "DESTINATION": "contracts.escort._base.sides:DESTINATION",
+        "DESTINATION_TERMINAL": "contracts.escort._base.sides:DESTINATION_TERMINAL",
         "OFFICER_WHERE_IT_STANDS": "OFFICER_WITH_CUSTODY",
+        "OFFICER_WITH_CUSTODY": "contracts.escort._base.sides:OFFICER_WITH_CUSTODY",
+        "departure": "contracts.escort._base.sides:departure",
+        "destination": "contracts.escort._base.sides:destination",
     },
     "contracts.escort.v3.effects": {
         "FAR_UDEG": "POST_RADIUS_UDEG",
         "KEEP": "KEEP_DEADLINE",
+        "POST_RADIUS_UDEG": "contracts.escort._base.positions:POST_RADIUS_UDEG",
         "decided": "apply_decision",
         "gate_of": "gate_change",
         "handed_over": "hand_over",
@@ -1037,9 +1077,11 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "knowing": "amend_extension",
         "lapsed": "apply_expiry",
         "later_position": "newest_position",
+        "position": "contracts.escort._base.positions:record_position",
         "put_on": "apply_seals",
     },
     "contracts.escort.v3.exception_effects": {
+        "control": "contracts.escort._base.records:record_control",
         "put_on_any": "applies_seals",
     },
     "contracts.escort.v3.exception_guards": {
@@ -1051,6 +1093,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "new_mass_is_within_what_is_declared": "new_mass_is_within_declared_mass",
         "nobody_has_decided_for_long": "movement_is_abandoned",
         "nothing_has_followed": "decision_can_be_undone",
+        "only_an_officer_ends_movement": "contracts.escort._base.guards:only_an_officer_ends_movement",
         "opened_by_the_change": "seals_voided_by_vehicle_change",
         "own_mass_is_of_this_vehicle": "tare_is_of_current_vehicle",
         "since_held": "incidents_since_stop",
@@ -1065,7 +1108,9 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "contracts.escort.v3.guards": {
         "MAX_REMEMBERED_PLACES": "PLACE_CACHE_SIZE",
+        "PLACE_CACHE_SIZE": "contracts.escort._base.guards:PLACE_CACHE_SIZE",
         "a_later_loading_says_why": "late_loading_gives_reason",
+        "border_is_not_yet_reported": "contracts.escort._base.guards:border_is_not_yet_reported",
         "declarations_still_carry_it": "declarations_are_still_valid",
         "declarations_take_another_movement": "declarations_allow_another_movement",
         "exceeds": "exceeds_declared_mass",
@@ -1080,8 +1125,12 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "nothing_is_left": "declarations_are_exhausted",
         "only_what_is_empty_starts_as_it_is": "vehicle_is_empty",
         "own_mass_is_known": "tare_is_known",
+        "partner_is_known": "contracts.escort._base.guards:partner_is_known",
+        "plan_has_goods_or_is_empty": "contracts.escort._base.guards:plan_has_goods_or_is_empty",
+        "reports_for_truck": "contracts.escort._base.guards:reports_for_truck",
         "says_how_it_is_closed": "has_seals_or_reason",
         "speaks_for_truck": "reports_for_truck",
+        "stand_in_gives_reason": "contracts.escort._base.guards:stand_in_gives_reason",
         "what_goes_over_is_recognised_and_declared": "handover_is_recognised_and_declared",
         "what_is_loaded_is_still_left": "loaded_goods_are_still_available",
         "what_was_open_is_sealed": "open_seals_are_replaced_for_handover",
@@ -1090,8 +1139,16 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "contracts.escort.v3.sides": {
         "AT_THE_LINE": "BORDER_STATES",
         "LETTING_GO_ON": "RESUMING",
+        "LOADING": "contracts.escort._base.sides:LOADING",
+        "OBSERVERS": "contracts.escort._base.sides:OBSERVERS",
+        "OFFICER_OF_EITHER": "contracts.escort._base.sides:OFFICER_OF_EITHER",
+        "REACHING": "contracts.escort._base.sides:REACHING",
+        "RECEIVING": "contracts.escort._base.sides:RECEIVING",
+        "TAKING_BACK": "contracts.escort._base.sides:TAKING_BACK",
+        "TRUCKS": "contracts.escort._base.sides:TRUCKS",
         "WHO_SEES": "OBSERVERS",
         "terminal_is_of_its_way": "terminal_is_on_route",
+        "terminal_is_on_route": "contracts.escort._base.guards:terminal_is_on_route",
     },
     "contracts.execute": {
         "MAX_REMEMBERED_RULES": "RULES_CACHE_SIZE",
@@ -2087,7 +2144,7 @@ MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
             "more": "extension",
         },
     },
-    "contracts.escort.v4._draft": {
+    "compat._escort_4": {
         "MovementDraft": {
             "course": "timeline",
             "more": "extension",
@@ -2164,7 +2221,7 @@ KEYWORDS: Final[dict[str, dict[str, dict[str, str]]]] = {
     "contracts.escort._timeline_views": {
         "timeline_view": {"course": "timeline"},
     },
-    "contracts.escort.v3.effects": {
+    "contracts.escort._base.records": {
         "new_record": {"course": "timeline"},
     },
     "contracts.queries.dwell": {

@@ -17,7 +17,7 @@ from comity.contracts.document._recall import sides_to_tell
 from comity.contracts.document.v1 import effects, guards
 from comity.contracts.document.v1 import payloads as v1
 from comity.contracts.document.v1.contract import DOCUMENT
-from comity.contracts.escort._v5.inspections import report_inspection
+from comity.contracts.escort._rules.inspections import report_inspection
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import load_movement
 from comity.contracts.escort.timeline import NO_SUPPLEMENT, Supplement

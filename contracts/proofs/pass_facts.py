@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from comity.contracts.declaration.record import RECOGNISED, declaration_key, decode_declaration
-from comity.contracts.escort._v5.queries import crossing_obstacles, is_in_force
+from comity.contracts.escort._rules.queries import crossing_obstacles, is_in_force
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, Plan, decode_movement, movement_key
 from comity.contracts.escort.timeline import BREACH, FINDING_KINDS

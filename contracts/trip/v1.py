@@ -7,9 +7,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from comity.contracts.escort._base.fields import TIME
+from comity.contracts.escort._rules.payloads import schemas
+from comity.contracts.escort._rules.versions import VERSION_4
 from comity.contracts.escort.trip_request import DECLINED, LAPSED, PLANNED, REQUESTED, WITHDRAWN, Trip
-from comity.contracts.escort.v1_2.payloads import TIME
-from comity.contracts.escort.v4.payloads import SCHEMAS as ESCORT_SCHEMAS
 from comity.contracts.kernel.deadlines import ceil_s
 from comity.contracts.kernel.identifiers import parse_ucr
 from comity.contracts.kernel.listing import Listing, Summary, Task
@@ -37,7 +38,7 @@ _OF_A_PLAN = (
     *("declarations", "empty", "truck", "manned", "trailer", "containers"),
     *("receiver", "exit_post", "entry_post", "priority"),
 )
-_PLAN_FIELDS = {each.name: each for each in ESCORT_SCHEMAS["plan"].fields}
+_PLAN_FIELDS = {each.name: each for each in schemas(VERSION_4)["plan"].fields}
 SCHEMAS = {
     "request": Schema(
         (

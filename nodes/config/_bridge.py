@@ -20,7 +20,7 @@ from comity.api.bridge._fleet.fleet import SEALS, MessageSource, TruckConfig
 from comity.api.bridge._fleet.truck import FleetRules
 from comity.api.bridge.config import _MAX_BATCH_S, FleetConfig, LedgerConfig
 from comity.api.bridge.report import Unreadable
-from comity.contracts.escort.v1_2.payloads import MAX_CORRIDOR_M
+from comity.contracts.escort._base.fields import MAX_CORRIDOR_M
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id, parse_seal
 from comity.contracts.queries.route_deviation import positions_of
 from comity.ledger.errors import Misuse

@@ -9,6 +9,7 @@ from typing import Any
 from comity.api.certificates.translations import EVENTS
 from comity.contracts._corridors.in_force import pilot_corridor
 from comity.contracts.catalogue import CONTRACTS
+from comity.contracts.escort._rules.quantities import _MEASURED
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.record import BROKEN, OPENED, progress_names
 from comity.contracts.escort.record_extension import MovementExtension
@@ -29,7 +30,6 @@ from comity.contracts.escort.timeline import (
     Timeline,
 )
 from comity.contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
-from comity.contracts.escort.v4._quantities import _MEASURED
 from comity.contracts.kernel.notes import MAX_NOTES_KEPT, Note
 from comity.contracts.kernel.parameters import PARAMETERS
 from comity.contracts.official_documents.record import OfficialDocument

@@ -13,7 +13,6 @@ RELEASED = Path(__file__).parent / "released"
 # Names from private modules, which have no aliases of their own: where each is now.
 SUCCESSORS = {
     "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",
-    "Draft": "contracts.escort.v4._draft:MovementDraft",
     "LineAdapter": "nodes.ordering._link_adapter:LinkAdapter",
     "LineAdmission": "nodes.intake._backlog:LinkAdmission",
     "LodgedDeclaration": "api.formats._already_lodged:Candidate",

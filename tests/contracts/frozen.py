@@ -18,8 +18,8 @@ from typing import Any
 from comity import contracts
 from comity.contracts.catalogue import CONTRACTS, MANDATORY_CONTRACTS
 from comity.contracts.declaration import field_forms, quantities
+from comity.contracts.escort._rules import quantities as movement_quantities
 from comity.contracts.escort.timeline import FINDING_KINDS_4
-from comity.contracts.escort.v4 import _quantities
 from comity.contracts.kernel import _released_tables, canonical, container_types, identifiers
 from comity.contracts.kernel.machine import Contract, Machine, refusals
 from comity.contracts.kernel.parameters import BINDABLE_ROLES, GENESIS_PARAMETERS, PARAMETERS, IntegerParameter
@@ -172,7 +172,7 @@ def table_lines() -> list[str]:
         "genesis_parameters": GENESIS_PARAMETERS,
         "bindable_roles": BINDABLE_ROLES,
         "mass_units": quantities._MILLIGRAMS,
-        "measured_units": sorted(_quantities._MEASURED),
+        "measured_units": sorted(movement_quantities._MEASURED),
         "container_tares": container_types._USUAL_G,
         "dry_container_tares": (container_types._DRY_G, container_types._DRY_HIGH_G, container_types._DRY_45_FEET_G),
         "sealable_fields": field_forms.SEALABLE_FIELDS,

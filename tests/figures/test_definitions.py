@@ -376,7 +376,7 @@ async def test_a_declaration_shows_what_was_written_off_and_not_the_forecast():
 @pytest.mark.parametrize("escort", [4, 5])
 async def test_write_offs_include_the_movements_that_the_declaration_has_forgotten(escort, monkeypatch):
     monkeypatch.setattr("comity.contracts.declaration.consignment.MAX_GONE_KEPT", 1)
-    monkeypatch.setattr("comity.contracts.escort._v5.settlement.MAX_MOVEMENTS_FOLLOWED", 1)
+    monkeypatch.setattr("comity.contracts.escort._rules.settlement.MAX_MOVEMENTS_FOLLOWED", 1)
     monkeypatch.setattr("comity.api.gateway.routes._files.official_documents.RECORDS_PER_QUERY", 2)
     p = ChainedBorder(escort, phytosanitary="10")
     p.certificate(100)

@@ -11,7 +11,7 @@ import pytest
 
 from comity.api._messages import catalogue
 from comity.contracts._notices import AUTHORITY_KEYS, NOTICED_KINDS
-from comity.contracts.escort.v4.payloads import RESULTS
+from comity.contracts.escort._rules.payloads import RESULTS
 from comity.contracts.queries.dwell import INTERVALS
 from comity.ledger.audit._attention import Category
 from comity.ledger.audit.report import AuditCheck

@@ -21,7 +21,7 @@ from typing import Any, Final
 
 from comity.api.bridge._fleet.truck import PendingStatement, TruckState
 from comity.api.bridge.report import Report
-from comity.contracts.escort.v1_2.payloads import MAX_BATCH_FIXES
+from comity.contracts.escort._base.fields import MAX_BATCH_FIXES
 from comity.contracts.telemetry import Fix
 from comity.ledger import cbor
 

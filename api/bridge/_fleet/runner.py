@@ -22,8 +22,8 @@ from comity.api.client.exchange import ClientError
 from comity.api.client.http import AsyncClient
 from comity.api.client.onboard import ROUND_ENDING_ERRORS, OnboardDevice
 from comity.api.runtime._backoff import Backoff
+from comity.contracts.escort._base.positions import UNDER_WAY
 from comity.contracts.escort.record import SENT_BACK
-from comity.contracts.escort.v1_2.late_reports import UNDER_WAY
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.keys.token import KeyUnavailable
 

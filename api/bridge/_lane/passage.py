@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 from typing import Any, Final
 
 from comity.contracts.escort import record as escort
+from comity.contracts.escort._base.fields import MAX_TARE_G
 from comity.contracts.escort.timeline import MISREAD
-from comity.contracts.escort.v3.payloads import MAX_TARE_G
 
 INTACT: Final = "intact"
 # The events that a gate may sign, each with the states in which the movement expects it.

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+from comity.contracts.escort._base.positions import UNDER_WAY
 from comity.contracts.escort.record import SENT_BACK, Movement
 from comity.contracts.escort.reservations import NOT_STARTED
-from comity.contracts.escort.v1_2.late_reports import UNDER_WAY
 from comity.contracts.kernel.machine import ESEAL, TERMINAL, TRUCK
 
 RECORDS_PER_QUERY = 200

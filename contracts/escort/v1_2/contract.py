@@ -29,6 +29,16 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from comity.contracts.escort._base import sides as by
+from comity.contracts.escort._base.contract import escort_contract
+from comity.contracts.escort._base.guards import corridor_is_narrow_enough, mrn_is_of_departure_country
+from comity.contracts.escort._base.positions import (
+    UNDER_WAY,
+    record_fixes,
+    record_fixes_and_delay,
+    report_is_not_too_late,
+    report_is_of_its_journey,
+)
 from comity.contracts.escort.incidents import INCIDENTS_2
 from comity.contracts.escort.listing import LISTING
 from comity.contracts.escort.record import (
@@ -51,18 +61,12 @@ from comity.contracts.escort.record import (
     STARTED,
     UNLOADED,
     Movement,
-    decode_movement,
-    load_movement,
-    movement_key,
-    movement_parties,
 )
 from comity.contracts.escort.v1_2 import effects as do
 from comity.contracts.escort.v1_2 import guards as guard
 from comity.contracts.escort.v1_2 import late_reports as reports
-from comity.contracts.escort.v1_2 import sides as by
+from comity.contracts.escort.v1_2 import sides as by_2
 from comity.contracts.escort.v1_2.payloads import SCHEMAS
-from comity.contracts.escort.views import movement_view
-from comity.contracts.kernel.identifiers import parse_mrn
 from comity.contracts.kernel.machine import (
     ABSENT,
     DEADLINE,
@@ -73,10 +77,7 @@ from comity.contracts.kernel.machine import (
     Contract,
     DeadlineContext,
     DeadlineRule,
-    Deadlines,
     Machine,
-    RecordType,
-    Subject,
     Transition,
     Transitions,
 )
@@ -125,12 +126,12 @@ _NEW_SEALS_FIT = (
 
 
 def _position(state: str) -> Transition:
-    return Transition(by.ITS_TRUCK, do.position, (state,))
+    return Transition(by_2.ITS_TRUCK, record_fixes, (state,))
 
 
 def _incident(state: str) -> Transition:
-    guards = (by.reporter_may_know, guard.incident_names_its_seal)
-    return Transition(by.REPORTERS, do.incident, (state, HELD, ABORTED), guards)
+    guards = (by_2.reporter_may_know, guard.incident_names_its_seal)
+    return Transition(by_2.REPORTERS, do.incident, (state, HELD, ABORTED), guards)
 
 
 TRANSITIONS: Transitions = {
@@ -141,14 +142,14 @@ TRANSITIONS: Transitions = {
         (
             guard.declarations_are_known,
             guard.declarations_are_of_one_pair,
-            guard.mrn_is_of_departure_country,
+            mrn_is_of_departure_country,
             guard.declarations_are_released,
             guard.declarations_are_recognised,
             guard.truck_is_known,
             guard.carrier_is_of_departure,
             guard.receiver_is_of_destination,
             guard.posts_are_allowed,
-            guard.corridor_is_narrow_enough,
+            corridor_is_narrow_enough,
             guard.legs_are_short_enough,
             guard.containers_are_declared,
             guard.containers_are_free,
@@ -259,10 +260,8 @@ _ENDING = ("turn_back", "resolve", "arrive", "incident", "abort", "resolve_overd
 
 
 def _report(state: str) -> Transition:
-    who = (AllowedSender(TRUCK, reports.its_truck_now_or_before),)
-    return Transition(
-        who, reports.position, (state,), (reports.report_is_of_its_journey, reports.report_is_not_too_late)
-    )
+    who = (AllowedSender(TRUCK, by.its_truck_now_or_before),)
+    return Transition(who, record_fixes_and_delay, (state,), (report_is_of_its_journey, report_is_not_too_late))
 
 
 def _unload_2(row: Transition) -> Transition:
@@ -275,7 +274,7 @@ TRANSITIONS_2: Transitions = {
         key: replace(row, effect=reports.with_journey_end(row.effect)) if key[1] in _ENDING else row
         for key, row in TRANSITIONS.items()
     },
-    **{(state, "position"): _report(state) for state in (*reports.UNDER_WAY, *LATE)},
+    **{(state, "position"): _report(state) for state in (*UNDER_WAY, *LATE)},
     (HELD, "resume"): replace(TRANSITIONS[(HELD, "resume")], effect=reports.resume),
     (ARRIVED, "unload"): _unload_2(TRANSITIONS[(ARRIVED, "unload")]),
 }
@@ -339,35 +338,10 @@ _STATES = {
 
 def _escort(version: int, transitions: Transitions) -> Contract:
     """Build one version of the contract. The versions differ only in their transitions."""
-    return Contract(
-        name="escort",
-        version=version,
-        title="The unmanned escort of goods and its handover at the border",
-        subject=Subject(parse_mrn, "MRN"),
-        listing=LISTING,
-        record=RecordType(Movement, movement_key, decode_movement, load_movement, movement_view, movement_parties),
-        machines=(
-            Machine(
-                "movement",
-                transitions,
-                _state,
-                Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED,
-                _STATES,
-                ends=(REFUSED, DISCHARGED),
-            ),
-        ),
-        schemas=SCHEMAS,
-        deadlines=Deadlines("movement", lambda movement: movement.deadline_s, DEADLINES),
-        unknown=Outcome.MOVEMENT_UNKNOWN,
-        exists=Outcome.MOVEMENT_ALREADY_PLANNED,
-        outcomes=range(300, 400),
-        sources=(
-            "Convention on a common transit procedure (1987), Appendix I",
-            "TIR Convention (1975), articles 10 and 11",
-            "Revised Kyoto Convention, Specific Annex E, chapter 1",
-        ),
-        codes=INCIDENTS_2,
-    )
+    not_allowed = Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
+    machine = Machine("movement", transitions, _state, not_allowed, _STATES, ends=(REFUSED, DISCHARGED))
+    title = "The unmanned escort of goods and its handover at the border"
+    return escort_contract(version, machine, SCHEMAS, DEADLINES, listing=LISTING, codes=INCIDENTS_2, title=title)
 
 
 ESCORT = _escort(1, TRANSITIONS)

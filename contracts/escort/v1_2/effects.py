@@ -10,6 +10,8 @@ from dataclasses import replace
 from typing import Any, cast
 
 from comity.contracts.declaration.record import declaration_key, load_declaration
+from comity.contracts.escort._base.positions import newest_fix
+from comity.contracts.escort._base.records import MAX_INCIDENTS_KEPT
 from comity.contracts.escort.incidents import ABORTED as CONSEQUENCE_ABORTED
 from comity.contracts.escort.incidents import HELD as CONSEQUENCE_HELD
 from comity.contracts.escort.incidents import INCIDENTS_2
@@ -51,9 +53,6 @@ from comity.contracts.escort.v1_2 import guards as guard
 from comity.contracts.kernel.deadlines import cancel_deadline, ceil_s, set_deadline
 from comity.contracts.kernel.machine import Context, ContractBug
 from comity.contracts.kernel.working_set import WorkingSet
-
-MAX_INCIDENTS_KEPT = 16
-
 
 # Helpers shared by the effects.
 
@@ -147,20 +146,6 @@ def _reading(ctx: Context) -> Reading:
     )
 
 
-def _newest_position(ctx: Context) -> tuple[int, int, int, int] | None:
-    """Return the newest position fix by the device's clock, since fixes can arrive late and out of order.
-
-    A fix dated in the future is ignored: otherwise every later genuine fix would appear older.
-    """
-    known: tuple[int, int, int, int] | None = ctx.record.position
-    fix = ctx.payload.get("fix")
-    if fix is None or (known is not None and fix["at_ms"] < known[0]):
-        return known
-    if fix["at_ms"] > ctx.time_ms + ctx.parameters.iat_skew_soft_s * 1000:
-        return known
-    return (fix["at_ms"], fix["latitude_udeg"], fix["longitude_udeg"], fix.get("speed_mm_s", 0))
-
-
 # Effects.
 
 
@@ -216,23 +201,13 @@ def refuse_start(ctx: Context) -> Movement:
     return _enter_state(ctx, REFUSED, reason=ctx.payload["reason"])
 
 
-def position(ctx: Context) -> Movement:
-    record: Movement = ctx.record
-    batch = ctx.payload.get("batch")
-    return record.amended(
-        position=_newest_position(ctx),
-        position_count=record.position_count + (1 if batch is None else batch["fixes"]),
-        batch_count=record.batch_count + (batch is not None),
-    )
-
-
 def reach_border(ctx: Context) -> Movement:
     """Record that the truck or the gate reported the border. The second report, in either order, changes the state."""
     record: Movement = ctx.record
     by_truck = record.truck == ctx.issuer.id
     changes = {
         "truck_at_border_ms" if by_truck else "gate_at_border_ms": ctx.time_ms,
-        "position": _newest_position(ctx),
+        "position": newest_fix(ctx),
     }
     other = record.gate_at_border_ms if by_truck else record.truck_at_border_ms
     if other is None:
@@ -285,7 +260,7 @@ def turn_back(ctx: Context) -> Movement:
 
 
 def arrive(ctx: Context) -> Movement:
-    return _enter_state(ctx, ARRIVED, position=_newest_position(ctx), deadline_s=_deadline(ctx, None))
+    return _enter_state(ctx, ARRIVED, position=newest_fix(ctx), deadline_s=_deadline(ctx, None))
 
 
 def unload(ctx: Context) -> Movement:
@@ -320,7 +295,7 @@ def incident(ctx: Context) -> Movement:
     changes: dict[str, Any] = {
         "incidents": (*record.incidents, report)[-MAX_INCIDENTS_KEPT:],
         "incident_count": record.incident_count + 1,
-        "position": _newest_position(ctx),
+        "position": newest_fix(ctx),
     }
     if rule.breaks_seal:
         changes["seals"] = tuple(replace(s, state=BROKEN) if s.id == sealed else s for s in record.seals)

@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Any, cast
 
 from comity.contracts.declaration.record import RELEASED, Declaration, load_declaration
+from comity.contracts.escort._base.fields import MAX_SEALS
 from comity.contracts.escort.incidents import INCIDENTS_2
 from comity.contracts.escort.record import BROKEN, HANDED_OVER, INTACT, Movement, container_key
-from comity.contracts.escort.v1_2.payloads import MAX_SEALS
 from comity.contracts.kernel.identifiers import parse_place
 from comity.contracts.kernel.machine import CARRIER, DECLARANT, ESEAL, TRUCK, Context, refuses
 from comity.contracts.kernel.outcome import Outcome
@@ -39,12 +39,6 @@ def declarations_are_of_one_pair(ctx: Context) -> Outcome | None:
     if any(declaration.partner != declarations[0].partner for declaration in declarations):
         return Outcome.DECLARATION_PARTNER_DIFFERS
     return None
-
-
-@refuses(Outcome.MRN_COUNTRY_DIFFERS)
-def mrn_is_of_departure_country(ctx: Context) -> Outcome | None:
-    """The country code in the MRN is that of the planning authority."""
-    return None if ctx.statement.sub[2:4] == ctx.issuer.country else Outcome.MRN_COUNTRY_DIFFERS
 
 
 @refuses(Outcome.DECLARATION_NOT_RELEASED)
@@ -100,12 +94,6 @@ def posts_are_allowed(ctx: Context) -> Outcome | None:
         if place.code not in ctx.parameters.posts or place.country != country:
             return Outcome.POST_NOT_ALLOWED
     return None
-
-
-@refuses(Outcome.CORRIDOR_TOO_WIDE)
-def corridor_is_narrow_enough(ctx: Context) -> Outcome | None:
-    """The corridor is no wider than the authorities allow."""
-    return Outcome.CORRIDOR_TOO_WIDE if ctx.payload["corridor_m"] > ctx.parameters.corridor_m else None
 
 
 @refuses(Outcome.LEG_LIMIT_TOO_LONG)

@@ -21,77 +21,24 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from comity.contracts.escort._base.positions import MAX_FORMER_TRUCKS
 from comity.contracts.escort.record import (
     ABORTED,
     ARRIVED,
-    AT_BORDER,
-    DISPUTED,
-    HANDED_OVER,
-    HELD,
-    OFFERED,
-    OVERDUE,
     RECOVERY,
     RETURNED,
-    SENT_BACK,
-    STARTED,
     Movement,
 )
 from comity.contracts.escort.v1_2 import effects as do
 from comity.contracts.escort.v1_2 import guards as guard
-from comity.contracts.escort.v1_2.sides import its_truck
 from comity.contracts.kernel.machine import Context, refuses
 from comity.contracts.kernel.outcome import Outcome
 
-# States in which the journey is in progress and the truck reports its position.
-UNDER_WAY = (STARTED, AT_BORDER, OFFERED, DISPUTED, HELD, HANDED_OVER, OVERDUE)
 # States that end the journey, whatever happens to the movement afterwards.
 _ENDS = (ARRIVED, RETURNED, ABORTED, RECOVERY)
-MAX_FORMER_TRUCKS = 16  # the latest are kept
-
-
-# The reporting truck and its part of the journey.
-
-
-def its_truck_now_or_before(ctx: Context) -> bool:
-    """The movement's current truck, or a truck that carried its goods earlier."""
-    return its_truck(ctx) or any(truck == ctx.issuer.id for truck, _ in ctx.record.former_trucks)
-
-
-def truck_part_ended_ms(record: Movement, truck: str) -> int | None:
-    """Return the block time at which a truck's part of the journey ended, or None if it is still in progress."""
-    if record.truck == truck:
-        if record.state in UNDER_WAY or record.state == SENT_BACK:
-            return None
-        return record.since_ms if record.journey_ended_ms is None else record.journey_ended_ms
-    return max(until_ms for former, until_ms in record.former_trucks if former == truck)
-
-
-def _newest_ms(ctx: Context) -> int:
-    """Return the latest time that a report covers, by the device's clock."""
-    fix = ctx.payload.get("fix")
-    return int(ctx.payload["batch"]["until_ms"] if fix is None else fix["at_ms"])
 
 
 # Guards.
-
-
-@refuses(Outcome.REPORT_AFTER_JOURNEY)
-def report_is_of_its_journey(ctx: Context) -> Outcome | None:
-    """A late report is about a time in the truck's own part of the journey, with a tolerance of `iat_skew_soft_s`."""
-    ended_ms = truck_part_ended_ms(ctx.record, ctx.issuer.id)
-    if ended_ms is None:
-        return None
-    beyond = _newest_ms(ctx) > ended_ms + ctx.parameters.iat_skew_soft_s * 1000
-    return Outcome.REPORT_AFTER_JOURNEY if beyond else None
-
-
-@refuses(Outcome.REPORT_TOO_LATE)
-def report_is_not_too_late(ctx: Context) -> Outcome | None:
-    """The truck's part of the journey ended at most `late_report_s` ago."""
-    ended_ms = truck_part_ended_ms(ctx.record, ctx.issuer.id)
-    if ended_ms is None:
-        return None
-    return Outcome.REPORT_TOO_LATE if ctx.time_ms > ended_ms + ctx.parameters.late_report_s * 1000 else None
 
 
 @refuses(Outcome.MASS_OUT_OF_TOLERANCE)
@@ -113,13 +60,6 @@ def weighed_since_handover_g(record: Movement) -> int | None:
 
 
 # Effects.
-
-
-def position(ctx: Context) -> Movement:
-    """Record a position as in version 1, and count it as late if the truck's part of the journey has ended."""
-    moved = do.position(ctx)
-    late = truck_part_ended_ms(ctx.record, ctx.issuer.id) is not None
-    return moved.amended(late_reports=moved.late_reports + 1) if late else moved
 
 
 def with_journey_end(effect: Callable[[Context], Movement]) -> Callable[[Context], Movement]:

@@ -10,15 +10,26 @@ from types import MappingProxyType
 
 from comity.contracts.declaration.content_schemas import CONTAINER, MASS
 from comity.contracts.declaration.v1.payloads import PARTICIPANT
+from comity.contracts.escort._base.fields import (
+    BATCH,
+    FIX,
+    MAX_CONTAINERS,
+    MAX_CORRIDOR_M,
+    MAX_DECLARATIONS,
+    MAX_FINDINGS,
+    MAX_LEG_LIMIT_S,
+    MAX_ROUTE_PLACES,
+    MAX_SEALS,
+    NEW_SEAL,
+    PLACE,
+    READING,
+    SEAL,
+    VEHICLE,
+)
 from comity.contracts.escort.incidents import INCIDENTS_2
 from comity.contracts.kernel.identifiers import (
-    MAX_LATITUDE_UDEG,
-    MAX_LONGITUDE_UDEG,
-    parse_place,
-    parse_seal,
     parse_ucr,
 )
-from comity.contracts.kernel.identifiers import parse_vehicle as _parse_vehicle
 from comity.contracts.kernel.schema import (
     Field,
     Schema,
@@ -31,48 +42,6 @@ from comity.contracts.kernel.schema import (
     sha256,
     text,
 )
-
-MAX_DECLARATIONS = 20
-MAX_CONTAINERS = 10
-MAX_SEALS = 32  # in total on one movement, including replaced seals
-MAX_ROUTE_PLACES = 50
-MAX_FINDINGS = 20
-MAX_CORRIDOR_M = 100_000
-MAX_LEG_LIMIT_S = 30 * 86_400
-MAX_SPEED_MM_S = 100_000
-MAX_BATCH_FIXES = 100_000
-MAX_TIME_MS = 253_402_300_799_999
-
-SEAL = identifier(parse_seal, "seal")
-PLACE = identifier(parse_place, "place")
-VEHICLE = identifier(_parse_vehicle, "vehicle")
-TIME = integer(0, MAX_TIME_MS)
-
-FIX = Schema(
-    (
-        Field("at_ms", TIME, meaning="the device's clock"),
-        Field("latitude_udeg", integer(-MAX_LATITUDE_UDEG, MAX_LATITUDE_UDEG)),
-        Field("longitude_udeg", integer(-MAX_LONGITUDE_UDEG, MAX_LONGITUDE_UDEG)),
-        Field("speed_mm_s", integer(0, MAX_SPEED_MM_S), False),
-    )
-)
-BATCH = Schema(
-    (
-        Field("sha256", sha256(), meaning="hash of the telemetry, which is stored off the ledger"),
-        Field("fixes", integer(1, MAX_BATCH_FIXES)),
-        Field("from_ms", TIME),
-        Field("until_ms", TIME),
-    )
-)
-NEW_SEAL = Schema(
-    (
-        Field("id", SEAL),
-        Field("class", choice("I", "S", "H"), meaning="ISO 17712: indicative, security, high security"),
-        Field("container", CONTAINER, False, "the sealed container; omit for the vehicle's own load compartment"),
-        Field("device", PARTICIPANT, False, "participant id of an electronic seal"),
-    )
-)
-READING = Schema((Field("id", SEAL), Field("state", choice("intact", "broken", "missing"))))
 
 _REASON = Field("reason", text())
 _NOTE = Field("note", text(), False)

@@ -2,32 +2,13 @@
 
 from __future__ import annotations
 
+from comity.contracts.escort._base.sides import custody, either, its_seal, its_truck
 from comity.contracts.escort.incidents import ABORTED, INCIDENTS_2
-from comity.contracts.escort.record import AT_BORDER, INTACT, OFFERED
-from comity.contracts.kernel.machine import ESEAL, OFFICER, SYSTEM, TERMINAL, TRUCK, AllowedSender, Context, refuses
+from comity.contracts.escort.record import AT_BORDER, OFFERED
+from comity.contracts.kernel.machine import ESEAL, OFFICER, TERMINAL, TRUCK, AllowedSender, Context, refuses
 from comity.contracts.kernel.outcome import Outcome
 
 # Sides.
-
-
-def departure(ctx: Context) -> bool:
-    """The authority where the movement departs. For a new movement: the authority that plans it."""
-    return ctx.record is None or ctx.record.plan.departure == ctx.issuer.authority
-
-
-def destination(ctx: Context) -> bool:
-    """The authority at the movement's destination."""
-    return bool(ctx.record.plan.destination == ctx.issuer.authority)
-
-
-def either(ctx: Context) -> bool:
-    """Either authority of the movement."""
-    return ctx.issuer.authority in (ctx.record.plan.departure, ctx.record.plan.destination)
-
-
-def custody(ctx: Context) -> bool:
-    """The authority that has custody."""
-    return bool(ctx.record.custody.authority == ctx.issuer.authority)
 
 
 def near(ctx: Context) -> bool:
@@ -35,23 +16,7 @@ def near(ctx: Context) -> bool:
     return either(ctx) if ctx.record.state in (AT_BORDER, OFFERED) else custody(ctx)
 
 
-def its_truck(ctx: Context) -> bool:
-    """The movement's current truck."""
-    return bool(ctx.record.truck == ctx.issuer.id)
-
-
-def its_seal(ctx: Context) -> bool:
-    """The device of a seal in force on the movement."""
-    return any(seal.device == ctx.issuer.id and seal.state == INTACT for seal in ctx.record.seals)
-
-
-DEPARTURE = (AllowedSender(OFFICER, departure), AllowedSender(SYSTEM, departure))
-DEPARTURE_TERMINAL = (AllowedSender(TERMINAL, departure),)
-DESTINATION = (AllowedSender(OFFICER, destination), AllowedSender(SYSTEM, destination))
-DESTINATION_TERMINAL = (AllowedSender(TERMINAL, destination),)
 ITS_TRUCK = (AllowedSender(TRUCK, its_truck),)
-OFFICER_WITH_CUSTODY = (AllowedSender(OFFICER, custody),)
-CUSTOMS_WITH_CUSTODY = (AllowedSender(OFFICER, custody), AllowedSender(SYSTEM, custody))
 REPORTERS = (
     AllowedSender(TRUCK, its_truck),
     AllowedSender(ESEAL, its_seal),

@@ -27,7 +27,20 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from comity.contracts.escort.incidents import INCIDENTS_3
+from comity.contracts.escort._base import sides as by
+from comity.contracts.escort._base.contract import escort_contract
+from comity.contracts.escort._base.guards import (
+    border_is_not_yet_reported,
+    corridor_is_narrow_enough,
+    mrn_is_of_departure_country,
+    only_an_officer_ends_movement,
+    partner_is_known,
+    plan_has_goods_or_is_empty,
+    stand_in_gives_reason,
+    terminal_is_on_route,
+)
+from comity.contracts.escort._base.positions import record_position, report_is_not_too_late, report_is_of_its_journey
+from comity.contracts.escort._base.records import record_control
 from comity.contracts.escort.record import (
     ABORTED,
     ARRIVED,
@@ -50,8 +63,6 @@ from comity.contracts.escort.record import (
     UNLOADED,
 )
 from comity.contracts.escort.v1_2 import guards as guard
-from comity.contracts.escort.v1_2 import late_reports as reports
-from comity.contracts.escort.v1_2 import sides as by
 from comity.contracts.escort.v1_2.contract import ESCORT_2
 from comity.contracts.escort.v3 import effects as do
 from comity.contracts.escort.v3 import exception_effects as later
@@ -63,12 +74,9 @@ from comity.contracts.kernel.machine import (
     ABSENT,
     TERMINAL,
     AllowedSender,
-    Contract,
     DeadlineRule,
-    Deadlines,
     Effect,
     Guard,
-    Machine,
     Transition,
     Transitions,
 )
@@ -104,18 +112,18 @@ _PLANNING = {
         do.plan,
         (PLANNED,),
         (
-            guard_3.plan_has_goods_or_is_empty,
+            plan_has_goods_or_is_empty,
             guard.declarations_are_known,
             guard_3.declarations_are_of_one_pair,
-            guard_3.partner_is_known,
-            guard.mrn_is_of_departure_country,
+            partner_is_known,
+            mrn_is_of_departure_country,
             guard.declarations_are_released,
             guard.declarations_are_recognised,
             guard_3.truck_is_known,
             guard_3.carrier_is_of_either_side,
             guard_3.receiver_is_of_destination,
             guard_3.posts_are_allowed,
-            guard.corridor_is_narrow_enough,
+            corridor_is_narrow_enough,
             guard_3.legs_are_short_enough,
             guard_3.containers_are_declared,
             guard_3.containers_are_free,
@@ -123,7 +131,7 @@ _PLANNING = {
     ),
     **{
         (state, "load"): Transition(
-            by_3.LOADING,
+            by.LOADING,
             do.load,
             (LOADED if state == PLANNED else state,),
             (
@@ -164,16 +172,16 @@ _PLANNING = {
 _TO_THE_BORDER = {
     **{
         (state, "reach_border"): Transition(
-            by_3.REACHING,
+            by.REACHING,
             do.reach_border,
             (state, AT_BORDER) if state in (STARTED, OVERDUE) else (state,),
-            (guard_3.stand_in_gives_reason, guard_3.the_border_is_ahead, guard_3.border_is_not_yet_reported),
+            (stand_in_gives_reason, guard_3.the_border_is_ahead, border_is_not_yet_reported),
         )
         # The border can also be reported while the movement is held, or after an officer stood in for the truck.
         for state in (STARTED, OVERDUE, HELD, AT_BORDER, OFFERED, DISPUTED, HANDED_OVER)
     },
     (AT_BORDER, "offer"): Transition(
-        by_3.LOADING,
+        by.LOADING,
         do.offer,
         (OFFERED,),
         (
@@ -184,7 +192,7 @@ _TO_THE_BORDER = {
         ),
     ),
     (OFFERED, "accept"): Transition(
-        by_3.RECEIVING,
+        by.RECEIVING,
         do.accept,
         (HANDED_OVER, DISCHARGED),
         (
@@ -196,7 +204,7 @@ _TO_THE_BORDER = {
         ),
     ),
     (OFFERED, "accept_with_differences"): Transition(
-        by_3.RECEIVING,
+        by.RECEIVING,
         do.accept_with_differences,
         (DISPUTED,),
         (guard_3.goods_have_mass_or_reason, guard_3.there_is_a_difference),
@@ -206,7 +214,7 @@ _TO_THE_BORDER = {
     ),
     (AT_BORDER, "turn_back"): Transition((by.DEPARTURE[0],), do.turn_back, (RETURNED,)),
     (DISPUTED, "resolve"): Transition(
-        by_3.OFFICER_OF_EITHER,
+        by.OFFICER_OF_EITHER,
         later.resolve,
         (DISPUTED, HANDED_OVER, DISCHARGED, RETURNED),
         (
@@ -221,7 +229,7 @@ _AT_THE_DESTINATION = {
     **_rows(
         (HANDED_OVER, OVERDUE),
         "arrive",
-        by_3.RECEIVING,
+        by.RECEIVING,
         later.arrive,
         (ARRIVED, DISCHARGED),
         guard_3.movement_was_handed_over,
@@ -270,7 +278,7 @@ _AT_THE_DESTINATION = {
         guard_later.new_truck_is_known,
         *_NEW_SEALS_FIT,
     ),
-    (SENT_BACK, "take_back"): Transition(by_3.TAKING_BACK, later.take_back, (RETURNED,), (guard.every_seal_is_read,)),
+    (SENT_BACK, "take_back"): Transition(by.TAKING_BACK, later.take_back, (RETURNED,), (guard.every_seal_is_read,)),
 }
 
 _STOPPED_AND_LATE = {
@@ -309,7 +317,7 @@ _STOPPED_AND_LATE = {
         by.CUSTOMS_WITH_CUSTODY,
         later.resolve_overdue,
         (STARTED, HANDED_OVER, ABORTED, RECOVERY),
-        (guard_later.decision_follows_the_stop, guard_later.only_an_officer_ends_movement, guard.new_limit_is_given),
+        (guard_later.decision_follows_the_stop, only_an_officer_ends_movement, guard.new_limit_is_given),
     ),
     **{
         (state, "reroute"): Transition(
@@ -332,14 +340,14 @@ _REPORTS = {
     **_rows(
         (*_UNDER_WAY, *_AWAITING_DISCHARGE, DISCHARGED),
         "position",
-        by_3.TRUCKS,
-        do.position,
+        by.TRUCKS,
+        record_position,
         (),
-        reports.report_is_of_its_journey,
-        reports.report_is_not_too_late,
+        report_is_of_its_journey,
+        report_is_not_too_late,
     ),
-    **_rows((LOADED, SEALED, *_UNDER_WAY, UNLOADED), "control", by_3.CONTROLLING, later.control, ()),
-    **_rows((*_BEFORE_START, *_UNDER_WAY, *_AWAITING_DISCHARGE, DISCHARGED), "seen", by_3.OBSERVERS, later.seen, ()),
+    **_rows((LOADED, SEALED, *_UNDER_WAY, UNLOADED), "control", by_3.CONTROLLING, record_control, ()),
+    **_rows((*_BEFORE_START, *_UNDER_WAY, *_AWAITING_DISCHARGE, DISCHARGED), "seen", by.OBSERVERS, later.seen, ()),
 }
 
 
@@ -350,7 +358,7 @@ _ALLOWED_AT_ANY_POST = ("incident", "control", "seen")
 def _restrict_to_route(event: str, row: Transition) -> Transition:
     """Restrict a transition that terminals may use to terminals on the movement's route. Officers are not affected."""
     restricted = event not in _ALLOWED_AT_ANY_POST and any(who.role == TERMINAL for who in row.who)
-    return replace(row, guards=(by_3.terminal_is_on_route, *row.guards)) if restricted else row
+    return replace(row, guards=(terminal_is_on_route, *row.guards)) if restricted else row
 
 
 _ROWS = {**_PLANNING, **_TO_THE_BORDER, **_AT_THE_DESTINATION, **_STOPPED_AND_LATE, **_REPORTS}
@@ -378,7 +386,7 @@ TRANSITIONS_3: Transitions = {
     },
     **{
         (state, "give_up"): Transition(
-            by_3.OFFICER_OF_EITHER,
+            by.OFFICER_OF_EITHER,
             later.give_up,
             (REFUSED if state in _BEFORE_START else ABORTED,),
             (guard_later.movement_is_abandoned,),
@@ -389,7 +397,7 @@ TRANSITIONS_3: Transitions = {
     **_rows(
         (UNLOADED, DISCREPANCY, RECOVERY),
         "give_up",
-        by_3.OFFICER_OF_EITHER,
+        by.OFFICER_OF_EITHER,
         later.count_as_over,
         (),
         guard_later.movement_still_counts_as_open,
@@ -413,28 +421,5 @@ STATES_3 = {
     SENT_BACK: "on its way back; the destination side has custody until the departure side has the goods",
 }
 
-ESCORT_3 = Contract(
-    name="escort",
-    version=3,
-    title="The escort of goods and empty vehicles, and their handover at the border",
-    subject=ESCORT_2.subject,
-    record=ESCORT_2.record,
-    machines=(
-        Machine(
-            "movement",
-            TRANSITIONS_3,
-            _MACHINE_2.state_of,
-            _MACHINE_2.not_allowed,
-            STATES_3,
-            ends=(REFUSED, DISCHARGED),
-            corrections=("undo",),
-        ),
-    ),
-    schemas=SCHEMAS,
-    deadlines=Deadlines("movement", lambda movement: movement.deadline_s, DEADLINES_3),
-    unknown=ESCORT_2.unknown,
-    exists=ESCORT_2.exists,
-    outcomes=ESCORT_2.outcomes,
-    sources=ESCORT_2.sources,
-    codes=INCIDENTS_3,
-)
+_MACHINE_3 = replace(_MACHINE_2, transitions=TRANSITIONS_3, states=STATES_3, corrections=("undo",))
+ESCORT_3 = escort_contract(3, _MACHINE_3, SCHEMAS, DEADLINES_3, listing=None)

@@ -7,11 +7,12 @@ declarations.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, cast
 
-from comity.contracts.declaration.record import load_declaration
+from comity.contracts.escort._base.guards import new_seals, reports_for_truck
+from comity.contracts.escort._base.positions import is_implausible_fix, newest_position
+from comity.contracts.escort._base.records import amend_extension, gate_change, new_record
 from comity.contracts.escort.record import (
     ABORTED,
     ARRIVED,
@@ -40,30 +41,18 @@ from comity.contracts.escort.record import (
     movement_key,
     seal_key,
 )
-from comity.contracts.escort.record_extension import EMPTY_EXTENSION, MovementExtension, append_bounded
+from comity.contracts.escort.record_extension import append_bounded
 from comity.contracts.escort.reservations import NOT_STARTED, allocate_mass, remaining_mass_g, update_reservations
-from comity.contracts.escort.timeline import Timeline
-from comity.contracts.escort.v1_2 import late_reports as reports
-from comity.contracts.escort.v3.guards import (
-    declarations_of,
-    destination_of,
-    differences,
-    goods_g,
-    new_seals,
-    place_of,
-    reports_for_truck,
-)
+from comity.contracts.escort.v3.guards import declarations_of, differences, goods_g
 from comity.contracts.kernel.container_types import typical_tare_g
 from comity.contracts.kernel.deadlines import cancel_deadline, ceil_s, set_deadline
-from comity.contracts.kernel.machine import DEADLINE, TERMINAL, Context, DeadlineContext
+from comity.contracts.kernel.machine import DEADLINE, Context, DeadlineContext
 
 KEEP_DEADLINE = -1  # as `limit_s`: leave the active deadline unchanged
 # States that end the truck's journey, whatever happens to the movement afterwards.
 _ENDS = frozenset((ARRIVED, DISCHARGED, RETURNED, ABORTED, RECOVERY))
 # These events are corrected by sending them again, not by an undo.
 _REPEATABLE = frozenset(("escort.load", "escort.seal", "escort.reach_border"))
-# A fix farther than this from a post (about 20 km) is not at the post.
-POST_RADIUS_UDEG = 200_000
 
 
 def apply_decision(ctx: Context, state: str, limit_s: int | None = None, **changes: Any) -> Movement:
@@ -89,21 +78,6 @@ def apply_decision(ctx: Context, state: str, limit_s: int | None = None, **chang
     return after
 
 
-def amend_extension(record: Movement, **changes: Any) -> MovementExtension | None:
-    """Return the record extension with these changes, or None if all its fields then have default values."""
-    known = record.extension.amended(**changes)
-    # All defaults are falsy, so one truthy change makes the comparison unnecessary.
-    return known if any(changes.values()) or known != EMPTY_EXTENSION else None
-
-
-def gate_change(ctx: Context) -> dict[str, Any]:
-    """Return the change that records the signing terminal as a gate. It keeps read access even after an undo."""
-    gates = ctx.record.extension.gates
-    if TERMINAL not in ctx.issuer.roles or ctx.issuer.id in gates:
-        return {}
-    return {"gates": append_bounded(gates, ctx.issuer.id)}
-
-
 def reading(ctx: Context) -> Reading:
     return Reading(
         seals=tuple((entry["id"], entry["state"]) for entry in ctx.payload["seals"]),
@@ -125,41 +99,6 @@ def apply_seals(ctx: Context) -> tuple[Seal, ...]:
     return tuple(seals)
 
 
-def newest_position(ctx: Context) -> tuple[int, int, int, int] | None:
-    """Return the newest position fix by the device's clock. Ignore 0, 0, which receivers send without a signal."""
-    fix = ctx.payload.get("fix")
-    known: tuple[int, int, int, int] | None = ctx.record.position
-    if fix is None or (fix["latitude_udeg"] == 0 and fix["longitude_udeg"] == 0):
-        return known
-    if known is not None and fix["at_ms"] < known[0]:
-        return known
-    if fix["at_ms"] > ctx.time_ms + ctx.parameters.iat_skew_soft_s * 1000:
-        return known
-    return (fix["at_ms"], fix["latitude_udeg"], fix["longitude_udeg"], fix.get("speed_mm_s", 0))
-
-
-def is_implausible_fix(ctx: Context, *, at_post: bool = False) -> bool:
-    """Return whether the statement's fix is implausible: 0, 0, or (with `at_post`) far from the border posts."""
-    fix = ctx.payload.get("fix")
-    if fix is None:
-        return False
-    at = fix["latitude_udeg"], fix["longitude_udeg"]
-    if at == (0, 0):
-        return True
-    if not at_post:
-        return False
-    known = False
-    # The two posts are adjacent, so either position will do if one is unknown.
-    for post in (ctx.record.plan.exit_post, ctx.record.plan.entry_post):
-        place = place_of(post)
-        if place.latitude_udeg is None or place.longitude_udeg is None:
-            continue
-        known = True
-        if max(abs(at[0] - place.latitude_udeg), abs(at[1] - place.longitude_udeg)) <= POST_RADIUS_UDEG:
-            return False
-    return known
-
-
 # Planning, loading, sealing, starting.
 
 
@@ -170,56 +109,7 @@ def plan(ctx: Context) -> Movement:
     return record
 
 
-def new_record(ctx: Context, timeline: Timeline | None = None) -> Movement:
-    """Return the record of a planned movement, without writing anything."""
-    payload, mrn = ctx.payload, ctx.statement.sub
-    declarations = [cast(Any, load_declaration(ctx.working, ucr)) for ucr in payload["declarations"]]
-    planned = Plan(
-        mrn=mrn,
-        departure=ctx.issuer.authority,
-        destination=destination_of(ctx),
-        carrier=payload["carrier"],
-        receiver=payload.get("receiver", payload["carrier"]),
-        declarations=tuple((declaration.ucr, declaration.version) for declaration in declarations),
-        containers=tuple(payload["containers"]),
-        exit_post=payload["exit_post"],
-        entry_post=payload["entry_post"],
-        route=tuple(payload["route"]),
-        corridor_m=payload["corridor_m"],
-        limit_to_border_s=payload["limit_to_border_s"],
-        limit_to_destination_s=payload.get("limit_to_destination_s", 0),
-        planned_ms=ctx.time_ms,
-        planned_statement=ctx.statement.id,
-    )
-    known = None if _PLAN_EXTENSION_FIELDS.isdisjoint(payload) else _particulars_of_plan(payload)
-    return Movement(
-        plan=planned,
-        state=PLANNED,
-        since_ms=ctx.time_ms,
-        since_statement=ctx.statement.id,
-        by=ctx.issuer.id,
-        custody=Custody(planned.departure, planned.carrier, ctx.time_ms, ctx.statement.id),
-        truck=payload.get("truck", ""),
-        vehicle=payload["vehicle"],
-        particulars=known,
-        course=timeline,
-    )
-
-
-_PLAN_EXTENSION_FIELDS = frozenset(("empty", "tare_g", "manned", "priority", "guarantee"))
 _LOAD_EXTENSION_FIELDS = frozenset(("tare_g", "container_types", "not_weighed", "mass_reason"))
-
-
-def _particulars_of_plan(payload: Mapping[str, Any]) -> MovementExtension | None:
-    guarantee = payload.get("guarantee")
-    known = MovementExtension(
-        empty=payload.get("empty", False),
-        manned=payload.get("manned", False),
-        priority=payload.get("priority", ""),
-        guarantee=None if guarantee is None else (guarantee["reference"], guarantee["amount"], guarantee["currency"]),
-        tare_g=payload.get("tare_g"),
-    )
-    return known if known != EMPTY_EXTENSION else None
 
 
 def _shares_of_load(ctx: Context) -> tuple[tuple[str, int], ...]:
@@ -309,16 +199,6 @@ def reroute(ctx: Context) -> Movement:
 
 
 # The road and the border.
-
-
-def position(ctx: Context) -> Movement:
-    """Record a position as in version 2. A fix at 0, 0 is counted, but does not change the position."""
-    fix = ctx.payload.get("fix")
-    if fix is not None and fix["latitude_udeg"] == 0 == fix["longitude_udeg"]:
-        record: Movement = ctx.record
-        known = amend_extension(record, odd_fixes=record.extension.odd_fixes + 1)
-        return record.amended(position_count=record.position_count + 1, particulars=known)
-    return reports.position(ctx)
 
 
 def reach_border(ctx: Context) -> Movement:

@@ -9,6 +9,8 @@ from dataclasses import replace
 from typing import Any, cast
 
 from comity.contracts.declaration.record import CLEARED, RELEASED, Declaration, declaration_key, load_declaration
+from comity.contracts.escort._base.positions import MAX_FORMER_TRUCKS, newest_position
+from comity.contracts.escort._base.records import MAX_INCIDENTS_KEPT, amend_extension, gate_change
 from comity.contracts.escort.incidents import ABORTED as CONSEQUENCE_ABORTED
 from comity.contracts.escort.incidents import HELD as CONSEQUENCE_HELD
 from comity.contracts.escort.incidents import INCIDENTS_3
@@ -44,18 +46,8 @@ from comity.contracts.escort.record import (
 )
 from comity.contracts.escort.record_extension import append_bounded
 from comity.contracts.escort.reservations import NOT_STARTED, allocate_mass, shares_of, update_reservations
-from comity.contracts.escort.v1_2.effects import MAX_INCIDENTS_KEPT
 from comity.contracts.escort.v1_2.guards import other_decision
-from comity.contracts.escort.v1_2.late_reports import MAX_FORMER_TRUCKS
-from comity.contracts.escort.v3.effects import (
-    amend_extension,
-    apply_decision,
-    apply_seals,
-    gate_change,
-    hand_over,
-    newest_position,
-    reading,
-)
+from comity.contracts.escort.v3.effects import apply_decision, apply_seals, hand_over, reading
 from comity.contracts.escort.v3.exception_guards import (
     is_first_weighing,
     is_partial_unloading,
@@ -408,14 +400,6 @@ def reopen_declarations(ctx: Context) -> None:
 
 
 # Reports, which leave the state unchanged.
-
-
-def control(ctx: Context) -> Movement:
-    record, payload = cast(Movement, ctx.record), ctx.payload
-    result = payload.get("result", "not done")
-    entry = (payload["control"], result, ctx.issuer.id, ctx.time_ms, ctx.statement.id)
-    controls, count = append_bounded(record.extension.controls, entry), record.extension.control_count + 1
-    return record.amended(particulars=amend_extension(record, controls=controls, control_count=count))
 
 
 def seen(ctx: Context) -> Movement:

@@ -23,7 +23,7 @@ from comity.contracts.escort.v3.guards import (
     is_container_free,
     tare_is_known,
 )
-from comity.contracts.kernel.machine import ESEAL, OFFICER, TRUCK, Context, refuses
+from comity.contracts.kernel.machine import ESEAL, TRUCK, Context, refuses
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.registry.record import load_participant
 
@@ -181,13 +181,6 @@ def started_movement_has_new_limit(ctx: Context) -> Outcome | None:
     """A movement that has started gets a new time limit for the new route."""
     missing = ctx.record.state not in NOT_STARTED and "limit_s" not in ctx.payload
     return Outcome.LEG_LIMIT_MISSING if missing else None
-
-
-@refuses(Outcome.OFFICER_NEEDED)
-def only_an_officer_ends_movement(ctx: Context) -> Outcome | None:
-    """A system may let a late movement continue; only an officer may end it."""
-    alone = OFFICER not in ctx.issuer.roles and ctx.payload["decision"] != "continue"
-    return Outcome.OFFICER_NEEDED if alone else None
 
 
 # At the destination.

@@ -2,55 +2,22 @@
 
 from __future__ import annotations
 
-from functools import lru_cache
-from typing import Any, cast
+from typing import cast
 
 from comity.contracts.declaration import consignment
 from comity.contracts.declaration.record import RELEASED, Declaration, load_declaration
+from comity.contracts.escort._base.fields import MAX_SEALS
+from comity.contracts.escort._base.guards import destination_of, new_seals, place_of
 from comity.contracts.escort.record import HANDED_OVER, INTACT, OVERDUE, Movement, Plan, container_key, load_movement
 from comity.contracts.escort.reservations import NOT_STARTED, max_load_g, remaining_mass_g
 from comity.contracts.escort.v1_2 import guards as guard
-from comity.contracts.escort.v1_2.payloads import MAX_SEALS
 from comity.contracts.kernel.container_types import typical_tare_g
-from comity.contracts.kernel.identifiers import parse_place
 from comity.contracts.kernel.machine import CARRIER, DECLARANT, ESEAL, TRUCK, Context, refuses
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.registry.record import load_authority, load_participant
 
-PLACE_CACHE_SIZE = 1024
-# Cached, because there are few posts and every plan and arrival names them.
-place_of = lru_cache(PLACE_CACHE_SIZE)(parse_place)
-
 # Planning.
-
-
-def destination_of(ctx: Context) -> str:
-    """Return a plan's destination authority: the partner of its declarations, or the one named for an empty vehicle."""
-    named = ctx.payload["declarations"]
-    return cast(Declaration, load_declaration(ctx.working, named[0])).partner if named else str(ctx.payload["partner"])
-
-
-@refuses(Outcome.GOODS_OR_EMPTY)
-def plan_has_goods_or_is_empty(ctx: Context) -> Outcome | None:
-    """A plan either names declarations, or marks the vehicle as empty and names the partner. Only the plan of an empty
-    vehicle gives a tare.
-    """
-    payload = ctx.payload
-    empty = payload.get("empty", False)
-    fits = empty != bool(payload["declarations"]) and empty == ("partner" in payload)
-    fits = fits and (empty or "tare_g" not in payload)
-    return None if fits else Outcome.GOODS_OR_EMPTY
-
-
-@refuses(Outcome.PARTNER_UNKNOWN)
-def partner_is_known(ctx: Context) -> Outcome | None:
-    """An empty vehicle goes to another authority of this network."""
-    partner = ctx.payload.get("partner")
-    if partner is None:
-        return None
-    other = partner != ctx.issuer.authority and load_authority(ctx.working, partner) is not None
-    return None if other else Outcome.PARTNER_UNKNOWN
 
 
 @refuses(Outcome.DECLARATION_HOME_DIFFERS, Outcome.DECLARATION_PARTNER_DIFFERS)
@@ -331,13 +298,6 @@ def seals_are_new(ctx: Context) -> Outcome | None:
     return None
 
 
-def new_seals(ctx: Context) -> list[dict[str, Any]]:
-    """Return the seals that a statement applies. In some events `seals` has readings instead, which are ignored."""
-    named: list[dict[str, Any]] = ctx.payload.get("seals", [])
-    new = named if named and "class" in named[0] else []
-    return [*new, *ctx.payload["new_seals"]] if "new_seals" in ctx.payload else new
-
-
 @refuses(Outcome.SEAL_LIMIT_REACHED)
 def seals_are_few_enough(ctx: Context) -> Outcome | None:
     """The movement stays within the maximum number of seals."""
@@ -379,33 +339,6 @@ def containers_are_free_to_start(ctx: Context) -> Outcome | None:
 
 
 # The border.
-
-
-@refuses(Outcome.REASON_MISSING)
-def stand_in_gives_reason(ctx: Context) -> Outcome | None:
-    """An officer who reports for a truck or a gate says for which one, and why. Trucks and gates report only for
-    themselves.
-    """
-    machine = not {"truck", "terminal"}.isdisjoint(ctx.issuer.roles)
-    given = ("in_place_of" in ctx.payload, "reason" in ctx.payload)
-    return None if given == (not machine, not machine) else Outcome.REASON_MISSING
-
-
-def reports_for_truck(ctx: Context) -> bool:
-    return ctx.issuer.id == ctx.record.truck or ctx.payload.get("in_place_of") == "truck"
-
-
-@refuses(Outcome.BORDER_ALREADY_REPORTED)
-def border_is_not_yet_reported(ctx: Context) -> Outcome | None:
-    """This participant has not reported the border before. It may do so even if somebody has reported in its place."""
-    record: Movement = ctx.record
-    party = "truck" if reports_for_truck(ctx) else "gate"
-    reported_ms = record.truck_at_border_ms if party == "truck" else record.gate_at_border_ms
-    if reported_ms is None:
-        return None
-    itself = "in_place_of" not in ctx.payload
-    replaced = itself and any(party == each for each, _, _ in record.extension.stood_in)
-    return None if replaced else Outcome.BORDER_ALREADY_REPORTED
 
 
 @refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)

@@ -10,25 +10,30 @@ from collections.abc import Mapping
 from dataclasses import replace
 from types import MappingProxyType
 
-from comity.contracts.declaration.content_schemas import CONTAINER, INVOICE_VALUE, MASS
+from comity.contracts.declaration.content_schemas import CONTAINER, MASS
 from comity.contracts.declaration.v1.payloads import PARTICIPANT
-from comity.contracts.escort.incidents import INCIDENTS_3
-from comity.contracts.escort.v1_2.payloads import (
+from comity.contracts.escort._base.fields import (
     FIX,
+    FOUND,
+    GUARANTEE,
     MAX_CONTAINERS,
     MAX_DECLARATIONS,
     MAX_FINDINGS,
     MAX_LEG_LIMIT_S,
     MAX_ROUTE_PLACES,
     MAX_SEALS,
+    MAX_TARE_G,
     NEW_SEAL,
+    ONWARD,
     PLACE,
+    PRIORITIES,
     READING,
+    UCR,
     VEHICLE,
 )
+from comity.contracts.escort.incidents import INCIDENTS_3
 from comity.contracts.escort.v1_2.payloads import SCHEMAS as SCHEMAS_2
 from comity.contracts.kernel.container_types import parse_container_type
-from comity.contracts.kernel.identifiers import parse_country, parse_hs, parse_ucr
 from comity.contracts.kernel.schema import (
     Field,
     Schema,
@@ -40,36 +45,6 @@ from comity.contracts.kernel.schema import (
     map_of,
     sha256,
     text,
-)
-
-UCR = identifier(parse_ucr, "UCR")
-MAX_TARE_G = 100_000_000  # 100 t, far more than any empty truck
-PRIORITIES = ("live_animals", "perishable", "aid")
-
-GUARANTEE = Schema(
-    (
-        Field("reference", text(35), meaning="the guarantor's reference number"),
-        *INVOICE_VALUE.fields,
-    )
-)
-ONWARD = Schema(
-    (
-        Field("country", identifier(parse_country, "country"), meaning="the country to which it continues"),
-        Field("number", text(35), meaning="number of the onward transit declaration"),
-    )
-)
-FOUND = Schema(
-    (
-        Field("ucr", UCR),
-        Field("hs", identifier(parse_hs, "HS code"), False),
-        Field("mass_g", MASS, False, "the difference in mass"),
-        Field(
-            "missing",
-            boolean(),
-            False,
-            "true: all goods of this declaration are missing, so they do not count as exited",
-        ),
-    )
 )
 
 _REASON = Field("reason", text())

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
+from comity.contracts.escort._base import sides as by
 from comity.contracts.escort.incidents import ABORTED, INCIDENTS_3
 from comity.contracts.escort.record import AT_BORDER, DISPUTED, HELD, OFFERED, SENT_BACK
-from comity.contracts.escort.v1_2 import sides as by
-from comity.contracts.escort.v1_2.late_reports import its_truck_now_or_before
-from comity.contracts.escort.v3.guards import place_of
 from comity.contracts.kernel.machine import ESEAL, OFFICER, SYSTEM, TERMINAL, TRUCK, AllowedSender, Context, refuses
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.registry.record import load_participant
@@ -42,12 +40,6 @@ def custody_or_stopped_it(ctx: Context) -> bool:
     return by.custody(ctx) or (ctx.record.came_from in _BOTH_SEE and decided(ctx))
 
 
-# If a terminal is out of order, an officer can read the seals and record the mass.
-LOADING = (AllowedSender(TERMINAL, by.departure), AllowedSender(OFFICER, by.departure))
-RECEIVING = (AllowedSender(TERMINAL, by.destination), AllowedSender(OFFICER, by.destination))
-REACHING = (AllowedSender(TRUCK, by.its_truck), *LOADING)
-TAKING_BACK = (*by.DEPARTURE, AllowedSender(TERMINAL, by.departure))
-TRUCKS = (AllowedSender(TRUCK, its_truck_now_or_before),)
 REPORTERS = (
     AllowedSender(TRUCK, by.its_truck),
     AllowedSender(ESEAL, by.its_seal),
@@ -55,28 +47,8 @@ REPORTERS = (
     AllowedSender(OFFICER, near),
 )
 CONTROLLING = (AllowedSender(OFFICER, near), AllowedSender(SYSTEM, near), AllowedSender(TERMINAL, near))
-OBSERVERS = (AllowedSender(TERMINAL, by.either), AllowedSender(OFFICER, by.either))
-OFFICER_OF_EITHER = (AllowedSender(OFFICER, by.either),)
 OFFICER_WHO_DECIDED = (AllowedSender(OFFICER, answers_for_the_decision),)
 RESUMING = (AllowedSender(OFFICER, custody_or_stopped_it),)
-
-
-@refuses(Outcome.TERMINAL_OF_OTHER_POST)
-def terminal_is_on_route(ctx: Context) -> Outcome | None:
-    """A terminal that is enrolled for one post may sign only if the plan names that post, as exit, as entry or on the
-    route.
-
-    A post that the movement was rerouted away from does not count, even if the route still names it.
-    """
-    post = ctx.issuer.post
-    if not post or not {OFFICER, SYSTEM}.isdisjoint(ctx.issuer.roles):
-        return None
-    plan, own = ctx.record.plan, place_of(post).code
-    if own in (place_of(plan.exit_post).code, place_of(plan.entry_post).code):
-        return None
-    left = {place_of(each).code for posts in ctx.record.extension.former_posts for each in posts}
-    on_route = own not in left and any(place_of(each).code == own for each in plan.route)
-    return None if on_route else Outcome.TERMINAL_OF_OTHER_POST
 
 
 @refuses(Outcome.INCIDENT_REPORTER_NOT_ALLOWED)

@@ -16,10 +16,10 @@ from comity.contracts.declaration.comparison import declared_totals, six_digit_c
 from comity.contracts.declaration.quantities import Totals
 from comity.contracts.declaration.record import Declaration, declaration_key, decode_declaration
 from comity.contracts.escort._account import RETURNED, account_of, crossed_at_ms
+from comity.contracts.escort._rules.quantities import _MEASURED
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import INTACT, LOADED, PLANNED, Movement
 from comity.contracts.escort.timeline import ABOARD, DESTROYED, GRAMS, MISSING, Timeline
-from comity.contracts.escort.v4._quantities import _MEASURED
 from comity.contracts.kernel.goods_tolerances import check_goods_tolerances, goods_permille
 from comity.contracts.kernel.parameters import PARAMETERS
 from comity.contracts.proofs._assessment.certificate import assess_certificate

@@ -8,7 +8,7 @@ import pytest
 from comity.api.gateway._records.trips import BoardRows
 from comity.api.proto import validator_pb2 as wire
 from comity.contracts.catalogue import read_record
-from comity.contracts.escort.v1_2.payloads import MAX_DECLARATIONS, MAX_ROUTE_PLACES, MAX_SEALS
+from comity.contracts.escort._base.fields import MAX_DECLARATIONS, MAX_ROUTE_PLACES, MAX_SEALS
 from tests.api.tables.log_support import played
 
 BUDGET_BYTES = 200_000

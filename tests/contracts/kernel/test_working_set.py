@@ -8,8 +8,8 @@ from dataclasses import replace
 import pytest
 
 from comity.contracts.declaration.record import decode_declaration
+from comity.contracts.escort._base.records import MAX_INCIDENTS_KEPT
 from comity.contracts.escort.record import Movement, decode_movement
-from comity.contracts.escort.v1_2.effects import MAX_INCIDENTS_KEPT
 from comity.contracts.kernel.working_set import Record, RecordCache, UnreadableRecord, WorkingSet
 from comity.contracts.registry.record import AuthorityRecord, decode_authority, decode_participant, load_participant
 from comity.ledger import cbor

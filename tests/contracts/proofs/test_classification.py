@@ -8,8 +8,8 @@ import pytest
 from comity.api._messages import catalogue
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.escort import _account, record, timeline
+from comity.contracts.escort._rules import amendments
 from comity.contracts.escort.incidents import INCIDENTS
-from comity.contracts.escort.v4 import _amendments
 from comity.contracts.official_documents import record as documents
 from comity.contracts.proofs._assessment.result import Assessment
 from comity.contracts.proofs._assessment.table import DECISIONS, FLAGS, TOPICS, classified
@@ -53,10 +53,10 @@ def constants(module, first):
 
 
 def amended_particulars():
-    post, names, particulars = Post(5), set(), _amendments._particulars
+    post, names, particulars = Post(5), set(), amendments._particulars
     mrn = post.trip(post.declare(), "started")
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(_amendments, "_particulars", lambda draft: names.update(found := particulars(draft)) or found)
+        patch.setattr(amendments, "_particulars", lambda draft: names.update(found := particulars(draft)) or found)
         post.do("amend", KZ, mrn, {"vehicle": "fleet/B", **WHY})
     assert names
     return names

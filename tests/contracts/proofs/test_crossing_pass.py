@@ -9,7 +9,7 @@ import pytest
 
 from comity.contracts.declaration import record as declaration_record
 from comity.contracts.escort import record as mv
-from comity.contracts.escort.v1_2 import payloads as escort_payloads
+from comity.contracts.escort._base import fields as escort_fields
 from comity.contracts.kernel.machine import ABSENT
 from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, encode_parameter, parameter_key
 from comity.contracts.proofs import crossing_pass
@@ -127,7 +127,7 @@ def test_the_constants_copied_from_the_contracts_are_equal_to_theirs() -> None:
     assert isinstance(rule, IntegerParameter)
     assert rule.highest == crossing_pass.MAX_PASS_MINUTES
     for name in ("MAX_DECLARATIONS", "MAX_CONTAINERS", "MAX_SEALS"):
-        assert getattr(crossing_pass, name) == getattr(escort_payloads, name)
+        assert getattr(crossing_pass, name) == getattr(escort_fields, name)
     assert (declaration_record.RELEASED, declaration_record.RECOGNISED) == ("released", "recognised")
     assert crossing_pass.PASSING == (mv.STARTED, mv.AT_BORDER, mv.OFFERED, mv.HANDED_OVER, mv.SENT_BACK)
 

@@ -33,13 +33,13 @@ class Change(NamedTuple):
 CHANGES = {
     "a country gets a number format": Change("kernel/_released_tables.py", '{"CN": ', '{"UZ": parse_cn_number, "CN": '),
     "new seals keep the reason for having none": Change(
-        "escort/v4/_amendments.py", "if unsealed != draft.extension.unsealed:", "if False:"
+        "escort/_rules/seals.py", "if unsealed != draft.extension.unsealed:", "if False:"
     ),
     "a ruling forgets that goods were abroad": Change(
-        "escort/v4/_rulings.py", "if draft.has_crossed:\n            abroad_ms", "if False:\n            abroad_ms"
+        "escort/_rules/rulings.py", "if draft.has_crossed:\n            abroad_ms", "if False:\n            abroad_ms"
     ),
     "an empty truck is not discharged on arrival": Change(
-        "escort/v4/_events.py", "if draft.extension.empty and not draft.timeline.flags:", "if False:"
+        "escort/_rules/destination.py", "if draft.extension.empty and not draft.timeline.flags:", "if False:"
     ),
     "the fixed mass tolerance excludes its limit": Change(
         "kernel/parameters.py", "difference_g <= self.mass_tolerance_g", "difference_g < self.mass_tolerance_g"

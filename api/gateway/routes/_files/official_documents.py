@@ -40,7 +40,7 @@ from comity.api.gateway.routes.subjects import MrnInPath, UcrInPath, check_sees_
 from comity.api.problems import Problem
 from comity.contracts.declaration.record import load_declaration
 from comity.contracts.declaration.required_documents import declaration_coverage, draft_goods
-from comity.contracts.escort._v5.queries import awaits_crossing, crossing_obstacles, is_in_force, required_documents
+from comity.contracts.escort._rules.queries import awaits_crossing, crossing_obstacles, is_in_force, required_documents
 from comity.contracts.escort.record import load_movement
 from comity.contracts.escort.timeline import FINDING_KINDS
 from comity.contracts.governance.changes import contract_version

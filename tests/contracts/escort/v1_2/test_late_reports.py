@@ -12,9 +12,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from comity.contracts.escort._base.positions import MAX_FORMER_TRUCKS
 from comity.contracts.escort.record import Movement, decode_movement, movement_key, movement_parties
 from comity.contracts.escort.v1_2 import contract as e
-from comity.contracts.escort.v1_2.late_reports import MAX_FORMER_TRUCKS
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.views import movement_view
 from comity.ledger.cbor import decode, encode

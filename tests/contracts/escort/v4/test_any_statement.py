@@ -8,9 +8,9 @@ import pytest
 
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.escort._account import account_of
+from comity.contracts.escort._rules.claims import claims
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import decode_movement
-from comity.contracts.escort.v4._reservations import claims
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.state.statemap import MAX_STATE_VALUE_BYTES
 from tests.contracts import corridor as c

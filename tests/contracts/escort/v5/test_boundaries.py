@@ -2,7 +2,7 @@
 
 import pytest
 
-from comity.contracts.escort._v5.queries import crossing_obstacles, required_documents
+from comity.contracts.escort._rules.queries import crossing_obstacles, required_documents
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.ids import document_id
 from comity.contracts.official_documents.record import load_document

@@ -2,7 +2,7 @@
 
 import pytest
 
-from comity.contracts.escort._v5 import queries
+from comity.contracts.escort._rules import queries
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.record import load_document
 from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, FAR, GATE, KZ, MINUTE, WHY, T, box

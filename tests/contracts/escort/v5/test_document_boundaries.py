@@ -2,8 +2,8 @@
 
 import pytest
 
-from comity.contracts.escort._v5.queries import crossing_obstacles, required_documents, uncovered_crossing
-from comity.contracts.escort.v4._draft import RecordContext
+from comity.contracts.escort._rules.draft import RecordContext
+from comity.contracts.escort._rules.queries import crossing_obstacles, required_documents, uncovered_crossing
 from comity.contracts.kernel.parameters import read_parameters
 from comity.contracts.kernel.working_set import WorkingSet
 from tests.contracts import corridor as c

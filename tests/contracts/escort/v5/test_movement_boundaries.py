@@ -2,7 +2,7 @@
 
 import pytest
 
-from comity.contracts.escort._v5.payloads import MAX_REMOVALS
+from comity.contracts.escort._rules.payloads import MAX_REMOVALS
 from comity.contracts.escort.timeline import MAX_DECISIONS_KEPT
 from comity.contracts.escort.trip_request import Trip
 from comity.contracts.kernel.plain_record import load_plain

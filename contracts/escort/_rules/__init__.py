@@ -1,0 +1,19 @@
+"""The rules of `escort` from version 4 on: they record what was seen, and never certify something false.
+
+There is one rule set. A version is a list of flags (`versions`), and each rule asks for its flag where it applies.
+`superseded` has the rules that only version 4 runs. Versions 1 to 3 have folders of their own.
+
+To follow a statement, begin at its row in `events`. The row names its senders, its guards and its change. The change is
+made on a working copy (`draft`), which a guard can examine (`result_checks`) before `commit` turns it into the record.
+
+Four mechanisms take the place of special cases:
+
+1. A reading is always recorded (`readings`). A difference becomes a finding (`findings`), which blocks handover and
+   clearance until an officer answers it (`answers`).
+2. The side with custody amends any part of the movement (`amendments`).
+3. An officer of each side signs a joint ruling on what really happened, and when (`rulings`).
+4. A note adds a result or a reference in any phase (`contracts.kernel.notes`).
+
+The states of the machine are phases. Custody and flags are stored beside them (`contracts.escort.timeline`). Only the
+rules in `invariants` are strict. Movements and payloads of every earlier version are still accepted.
+"""

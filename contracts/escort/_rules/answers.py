@@ -1,0 +1,159 @@
+"""Closes findings, and says what the record does when each kind is confirmed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from comity.contracts.declaration.quantities import to_millionths
+from comity.contracts.escort import record as states
+from comity.contracts.escort._rules.draft import MovementDraft
+from comity.contracts.escort._rules.findings import STATED_TARE, is_weighed
+from comity.contracts.escort._rules.kinds import FindingKind, StepKind
+from comity.contracts.escort._rules.quantities import take_amount
+from comity.contracts.escort._rules.seals import end_seals
+from comity.contracts.escort._rules.stale_readings import is_superseded, keep_findings_newer_than_confirmed
+from comity.contracts.escort.timeline import (
+    BY_RULE,
+    CONFIRMED,
+    DISPUTED,
+    ENDED,
+    FINDING,
+    GRAMS,
+    MISREAD,
+    MISSING,
+    RECEIVED,
+    Finding,
+    Measure,
+    Timeline,
+)
+from comity.contracts.kernel.machine import Context
+from comity.contracts.registry.record import load_participant
+
+_SEAL_STATES: dict[str, str] = {FindingKind.SEAL_BROKEN: states.BROKEN, FindingKind.SEAL_MISSING: states.MISSING}
+
+
+def answerable(timeline: Timeline, authority: str, verdict: str = CONFIRMED) -> list[Finding]:
+    """Return the open findings that a side may answer: its own, and all once it ends a journey in custody.
+
+    That the goods are in the other country is never for one side alone to confirm.
+    """
+    all_of_them = timeline.phase == ENDED and timeline.custody[-1].authority == authority
+    mine = [each for each in timeline.open_findings() if all_of_them or each.authority == authority]
+    if verdict == MISREAD:
+        return [each for each in mine if each.kind != FindingKind.OUT_OF_PLACE or each.authority == authority]
+    return [each for each in mine if each.kind != FindingKind.OUT_OF_PLACE]
+
+
+def answer(ctx: Context, draft: MovementDraft) -> None:
+    found, verdict = draft.timeline.open_findings(), ctx.payload["verdict"]
+    numbers = {*ctx.payload["findings"]}
+    if verdict == MISREAD and draft.rules.misread_covers_whole_weighing:
+        # If one finding of the weighing stayed open, confirming it would still make that the mass on record.
+        weighed = [each for each in found if is_weighed(each)]
+        misread = {each.statement for each in weighed if each.number in numbers}
+        numbers |= {each.number for each in weighed if each.statement in misread}
+    close_findings(draft, [each for each in found if each.number in numbers], verdict)
+    if draft.rules.late_readings_keep_their_time:
+        keep_findings_newer_than_confirmed(draft)
+
+
+def confirm_answerable(draft: MovementDraft) -> None:
+    """Confirm every finding that the sender's side may answer."""
+    close_findings(draft, answerable(draft.timeline, draft.authority), CONFIRMED)
+
+
+def confirm_own_findings(draft: MovementDraft) -> None:
+    """Confirm the findings that this statement has opened: an officer who states an amount also vouches for it."""
+    own = [each for each in draft.timeline.open_findings() if each.statement == draft.statement]
+    close_findings(draft, own, CONFIRMED)
+
+
+def close_findings(draft: MovementDraft, findings: Iterable[Finding], verdict: str, *, by_rule: str = "") -> None:
+    """Close findings with a verdict. The record follows those that are confirmed.
+
+    `by_rule` is the reason code if the contract closes them by itself, and not the sender.
+    """
+    timeline = draft.timeline
+    reason_code, reason = (by_rule, "") if by_rule else draft.reason
+    answered = {
+        each.number: each._replace(
+            verdict=verdict,
+            reason_code=reason_code,
+            reason=reason,
+            answered_by=BY_RULE if by_rule else draft.by,
+            answer_statement=draft.statement,
+            answered_ms=draft.time_ms,
+        )
+        for each in findings
+    }
+    if not answered:
+        return
+    timeline.findings = tuple(answered.get(each.number, each) for each in timeline.findings)
+    if verdict == CONFIRMED:
+        # The receiving side's readings come last, because they decide what is exported.
+        for each in sorted(answered.values(), key=lambda each: (each.authority == draft.plan.destination, each.number)):
+            if _may_follow(draft, each):
+                _follow(draft, each)
+    draft.set_flag(FINDING, bool(timeline.open_findings()))
+    if FINDING not in timeline.flags:
+        draft.set_flag(DISPUTED, False)
+    draft.undoable = False
+    draft.step(StepKind.ANSWERED)
+
+
+def _may_follow(draft: MovementDraft, finding: Finding) -> bool:
+    """Return whether a confirmed finding may change the record."""
+    rules = draft.rules
+    if rules.late_readings_keep_their_time and is_superseded(draft, finding):
+        return False
+    if draft.event != "give_up":
+        return True
+    # A side that gives up confirms the other side's findings too, which must not let it decide for both.
+    if rules.only_holder_changes_facts and finding.authority != draft.authority:
+        reporter = load_participant(draft.working, finding.by)
+        if reporter is not None and reporter.authority == draft.authority:
+            return False  # it reported this itself, without having the vehicle
+    return not (rules.crossed_mass_stands and draft.has_crossed and finding.kind == FindingKind.GOODS_MISSING)
+
+
+def _follow(draft: MovementDraft, finding: Finding) -> None:
+    """Change the record as a confirmed finding says. The kinds that have no branch here change nothing."""
+    timeline = draft.timeline
+    is_count = finding.kind in (FindingKind.MASS, FindingKind.EXCESS)
+    if is_count and draft.rules.crossed_mass_stands and draft.has_crossed and not draft.is_ruling:
+        timeline.count_is_final = 1  # so that one side's word can only raise the count
+    if finding.kind in _SEAL_STATES:
+        end_seals(draft, _SEAL_STATES[finding.kind], [seal for seal in draft.seals if seal.id == finding.subject])
+    elif finding.subject == STATED_TARE:
+        if finding.authority == draft.plan.destination or not draft.has_crossed:
+            draft.amend_extension(tare_g=finding.seen)
+    elif finding.kind == FindingKind.GOODS_MISSING:
+        timeline.lots = tuple(
+            lot._replace(place=MISSING) if lot.ucr == finding.subject else lot for lot in timeline.lots
+        )
+    elif finding.kind == FindingKind.LEFT:
+        release_what_left(draft, [finding.subject], vehicle=not finding.subject)
+    elif finding.kind == FindingKind.QUANTITY or isinstance(finding.seen, int):
+        unit = GRAMS if isinstance(finding.seen, int) else finding.subject
+        if not _is_replaced(draft, finding, timeline.measure(unit)):
+            seen = finding.seen if isinstance(finding.seen, int) else to_millionths(str(finding.seen))
+            take_amount(draft, unit, seen, finding.authority, finding.number, confirmed=True)
+
+
+def _is_replaced(draft: MovementDraft, finding: Finding, measure: Measure | None) -> bool:
+    """Return whether a later reading has replaced a finding's. The departure side's replaces the receiving side's only
+    after the load was amended.
+    """
+    if measure is None or finding.number > measure.findings_before:
+        return False
+    timeline, destination = draft.timeline, draft.plan.destination
+    amended = any(each.recorded_ms >= finding.recorded_ms for each in timeline.amendments)
+    return finding.authority != destination or timeline.weighed_by == destination or amended
+
+
+def release_what_left(draft: MovementDraft, containers: Iterable[str], *, vehicle: bool) -> None:
+    """Free what was seen leaving on another journey. Before the handover, the movement still needs all of it."""
+    if draft.timeline.phase == RECEIVED:
+        left = {*draft.extension.containers_left, *containers}
+        draft.amend_extension(containers_left=tuple(each for each in draft.plan.containers if each in left))
+        draft.timeline.vehicle_left |= int(vehicle)

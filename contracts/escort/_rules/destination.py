@@ -1,0 +1,100 @@
+"""The events after the handover: arrival, unloading, onward transit, the way back, and the discharge."""
+
+from __future__ import annotations
+
+from comity.contracts.escort import record as states
+from comity.contracts.escort._rules.amendments import as_amendment, restate, restate_declarations
+from comity.contracts.escort._rules.answers import confirm_answerable
+from comity.contracts.escort._rules.departure import note_gate
+from comity.contracts.escort._rules.draft import MovementDraft
+from comity.contracts.escort._rules.findings import open_finding, open_findings_for, open_reported_findings
+from comity.contracts.escort._rules.inspections import take_up_inspections
+from comity.contracts.escort._rules.invariants import violations
+from comity.contracts.escort._rules.kinds import FindingKind, StepKind
+from comity.contracts.escort._rules.readings import record_reading
+from comity.contracts.escort._rules.seals import restate_seals, seals_in_force, take_seals_as_found
+from comity.contracts.escort.record_extension import append_bounded
+from comity.contracts.escort.timeline import BREACH, FINDING, LATE, RECOVERY
+from comity.contracts.kernel.machine import Context
+
+
+def arrive(ctx: Context, draft: MovementDraft) -> None:
+    note_gate(ctx, draft)
+    draft.move(states.ARRIVED, StepKind.ARRIVED)
+    if draft.extension.empty and not draft.timeline.flags:
+        draft.move(states.DISCHARGED, StepKind.DISCHARGED)
+
+
+def unload(ctx: Context, draft: MovementDraft) -> None:
+    """Goods that are as declared discharge the movement. If only some are unloaded, the others continue."""
+    payload, timeline = ctx.payload, draft.timeline
+    take_up_inspections(draft)
+    record_reading(draft)
+    if "seals" not in payload and any(seal.state == states.INTACT for seal in draft.seals):
+        open_finding(draft, FindingKind.REPORTED, seen="the seals were not read")
+    if not payload["as_declared"] and FINDING not in timeline.flags:
+        open_finding(draft, FindingKind.REPORTED, seen=payload.get("note", "not as declared"))
+    take_seals_as_found(draft, states.REMOVED)
+    staying = [ucr for ucr, _ in draft.plan.declarations if ucr not in payload.get("declarations", (ucr,))]
+    if staying:
+        restate_declarations(draft, staying, states.UNLOADED)
+        restate_seals(draft, payload.get("new_seals", ()))
+        draft.limit_s, draft.undoable = draft.plan.limit_to_destination_s, False
+        draft.move(states.HANDED_OVER, StepKind.PARTLY_UNLOADED)
+        open_findings_for(draft, [each for each in violations(draft) if each.kind == FindingKind.IN_USE])
+    elif {*timeline.flags} - {LATE}:
+        draft.move(states.UNLOADED, StepKind.UNLOADED)
+    else:
+        draft.step(StepKind.UNLOADED)
+        draft.move(states.DISCHARGED, StepKind.DISCHARGED)
+
+
+def forward(ctx: Context, draft: MovementDraft) -> None:
+    """Send the closed goods on to a third country, unless something is open. After a breach, an officer discharges."""
+    take_up_inspections(draft)
+    record_reading(draft)
+    if {*draft.timeline.flags} <= {LATE, BREACH}:
+        draft.amend_extension(onward=(ctx.payload["onward"]["country"], ctx.payload["onward"]["number"]))
+        draft.step(StepKind.FORWARDED)
+        if BREACH in draft.timeline.flags:
+            draft.move(states.UNLOADED)
+        else:
+            draft.move(states.DISCHARGED, StepKind.DISCHARGED)
+
+
+def discrepancy(ctx: Context, draft: MovementDraft) -> None:
+    open_reported_findings(draft)
+    for each in ctx.payload.get("by_declaration", ()):
+        found = (each["ucr"], each.get("hs", ""), each.get("mass_g", 0), each.get("missing", False))
+        draft.amend_extension(found=append_bounded(draft.extension.found, found))
+        if each.get("missing"):
+            open_finding(draft, FindingKind.GOODS_MISSING, each["ucr"])
+    if draft.timeline.milestone == states.UNLOADED:
+        draft.move(states.DISCREPANCY, StepKind.DISCREPANCY)
+
+
+def recover(ctx: Context, draft: MovementDraft) -> None:
+    draft.set_flag(RECOVERY)
+    draft.step(StepKind.RECOVERY)
+
+
+def discharge(ctx: Context, draft: MovementDraft) -> None:
+    confirm_answerable(draft)
+    draft.move(states.DISCHARGED, StepKind.DISCHARGED)
+
+
+def send_back(ctx: Context, draft: MovementDraft) -> None:
+    restate(draft, as_amendment(draft), seals_in_force(draft))
+    draft.timeline.count_is_final, draft.timeline.vehicle_left = 1, 0
+    draft.move(states.SENT_BACK, StepKind.SENT_BACK)
+
+
+def take_back(ctx: Context, draft: MovementDraft) -> None:
+    record_reading(draft)
+    note_gate(ctx, draft)
+    seen = draft.timeline.readings[-1]
+    taken = (seen.seals, seen.mass_g, draft.by, draft.time_ms, draft.statement)
+    draft.amend_extension(handed_over=draft.record.custody.fields(), taken_back=taken)
+    take_seals_as_found(draft, states.INTACT)
+    draft.pass_custody(draft.plan.departure, draft.plan.carrier)
+    draft.move(states.RETURNED, StepKind.TAKEN_BACK)

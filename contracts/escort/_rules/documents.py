@@ -1,0 +1,143 @@
+"""Matches a movement's goods with their documents, as of a given time.
+
+Goods need documents both as the partner recognised them and as they are declared now, so an amendment can neither
+escape a document nor use less of one.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from comity.contracts.declaration._recognised_content import recognised_content
+from comity.contracts.declaration.consignment import tolerance_g
+from comity.contracts.declaration.record import Content
+from comity.contracts.declaration.required_documents import declared_goods
+from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort._rules.draft import MovementDraft
+from comity.contracts.escort._rules.precedence import held_by_later_trucks, without_what_was_yielded
+from comity.contracts.escort.required_documents import _load_changed_ms
+from comity.contracts.escort.timeline import ABOARD, DELIVERED
+from comity.contracts.governance._requirement_history import requirements_at
+from comity.contracts.official_documents import kinds
+from comity.contracts.official_documents._allocation import OVERDRAWN, AllocatingMatcher, Allocation, load_allocation
+from comity.contracts.official_documents.coverage import Coverage, DeclaredGoods, Direction
+from comity.contracts.official_documents.requirements import requirements
+from comity.contracts.registry.record import load_authority
+
+
+class Match(NamedTuple):
+    """How documents cover one version of the goods. `net_g` is the net mass of each declaration's part.
+
+    `contested` are the documents that had too little left until later trucks gave way.
+    """
+
+    coverage: list[Coverage]
+    allocation: Allocation
+    net_g: dict[str, int]
+    contested: tuple[str, ...] = ()
+
+
+def requirements_as_of(draft: MovementDraft, time_ms: int) -> dict[str, str]:
+    sides = (draft.plan.departure, draft.plan.destination)
+    return (
+        requirements_at(draft.working, *sides, time_ms)
+        if time_ms < draft.time_ms
+        else requirements(draft.working, *sides)
+    )
+
+
+def carried_g(draft: MovementDraft) -> dict[str, int]:
+    """Return the mass of each declaration that needs documents to cross. Destroyed goods keep their part of them."""
+    timeline = draft.timeline
+    return {
+        lot.ucr: lot.mass_g + timeline.supplement.removed_g(lot.ucr, abroad=False)
+        for lot in timeline.lots
+        if lot.place in (ABOARD, DELIVERED)
+    }
+
+
+def _changed_ms(draft: MovementDraft) -> int:
+    """Return the time from which an inspection that names no load is of the present one."""
+    timeline = draft.timeline
+    if timeline.supplement.load_number:
+        return timeline.supplement.load_changed_ms + 1  # within one block the order is not known
+    # It was last loaded under an earlier version, or never.
+    loadings = [each.recorded_ms for each in timeline.readings if each.event == "load"]
+    openings = [each.time_ms for each in draft.record.incidents if each.seal]
+    return max(_load_changed_ms(draft.preview()), *loadings, *openings, 0)
+
+
+def matches(
+    draft: MovementDraft, masses_g: Mapping[str, int], time_ms: int, *, overdraw: bool = False
+) -> Iterator[Match]:
+    """Yield the match of the present contents, and then that of the recognised ones if they differ."""
+    declarations = [draft.declaration(ucr) for ucr in masses_g]
+    present = [each.content for each in declarations]
+    recognised = [recognised_content(draft.working, each) or each.content for each in declarations]
+    earlier, crossed_ms = load_allocation(draft.working, draft.plan.mrn), crossed_at_ms(draft.plan, draft.timeline)
+    comes_first = draft.rules.earlier_crossing_comes_first
+    is_ruled_now = draft.is_ruling and crossed_at_ms(draft.plan, draft.before) is None
+    if comes_first and crossed_ms is not None and is_ruled_now:
+        earlier = without_what_was_yielded(draft, earlier)
+    for contents in (present,) if recognised == present else (present, recognised):
+        match = _match(draft, masses_g, contents, time_ms, overdraw, earlier, {})
+        overdrawn = {share.document for share in match.allocation if share.part == OVERDRAWN}
+        short = tuple(
+            document.subject
+            for each in match.coverage
+            for document in each.documents
+            if each.shortfalls or document.subject in overdrawn
+        )
+        if comes_first and crossed_ms is not None and (yielded := held_by_later_trucks(draft, short, crossed_ms)):
+            match = _match(draft, masses_g, contents, time_ms, overdraw, earlier, yielded)._replace(contested=short)
+        yield match
+
+
+def _goods(draft: MovementDraft, ucr: str, content: Content, mass_g: int) -> DeclaredGoods:
+    """Return what documents must cover of a gross mass, in proportion even if that is more than was declared.
+
+    It can be, if destroyed goods were replaced or the declaration was lowered. A weighing error is not more goods.
+    """
+    goods, declared_g = declared_goods(ucr, draft.declaration(ucr).declarant, content, mass_g), content.gross_mass_g
+    if not declared_g or mass_g <= declared_g + tolerance_g(declared_g, draft.parameters):
+        return goods
+    return goods._replace(lines=tuple(line._replace(mass_g=line.mass_g * mass_g // declared_g) for line in goods.lines))
+
+
+def _match(
+    draft: MovementDraft,
+    masses_g: Mapping[str, int],
+    contents: list[Content],
+    time_ms: int,
+    overdraw: bool,
+    earlier: Allocation,
+    yielded: Allocation,
+) -> Match:
+    working, plan = draft.working, draft.plan
+    authorities = (load_authority(working, name) for name in (plan.departure, plan.destination))
+    matcher = AllocatingMatcher(
+        working,
+        Direction(plan.departure, plan.destination, tuple(each.country for each in authorities if each)),
+        time_ms,
+        rules=requirements_as_of(draft, time_ms),
+        earlier=earlier,
+        yielded=yielded,
+        is_past=time_ms < draft.time_ms,
+        have_left=crossed_at_ms(plan, draft.timeline) is not None,
+        load_number=draft.timeline.supplement.load_number,
+        load_changed_ms=_changed_ms(draft),
+        mrn=plan.mrn,
+        tolerance_permille=draft.parameters.mass_tolerance_permille,
+        crossed=overdraw,
+    )
+    coverage: list[Coverage] = []
+    codes: list[str] = []
+    net_g = {}
+    for (ucr, mass_g), content in zip(masses_g.items(), contents, strict=True):
+        goods = _goods(draft, ucr, content, mass_g)
+        codes += [line.code for line in goods.lines]
+        net_g[ucr] = sum(line.mass_g for line in goods.lines)
+        coverage += matcher.cover_goods(goods)
+    coverage += matcher.cover_trip(plan.carrier, list(dict.fromkeys(codes)), (kinds.CARRIER, kinds.MOVEMENT))
+    return Match(coverage, matcher.allocation, net_g)

@@ -1,0 +1,449 @@
+"""The table of events: for each, its phases, its senders, its guards in order, its change and where it may lead.
+
+The order of the rows and of the guards is part of a released version.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, field
+
+from comity.contracts.escort._base import sides as by
+from comity.contracts.escort._base.guards import (
+    border_is_not_yet_reported,
+    corridor_is_narrow_enough,
+    mrn_is_of_departure_country,
+    only_an_officer_ends_movement,
+    partner_is_known,
+    plan_has_goods_or_is_empty,
+    stand_in_gives_reason,
+    terminal_is_on_route,
+)
+from comity.contracts.escort._rules import (
+    amendments,
+    answers,
+    departure,
+    destination,
+    guards,
+    handover,
+    inspections,
+    reports,
+    ruling_guards,
+    rulings,
+    stops,
+    superseded,
+)
+from comity.contracts.escort._rules.draft import MovementDraft
+from comity.contracts.escort._rules.guards import has_occasion, reason_is_given
+from comity.contracts.escort._rules.result_checks import (
+    ResultCheck,
+    goods_may_start,
+    invariants_hold,
+    no_breach_follows,
+    what_crossed_stands,
+)
+from comity.contracts.escort._rules.versions import Rules, only_if
+from comity.contracts.escort.required_documents import documents_allow_start
+from comity.contracts.escort.timeline import CLOSED, DEPARTING, ENDED, JOURNEY, OFFERED, PLANNED, RECEIVED, RETURNING
+from comity.contracts.escort.trip_request import request_is_open
+from comity.contracts.kernel.machine import (
+    ABSENT,
+    CARRIER,
+    DECLARANT,
+    ESEAL,
+    OFFICER,
+    SYSTEM,
+    TERMINAL,
+    TRUCK,
+    AllowedSender,
+    Context,
+    Effect,
+    Guard,
+    Side,
+)
+
+Change = Callable[[Context, MovementDraft], None]
+SAME = ""  # as a target: the phase does not change
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Event:
+    """An event in some phases. It has either a `change`, which is made on a draft and committed, or an `effect`."""
+
+    name: str
+    phases: tuple[str, ...]
+    senders: tuple[AllowedSender, ...]
+    guards: tuple[Guard | ResultCheck, ...] = ()
+    change: Change | None = None
+    effect: Effect | None = None
+    to: tuple[str, ...] = (SAME,)
+    also_to: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # further targets from single phases
+
+
+def _senders(side: Side, *roles: str) -> tuple[AllowedSender, ...]:
+    return tuple(AllowedSender(role, side) for role in roles)
+
+
+_OPEN = (PLANNED, *JOURNEY, ENDED)
+_ALL = (*_OPEN, CLOSED)
+_ANY_CUSTOMS = _senders(by.either, OFFICER, SYSTEM, TERMINAL)
+_WITHDRAWS_OFFER = {OFFERED: (DEPARTING,)}  # a changed load must be offered again
+
+
+def events(rules: Rules) -> Iterator[Event]:
+    """Yield the rows of one version."""
+    for stage in (_departure, _border, _destination, _stops, _mechanisms, _reports_and_rulings, _late_statements):
+        yield from stage(rules)
+
+
+def _named_in_terms(rules: Rules) -> tuple[Guard, ...]:
+    return guards.declarations_fit, guards.parties_are_known(rules), guards.route_is_allowed(rules)
+
+
+def _result_is_sound(rules: Rules) -> tuple[ResultCheck, ...]:
+    return invariants_hold, *only_if(rules.crossed_mass_stands, what_crossed_stands)
+
+
+def _restated(rules: Rules) -> tuple[Guard | ResultCheck, ...]:
+    return *_named_in_terms(rules), guards.new_seals_fit, *_result_is_sound(rules)
+
+
+def _goods_are_aboard(rules: Rules) -> tuple[Guard, ...]:
+    return only_if(rules.tracks_parts_of_load, guards.goods_are_aboard)
+
+
+def _departure(rules: Rules) -> Iterator[Event]:
+    yield Event(
+        name="plan",
+        phases=(ABSENT,),
+        senders=by.DEPARTURE,
+        guards=(
+            plan_has_goods_or_is_empty,
+            partner_is_known,
+            *_named_in_terms(rules),
+            mrn_is_of_departure_country,
+            corridor_is_narrow_enough,
+            guards.request_is_for_these_goods if rules.request_follows_plan else request_is_open,
+            invariants_hold,
+        ),
+        change=departure.plan,
+        to=(PLANNED,),
+    )
+    yield Event(
+        name="load",
+        phases=(PLANNED, DEPARTING),
+        senders=by.LOADING,
+        guards=(terminal_is_on_route, *_goods_are_aboard(rules), guards.declarations_fit),
+        change=departure.load,
+    )
+    yield Event(
+        name="seal",
+        phases=(PLANNED,),
+        senders=(*by.DEPARTURE, *by.DEPARTURE_TERMINAL),
+        guards=(terminal_is_on_route, guards.new_seals_fit, invariants_hold),
+        change=departure.seal,
+    )
+    may_start = (goods_may_start,) if rules.one_crossing_rule else (invariants_hold, documents_allow_start)
+    yield Event(
+        name="start",
+        phases=(PLANNED,),
+        senders=by.DEPARTURE,
+        guards=(has_occasion("start"), *may_start),
+        change=departure.start,
+        to=(DEPARTING,),
+    )
+    yield Event(
+        name="refuse_start",
+        phases=(PLANNED,),
+        senders=by.DEPARTURE,
+        guards=(reason_is_given,),
+        change=departure.refuse_start,
+        to=(CLOSED,),
+    )
+
+
+def _border(rules: Rules) -> Iterator[Event]:
+    yield Event(
+        name="reach_border",
+        phases=(DEPARTING, OFFERED, RECEIVED),
+        senders=by.REACHING,
+        guards=(terminal_is_on_route, stand_in_gives_reason, border_is_not_yet_reported),
+        change=departure.reach_border,
+    )
+    yield Event(
+        name="offer",
+        phases=(DEPARTING, OFFERED),
+        senders=by.LOADING,
+        guards=(terminal_is_on_route,),
+        change=handover.offer,
+        to=(OFFERED, *only_if(rules.late_handover_counts, RECEIVED, CLOSED)),
+    )
+    yield Event(
+        name="accept",
+        phases=(OFFERED,),
+        senders=by.RECEIVING,
+        guards=(terminal_is_on_route,),
+        change=handover.accept,
+        to=(SAME, RECEIVED, CLOSED),
+    )
+    yield Event(
+        name="accept_with_differences",
+        phases=(OFFERED,),
+        senders=by.RECEIVING,
+        guards=(terminal_is_on_route, guards.lines_exist),
+        change=handover.accept,
+    )
+    yield Event(
+        name="refuse_handover",
+        phases=(OFFERED,),
+        senders=(*by.DESTINATION, *by.DESTINATION_TERMINAL),
+        guards=(terminal_is_on_route, reason_is_given),
+        change=handover.refuse_handover,
+        to=(DEPARTING,),
+    )
+    yield Event(
+        name="resolve",
+        phases=(OFFERED,),
+        senders=by.OFFICER_OF_EITHER,
+        guards=(
+            has_occasion("resolve"),
+            reason_is_given,
+            guards.decision_follows_the_stop,
+            ruling_guards.signature_is_current,
+            guards.new_seals_fit,
+            no_breach_follows if rules.one_crossing_rule else superseded.no_breach_follows,
+        ),
+        change=rulings.resolve,
+        to=(SAME, RECEIVED, ENDED, CLOSED),
+    )
+    yield Event(
+        name="turn_back",
+        phases=(DEPARTING, OFFERED),
+        senders=_senders(by.departure, OFFICER),
+        guards=(reason_is_given,),
+        change=departure.turn_back,
+        to=(ENDED,),
+    )
+
+
+def _destination(rules: Rules) -> Iterator[Event]:
+    yield Event(
+        name="arrive",
+        phases=(RECEIVED,),
+        senders=by.RECEIVING,
+        guards=(terminal_is_on_route, has_occasion("arrive")),
+        change=destination.arrive,
+        to=(SAME, CLOSED),
+    )
+    yield Event(
+        name="unload",
+        phases=(RECEIVED,),
+        senders=by.DESTINATION,
+        guards=(guards.declarations_fit, guards.new_seals_fit, guards.lines_exist),
+        change=destination.unload,
+        to=(SAME, ENDED, CLOSED),
+    )
+    yield Event(
+        name="forward", phases=(RECEIVED,), senders=by.DESTINATION, change=destination.forward, to=(SAME, ENDED, CLOSED)
+    )
+    yield Event(
+        name="discrepancy",
+        phases=(ENDED,),
+        senders=by.DESTINATION,
+        guards=(has_occasion("discrepancy"), guards.declarations_fit, guards.lines_exist),
+        change=destination.discrepancy,
+    )
+    yield Event(
+        name="recover",
+        phases=(ENDED,),
+        senders=by.CUSTOMS_WITH_CUSTODY,
+        guards=(has_occasion("recover"), reason_is_given),
+        change=destination.recover,
+    )
+    yield Event(
+        name="discharge",
+        phases=(ENDED,),
+        senders=by.CUSTOMS_WITH_CUSTODY,
+        guards=(reason_is_given, guards.findings_can_be_answered, *_result_is_sound(rules)),
+        change=destination.discharge,
+        to=(CLOSED,),
+    )
+    yield Event(
+        name="send_back",
+        phases=(RECEIVED, ENDED),
+        senders=by.DESTINATION,
+        guards=(has_occasion("send_back"), reason_is_given, *_goods_are_aboard(rules), *_restated(rules)),
+        change=destination.send_back,
+        to=(RETURNING,),
+    )
+    yield Event(
+        name="take_back",
+        phases=(RETURNING,),
+        senders=by.TAKING_BACK,
+        guards=(terminal_is_on_route,),
+        change=destination.take_back,
+        to=(ENDED,),
+    )
+
+
+def _stops(rules: Rules) -> Iterator[Event]:
+    devices = (AllowedSender(TRUCK, by.its_truck), AllowedSender(ESEAL, by.its_seal))
+    yield Event(
+        name="incident",
+        phases=JOURNEY,
+        senders=(*devices, *_senders(guards.near, TERMINAL, OFFICER)),
+        guards=(guards.reporter_may_know,),
+        change=stops.incident,
+        to=(SAME, ENDED),
+    )
+    yield Event(
+        name="resume",
+        phases=JOURNEY,
+        senders=_senders(guards.custody_or_stopped_it, OFFICER),
+        guards=(
+            has_occasion("resume"),
+            *only_if(rules.only_holder_changes_facts, guards.only_the_holder_restates),
+            *_goods_are_aboard(rules),
+            guards.decision_follows_the_stop,
+            *_restated(rules),
+        ),
+        change=stops.resume,
+        also_to=_WITHDRAWS_OFFER,
+    )
+    yield Event(
+        name="abort",
+        phases=JOURNEY,
+        senders=by.OFFICER_WITH_CUSTODY,
+        guards=(has_occasion("abort"), reason_is_given, guards.decision_follows_the_stop),
+        change=stops.abort,
+        to=(ENDED,),
+    )
+    yield Event(
+        name="resolve_overdue",
+        phases=(DEPARTING, RECEIVED),
+        senders=by.CUSTOMS_WITH_CUSTODY,
+        guards=(
+            has_occasion("resolve_overdue"),
+            reason_is_given,
+            guards.decision_follows_the_stop,
+            only_an_officer_ends_movement,
+            guards.route_is_allowed(rules),
+        ),
+        change=stops.resolve_overdue,
+        to=(SAME, ENDED),
+    )
+    yield Event(
+        name="reroute",
+        phases=(PLANNED, DEPARTING),
+        senders=by.DEPARTURE,
+        guards=(reason_is_given, guards.route_is_allowed(rules)),
+        change=amendments.amend,
+    )
+    yield Event(
+        name="give_up",
+        phases=_OPEN,
+        senders=by.OFFICER_OF_EITHER,
+        guards=(reason_is_given, guards.movement_is_abandoned, invariants_hold),
+        change=stops.give_up,
+        to=(ENDED, CLOSED),
+    )
+    yield Event(
+        name="undo",
+        phases=_ALL,
+        senders=_senders(guards.decided_last, OFFICER),
+        guards=(reason_is_given, guards.decision_can_be_undone, invariants_hold),
+        change=stops.undo,
+        to=_OPEN,
+    )
+
+
+def _mechanisms(rules: Rules) -> Iterator[Event]:
+    # A terminal may report what it sees from any post, so these rows do not ask whether it is on the route.
+    yield Event(name="seen", phases=_ALL, senders=by.OBSERVERS, change=reports.seen)
+    yield Event(name="read", phases=_ALL, senders=by.OBSERVERS, guards=(guards.lines_exist,), change=reports.read)
+    yield _answer(rules, _OPEN)
+    yield Event(
+        name="amend",
+        phases=_OPEN,
+        senders=by.OFFICER_WITH_CUSTODY,
+        guards=(reason_is_given, *_goods_are_aboard(rules), *_restated(rules)),
+        change=amendments.amend,
+        also_to=_WITHDRAWS_OFFER,
+    )
+    yield Event(
+        name="consent",
+        phases=_OPEN,
+        senders=_senders(guards.nominee, CARRIER, DECLARANT, *only_if(rules.terminal_may_be_liable, TERMINAL)),
+        guards=(*only_if(rules.terminal_may_be_liable, terminal_is_on_route), ruling_guards.signature_is_current),
+        change=amendments.consent,
+    )
+    yield Event(
+        name="note", phases=_ALL, senders=_ANY_CUSTOMS, guards=(guards.note_refers_to_what_exists,), change=reports.note
+    )
+
+
+def _answer(rules: Rules, phases: tuple[str, ...]) -> Event:
+    return Event(
+        name="answer",
+        phases=phases,
+        senders=by.OFFICER_OF_EITHER,
+        guards=(reason_is_given, guards.findings_can_be_answered, *_result_is_sound(rules)),
+        change=answers.answer,
+    )
+
+
+def _reports_and_rulings(rules: Rules) -> Iterator[Event]:
+    yield Event(
+        name="position",
+        phases=(*JOURNEY, ENDED, CLOSED),
+        senders=by.TRUCKS,
+        guards=(guards.report_is_timely,),
+        effect=reports.position,
+    )
+    counts_late = rules.late_handover_counts
+    yield Event(
+        name="accept",
+        phases=(DEPARTING,),
+        senders=by.RECEIVING,
+        guards=(terminal_is_on_route, handover.acceptance_was_delayed if counts_late else superseded.gate_was_offline),
+        change=handover.accept,
+        to=(SAME, *only_if(counts_late, OFFERED, RECEIVED, CLOSED)),
+    )
+    yield Event(name="control", phases=_ALL, senders=_ANY_CUSTOMS, effect=lambda ctx: inspections.control(rules, ctx))
+    yield Event(
+        name="rule",
+        phases=_ALL,
+        senders=by.OFFICER_OF_EITHER,
+        guards=(
+            reason_is_given,
+            ruling_guards.ruling_is_possible,
+            ruling_guards.signature_is_current,
+            *only_if(rules.ruling_agrees_with_record, ruling_guards.ruling_agrees_with_the_record),
+            *only_if(rules.ruling_revises_crossing, ruling_guards.ruled_shares_fit),
+            *only_if(rules.tracks_parts_of_load, ruling_guards.ruled_removals_fit(rules)),
+        ),
+        effect=lambda ctx: rulings.rule(rules, ctx),
+        to=(SAME, DEPARTING, RECEIVED, ENDED, CLOSED),
+    )
+
+
+def _late_statements(rules: Rules) -> Iterator[Event]:
+    """Yield the rows of events that arrive after the movement has left their usual phase."""
+    if rules.answers_after_closing:
+        yield _answer(rules, (CLOSED,))
+    if rules.late_handover_counts:
+        yield Event(
+            name="accept",
+            phases=(PLANNED, RECEIVED, RETURNING, ENDED, CLOSED),
+            senders=by.RECEIVING,
+            guards=(terminal_is_on_route, handover.acceptance_was_delayed),
+            change=handover.accept,
+        )
+        yield Event(
+            name="accept_with_differences",
+            phases=(PLANNED, DEPARTING, RECEIVED, RETURNING, ENDED, CLOSED),
+            senders=by.RECEIVING,
+            guards=(terminal_is_on_route, handover.acceptance_was_delayed, guards.lines_exist),
+            change=handover.accept,
+            also_to={DEPARTING: (OFFERED,)},
+        )

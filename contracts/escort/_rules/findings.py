@@ -1,0 +1,105 @@
+"""Opens findings and records breaches. `answers` closes findings."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from operator import attrgetter
+
+from comity.contracts.escort._rules.draft import MovementDraft, Violation
+from comity.contracts.escort._rules.kinds import FindingKind, StepKind
+from comity.contracts.escort.timeline import BREACH, FINDING, Breach, Finding, appended, shortened
+
+MAX_FINDINGS_KEPT = 200
+STATED_TARE = "tare_g"  # the subject of a finding about the tare itself
+# Two findings are about the same difference if they agree in these fields.
+_difference = attrgetter("kind", "subject", "expected", "seen", "line", "authority")
+
+
+def open_finding(
+    draft: MovementDraft,
+    kind: FindingKind,
+    subject: str = "",
+    *,
+    expected: int | str | None = None,
+    seen: int | str | None = None,
+    line: int | None = None,
+    authority: str = "",
+) -> None:
+    """Open a finding for `authority` to answer, by default the sender's, unless it has the same one open already.
+
+    A full list drops its oldest answered finding. If all are open, the movement is blocked anyway, and the difference
+    is found again by the next reading.
+    """
+    timeline = draft.timeline
+    new = Finding(
+        number=timeline.finding_count + 1,
+        kind=str(kind),
+        subject=subject,
+        expected=expected,
+        seen=shortened(seen) if isinstance(seen, str) else seen,
+        line=line,
+        authority=authority or draft.authority,
+        by=draft.by,
+        statement=draft.statement or None,
+        happened_ms=draft.happened_ms,
+        recorded_ms=draft.time_ms,
+    )
+    if _difference(new) in map(_difference, timeline.open_findings()):
+        return
+    kept = list(timeline.findings)
+    if len(kept) >= MAX_FINDINGS_KEPT:
+        answered = [each for each in kept if each.verdict]
+        if not answered:
+            return
+        kept.remove(answered[0])
+    if timeline.finding_count == draft.before.finding_count:  # one step stands for all findings of a statement
+        draft.step(StepKind.FOUND)
+    timeline.finding_count, timeline.findings = new.number, (*kept, new)
+    draft.set_flag(FINDING)
+
+
+def open_findings_for(draft: MovementDraft, violations: Iterable[Violation]) -> None:
+    """Open a finding for each violation that has no open one, of either side."""
+    for each in violations:
+        if not any(is_same_matter(known, each) for known in draft.timeline.open_findings()):
+            # Every party of the movement reads its findings.
+            seen = each.summary if draft.rules.hides_other_parties else each.detail
+            open_finding(draft, FindingKind(each.kind), each.subject, seen=seen or None)
+
+
+def is_same_matter(one: Finding | Breach | Violation, other: Finding | Breach | Violation) -> bool:
+    return one.kind == other.kind and one.subject == other.subject
+
+
+def open_reported_findings(draft: MovementDraft) -> None:
+    """Open a finding for each difference that the statement reports in words."""
+    payload = draft.payload
+    for text in (*payload.get("found", ()), *payload.get("findings", ())):
+        open_finding(draft, FindingKind.REPORTED, seen=text)
+    for each in payload.get("by_line", ()):
+        open_finding(draft, FindingKind.REPORTED, seen=each["found"], line=each["line"])
+
+
+def is_weighed(finding: Finding) -> bool:
+    """Return whether a finding has the mass that a weighing showed."""
+    return finding.kind in (FindingKind.MASS, FindingKind.EXCESS) and isinstance(finding.seen, int)
+
+
+def record_breaches(draft: MovementDraft, found: list[Violation]) -> None:
+    """Record that goods crossed against the rules. A breach that names no declaration is of the whole load."""
+    timeline, draft.breaches = draft.timeline, found
+    for each in found:
+        if not any(is_same_matter(known, each) for known in timeline.breaches):
+            breach = Breach(
+                kind=str(each.kind),
+                subject=each.subject,
+                statement=draft.statement or None,
+                happened_ms=draft.happened_ms,
+                recorded_ms=draft.time_ms,
+            )
+            timeline.breaches = appended(timeline.breaches, breach)
+        of_one = any(lot.ucr == each.subject for lot in timeline.lots)
+        timeline.lots = tuple(
+            lot if of_one and lot.ucr != each.subject else lot._replace(breached=1) for lot in timeline.lots
+        )
+        draft.set_flag(BREACH)

@@ -1,0 +1,164 @@
+"""Turns weighings into the mass of the goods, divides it between declarations, and knows the tolerances."""
+
+from __future__ import annotations
+
+from comity.contracts.declaration import consignment
+from comity.contracts.declaration.quantities import item_quantities, to_millionths
+from comity.contracts.escort._rules.bookings import available_g
+from comity.contracts.escort._rules.draft import MovementDraft
+from comity.contracts.escort.timeline import ABOARD, GRAMS, RETURNING, Lot, Measure
+
+PACKAGES = "XPK"
+# Units that are measured rather than counted. A count has no tolerance.
+_MEASURED = frozenset(("LTR", "HLT", "MTQ", "MTK", "MTR", "KGM", "TNE", "LPA", "BLL"))
+_ONE = to_millionths("1")
+
+
+def _left_g(draft: MovementDraft, lot: Lot) -> int:
+    left_g = available_g(draft, lot)
+    return draft.declaration(lot.ucr).may_carry_g() if left_g is None else max(0, left_g)
+
+
+def tare_of(draft: MovementDraft, mass_g: int) -> int:
+    """Return what to subtract from a weighing. Without a stated tare, the first weighing fixes an assumed one."""
+    extension, timeline = draft.extension, draft.timeline
+    boxes_g = extension.containers_g or len(draft.plan.containers) * draft.parameters.container_tare_g
+    if extension.tare_g is not None:
+        return extension.tare_g + boxes_g if extension.empty else extension.tare_g
+    if timeline.assumed_tare_g is None:
+        over_g = mass_g - sum(_left_g(draft, lot) for lot in draft.aboard())
+        # The tare of a container type is an upper bound. A container of unknown type may not have been weighed at all.
+        least_g, usual_g = (boxes_g * 3 // 4, boxes_g * 15 // 16) if extension.containers_g else (0, 0)
+        guess_g = usual_g if over_g < least_g else min(over_g, boxes_g)
+        timeline.assumed_tare_g = mass_g if extension.empty else guess_g
+    return timeline.assumed_tare_g
+
+
+def divided(draft: MovementDraft, goods_g: int | None, *, anew: bool = False) -> list[Lot]:
+    """Return the lots aboard with this mass divided between them, in their present proportions unless `anew`.
+
+    A new division follows the stated shares. Without them, a load of unknown mass takes all that is left, and in a part
+    load the small consignments travel whole.
+    """
+    lots = draft.aboard()
+    if len(lots) == 1 and goods_g is not None:
+        return [Lot(lots[0].ucr, max(0, goods_g), *lots[0][2:])]
+    if len(lots) == 1 and anew:
+        return [Lot(lots[0].ucr, _left_g(draft, lots[0]), *lots[0][2:])]
+    weights = [lot.mass_g for lot in lots]
+    if "shares" in draft.payload:
+        stated = {each["ucr"]: each["mass_g"] for each in draft.payload["shares"]}
+        weights = [stated.get(lot.ucr, 0) + draft.timeline.supplement.removed_g(lot.ucr, abroad=True) for lot in lots]
+    elif anew or not any(weights):
+        weights = [_left_g(draft, lot) for lot in lots]
+        if goods_g is not None and goods_g * 10 < sum(weights) * 9:
+            weights = _smallest_first(weights, goods_g)
+    rest_g, rest = sum(weights) if goods_g is None else max(0, goods_g), sum(weights)
+    found = []
+    for position, (lot, weight) in enumerate(zip(lots, weights, strict=True)):
+        mass_g = rest_g * weight // rest if rest else rest_g // (len(lots) - position)
+        found.append(lot._replace(mass_g=mass_g))
+        rest_g, rest = rest_g - mass_g, rest - weight
+    return found
+
+
+def _smallest_first(left: list[int], goods_g: int) -> list[int]:
+    shares = [0] * len(left)
+    for count, position in enumerate(sorted(range(len(left)), key=left.__getitem__)):
+        # The last share is what remains; a consignment that does not fit whole shares with the larger ones.
+        fits = left[position] < goods_g or count == len(left) - 1
+        shares[position] = min(left[position], goods_g) if fits else goods_g // (len(left) - count)
+        goods_g -= shares[position]
+    return shares
+
+
+def divide(draft: MovementDraft, goods_g: int | None, *, anew: bool = False) -> None:
+    """Divide the mass of the goods that are on the vehicle between the lots."""
+    if goods_g is not None:
+        goods_g += draft.removed_abroad_g()
+    others = [lot for lot in draft.timeline.lots if lot.place != ABOARD]
+    draft.timeline.lots = (*divided(draft, goods_g, anew=anew), *others)
+
+
+def _goods_permille(draft: MovementDraft) -> int:
+    lots = draft.aboard()
+    return min((consignment.goods_permille_of(draft.declaration(lot.ucr), draft.parameters) for lot in lots), default=0)
+
+
+def agrees(draft: MovementDraft, unit: str, seen: int, expected: int, tare_g: int = 0) -> bool:
+    """Return whether two amounts agree within the tolerance of the scale, or of the kind of goods if greater."""
+    parameters, difference = draft.parameters, abs(seen - expected)
+    if unit != GRAMS:
+        permille = max(parameters.mass_tolerance_permille, _goods_permille(draft)) if unit in _MEASURED else 0
+        return difference * 1000 <= expected * permille
+    if parameters.mass_within_tolerance(seen + tare_g, expected + tare_g):
+        return True
+    if draft.extension.empty:
+        return difference <= parameters.empty_tolerance_g
+    return difference * 1000 <= expected * _goods_permille(draft)
+
+
+def differs_from(draft: MovementDraft, unit: str, seen: int, tare_g: int = 0) -> int | None:
+    """Return the earlier amount with which a reading does not agree, or None.
+
+    It is compared with the previous reading, and with the first or last confirmed one, so that small losses cannot add
+    up unnoticed.
+    """
+    measure = draft.timeline.measure(unit)
+    for expected in () if measure is None else (measure.latest, measure.reference):
+        if expected != seen and not agrees(draft, unit, seen, expected, tare_g):
+            return expected
+    return None
+
+
+def declared_amount(draft: MovementDraft, unit: str) -> tuple[int, bool] | None:
+    """Return the declared total in a unit, and whether all of it should be aboard. None if it is not declared."""
+    if unit == PACKAGES and draft.timeline.manifest is not None:
+        return draft.timeline.manifest[1] * _ONE, True
+    total, whole = 0, True
+    for lot in draft.aboard():
+        content = draft.declaration(lot.ucr).content
+        amounts = [
+            item.get("packages", 0) * _ONE if unit == PACKAGES else item_quantities(item).get(unit, 0)
+            for item in content.payload().get("goods", ())
+        ]
+        if not amounts or not all(amounts):
+            return None
+        total, whole = total + sum(amounts), whole and lot.mass_g * 10 >= content.gross_mass_g * 9
+    return (total, whole) if total else None
+
+
+def take_amount(
+    draft: MovementDraft, unit: str, seen: int, side: str, findings_before: int, confirmed: bool = False
+) -> None:
+    """Let the record follow a reading by `side`.
+
+    The declarations count the loading, then each confirmed change, and finally what the receiving side weighed. After
+    that, a loss is no longer theirs, but a confirmed gain shows that more has crossed.
+    """
+    timeline, earlier, received = draft.timeline, draft.timeline.measure(unit), side == draft.plan.destination
+    from_afar = not received and draft.has_crossed and timeline.phase != RETURNING
+    if from_afar and earlier is not None and (timeline.count_is_final or seen > earlier.latest):
+        return  # the departure side cannot change what was accepted
+    reference = seen if earlier is None or confirmed else earlier.reference
+    others = [each for each in timeline.measures if each.unit != unit]
+    timeline.measures = (*others, Measure(unit, reference, seen, findings_before))
+    if unit != GRAMS:
+        return
+    timeline.weighed_by = side
+    if earlier is None or (not timeline.count_is_final and (confirmed or received)):
+        divide(draft, seen, anew=earlier is None and not any(lot.booked_g for lot in timeline.lots))
+        timeline.count_is_final |= int(received and draft.has_crossed)
+    elif (
+        confirmed and draft.has_crossed and seen + draft.removed_abroad_g() > sum(lot.mass_g for lot in draft.aboard())
+    ):
+        divide(draft, seen)
+
+
+def lighten(draft: MovementDraft, by_g: int) -> None:
+    """Compare later weighings with the rest of the load. Other units are not known by part, so they begin again."""
+    timeline, mass = draft.timeline, draft.timeline.measure(GRAMS)
+    if mass is None:
+        timeline.measures = ()
+    else:
+        timeline.measures = (Measure(GRAMS, mass.reference - by_g, mass.latest - by_g, timeline.finding_count),)

@@ -1,0 +1,238 @@
+"""The first mechanism: every reading is recorded, and every difference from the record becomes a finding.
+
+The record follows a reading that agrees with it at once, and one that differs only when an officer has confirmed it
+(`answers`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from comity.contracts.declaration.quantities import from_millionths, to_millionths
+from comity.contracts.escort import record as states
+from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort._rules.crossing import uncovered_gain
+from comity.contracts.escort._rules.draft import MovementDraft, Terms
+from comity.contracts.escort._rules.findings import STATED_TARE, open_finding, open_findings_for, open_reported_findings
+from comity.contracts.escort._rules.invariants import excesses
+from comity.contracts.escort._rules.kinds import FindingKind
+from comity.contracts.escort._rules.quantities import (
+    agrees,
+    declared_amount,
+    differs_from,
+    divided,
+    take_amount,
+    tare_of,
+)
+from comity.contracts.escort._rules.scales import may_vote, outvote
+from comity.contracts.escort._rules.seals import seals_in_force
+from comity.contracts.escort._rules.stale_readings import date_new_findings, keep_newer_findings, weighs_earlier_load
+from comity.contracts.escort.timeline import (
+    CLOSED,
+    ENDED,
+    GRAMS,
+    MAX_READINGS_KEPT,
+    PLANNED,
+    Reading,
+    appended,
+    shortened,
+)
+from comity.contracts.kernel.container_types import typical_tare_g
+
+MAX_UNITS = 16  # in which one movement is compared
+# These events say what is on the vehicle from now on, so their weighing replaces every earlier one.
+_RESTATING_THE_LOAD = ("load", "amend", "resume", "send_back")
+
+
+def record_reading(draft: MovementDraft, *, with_identity: bool = True) -> None:
+    """Record the statement's reading and compare it. `with_identity` is false where the statement restates the load."""
+    timeline, rules = draft.timeline, draft.rules
+    goods_g = compare(draft, with_identity=with_identity)
+    reading = append_reading(draft, goods_g, with_identity=with_identity)
+    if rules.late_readings_keep_their_time:
+        if timeline.measures is not draft.before.measures and draft.event not in _RESTATING_THE_LOAD:
+            keep_newer_findings(draft, draft.signed_s)
+        date_new_findings(draft)
+    if goods_g is None:
+        return
+    if timeline.findings and rules.second_scale_outvotes and may_vote(draft):
+        draft.outvoted_scale = outvote(draft, reading)
+    if timeline.lots is not draft.before.lots and rules.one_crossing_rule and draft.has_crossed:
+        # More may have crossed than the documents covered.
+        open_findings_for(draft, uncovered_gain(draft, crossed_at_ms(draft.plan, timeline) or draft.time_ms))
+
+
+def record_non_custodian_reading(draft: MovementDraft) -> None:
+    """Record a reading by the side that does not have the vehicle. The side with custody answers its differences.
+
+    It is compared on a copy, so nothing but the findings can reach the record.
+    """
+    trial = draft.trial()
+    trial.authority = draft.custodian
+    goods_g = compare(trial)
+    for each in [each for each in trial.timeline.findings if each.number > draft.timeline.finding_count]:
+        open_finding(
+            draft,
+            FindingKind(each.kind),
+            each.subject,
+            expected=each.expected,
+            seen=each.seen,
+            line=each.line,
+            authority=each.authority,
+        )
+    append_reading(draft, goods_g)
+    if draft.rules.late_readings_keep_their_time:
+        date_new_findings(draft)
+
+
+def append_reading(draft: MovementDraft, goods_g: int | None, *, with_identity: bool = True) -> Reading:
+    """Add what the statement saw to the timeline, without comparing it."""
+    payload = draft.payload
+    identity = payload if with_identity else {}
+    reading = Reading(
+        event=draft.event,
+        mass_g=payload.get("mass_g"),
+        tare_g=payload.get("tare_g"),
+        goods_g=goods_g,
+        quantities=tuple([(each["unit"], each["amount"]) for each in payload.get("quantities", ())]),
+        seals=tuple([(each["id"], each["state"]) for each in identity["seals"]]) if "seals" in identity else None,
+        containers=tuple(identity["containers"]) if "containers" in identity else None,
+        vehicle=identity.get("vehicle", ""),
+        trailer=identity.get("trailer", ""),
+        remark=shortened(payload.get("not_weighed") or payload.get("mass_reason") or payload.get("note", "")),
+        authority=draft.authority,
+        by=draft.by,
+        statement=draft.statement,
+        happened_ms=draft.happened_ms,
+        recorded_ms=draft.time_ms,
+    )
+    draft.timeline.readings = appended(draft.timeline.readings, reading, MAX_READINGS_KEPT)
+    return reading
+
+
+def compare(draft: MovementDraft, *, with_identity: bool = True, weighs_containers: bool = True) -> int | None:
+    """Open a finding for each difference and take what agrees. Return the mass of the goods, if they were weighed."""
+    payload, timeline, rules = draft.payload, draft.timeline, draft.rules
+    if timeline.phase == CLOSED:  # the vehicle is on other journeys by now
+        return None
+    counted, goods_g = timeline.lots, None
+    _take_particulars(draft)
+    if "mass_g" in payload and not (rules.late_readings_keep_their_time and weighs_earlier_load(draft)):
+        if draft.extension.empty and rules.weighs_empty_containers and weighs_containers:
+            _weigh_empty_containers(draft, payload["mass_g"])
+        goods_g = _compare_mass(draft, payload["mass_g"])
+    for each in payload.get("quantities", ()):
+        _compare_quantity(draft, each["unit"], to_millionths(each["amount"]))
+    is_counted = draft.before.count_is_final or draft.before.phase == ENDED
+    if is_counted and rules.crossed_mass_stands and draft.has_crossed:
+        # After a ruling on the count, or after unloading, a first weighing does not show that less has crossed.
+        timeline.lots = max(timeline.lots, counted, key=lambda lots: sum(lot.mass_g for lot in lots))
+    if with_identity:
+        _compare_identity(draft)
+    open_reported_findings(draft)
+    return goods_g
+
+
+def take_tare(draft: MovementDraft, tare_g: int) -> None:
+    """Take a stated tare. After the start, another tare for the same vehicle could hide a loss, so it is a finding."""
+    known_g = draft.extension.tare_g
+    if known_g is None or draft.timeline.phase == PLANNED or _explains_new_tare(draft):
+        draft.amend_extension(tare_g=tare_g)
+    elif not draft.parameters.mass_within_tolerance(tare_g, known_g):
+        open_finding(draft, FindingKind.TARE, STATED_TARE, expected=known_g, seen=tare_g)
+
+
+def _explains_new_tare(draft: MovementDraft) -> bool:
+    """Return whether the statement has put the goods on other equipment."""
+    record, trailer = draft.record, draft.before.trailer
+    exchanged = (record.vehicle, record.plan.containers) != (draft.vehicle, draft.plan.containers)
+    if draft.rules.new_tare_needs_weighing:
+        # A trailer that is named for the first time was there before.
+        return "mass_g" in draft.payload and (exchanged or trailer not in ("", draft.timeline.trailer))
+    return exchanged or trailer != draft.timeline.trailer
+
+
+def _take_particulars(draft: MovementDraft) -> None:
+    payload = draft.payload
+    if "tare_g" in payload:
+        take_tare(draft, payload["tare_g"])
+    if "container_types" in payload:
+        draft.amend_extension(containers_g=sum(map(typical_tare_g, payload["container_types"])))
+    if "not_weighed" in payload:
+        draft.amend_extension(not_weighed=draft.extension.not_weighed + 1)
+    if "mass_reason" in payload:
+        draft.amend_extension(mass_reason=payload["mass_reason"])
+
+
+def _weigh_empty_containers(draft: MovementDraft, mass_g: int) -> None:
+    """The tare of a container type is an upper bound, so the first weighing tells what empty containers weigh."""
+    extension, containers = draft.extension, draft.plan.containers
+    if extension.tare_g is not None and containers:
+        most_g = extension.containers_g or len(containers) * draft.parameters.container_tare_g
+        if draft.timeline.measure(GRAMS) is None or not extension.containers_g:
+            draft.amend_extension(containers_g=max(1, min(most_g, mass_g - extension.tare_g)))
+
+
+def _compare_identity(draft: MovementDraft) -> None:
+    """Compare seals, containers and plates. A part that the statement leaves out was not read."""
+    payload = draft.payload
+    if "seals" in payload:
+        _compare_seals(draft, payload["seals"])
+    if "containers" in payload:
+        for container in sorted({*payload["containers"]} ^ {*draft.plan.containers}):
+            is_seen = container in payload["containers"]
+            open_finding(draft, FindingKind.CONTAINER_UNKNOWN if is_seen else FindingKind.CONTAINER_MISSING, container)
+    for name, expected in (("vehicle", draft.vehicle), ("trailer", draft.timeline.trailer)):
+        if name in payload and expected and payload[name] != expected:
+            open_finding(draft, FindingKind(name), expected=expected, seen=payload[name])
+
+
+def _compare_seals(draft: MovementDraft, entries: Sequence[Terms]) -> None:
+    in_force = [seal.id for seal in seals_in_force(draft)]
+    for each in entries:
+        seal, state = each["id"], each["state"]
+        if seal not in in_force and state == states.INTACT:
+            open_finding(draft, FindingKind.SEAL_UNKNOWN, seal)
+        elif seal in in_force and state != states.INTACT:
+            open_finding(draft, FindingKind.SEAL_BROKEN if state == states.BROKEN else FindingKind.SEAL_MISSING, seal)
+    named = {each["id"] for each in entries}
+    for seal in in_force:
+        if seal not in named:
+            open_finding(draft, FindingKind.SEAL_MISSING, seal)
+
+
+def _compare_mass(draft: MovementDraft, mass_g: int) -> int:
+    """Compare a weighing with the earlier ones and with the declarations, and return the mass of the goods."""
+    timeline, is_first = draft.timeline, draft.timeline.measure(GRAMS) is None
+    tare_g = tare_of(draft, mass_g)
+    goods_g, findings_before = mass_g - tare_g, timeline.finding_count
+    expected_g = differs_from(draft, GRAMS, goods_g, tare_g)
+    if is_first and draft.extension.empty and not agrees(draft, GRAMS, goods_g, 0, tare_g):
+        expected_g = 0
+    differs = expected_g is not None
+    if differs:
+        open_finding(draft, FindingKind.MASS, expected=expected_g, seen=goods_g)
+    elif is_first and (draft.extension.tare_g is None if draft.extension.empty else goods_g <= 0):
+        differs = True
+        open_finding(draft, FindingKind.TARE, seen=goods_g)
+    if differs or is_first or (not timeline.count_is_final and goods_g > sum(lot.mass_g for lot in draft.aboard())):
+        for each in excesses(draft, divided(draft, goods_g, anew=is_first)):
+            differs = True
+            open_finding(draft, FindingKind.EXCESS, each.subject, seen=goods_g)
+    # Before the start the load is whatever was loaded, and an overloaded vehicle cannot start.
+    if not differs or (is_first and timeline.phase == PLANNED):
+        take_amount(draft, GRAMS, goods_g, draft.authority, findings_before)
+    return goods_g
+
+
+def _compare_quantity(draft: MovementDraft, unit: str, seen: int) -> None:
+    expected = differs_from(draft, unit, seen)
+    declared = declared_amount(draft, unit) if draft.timeline.measure(unit) is None else None
+    if declared is not None and (seen > declared[0] or declared[1]) and not agrees(draft, unit, seen, declared[0]):
+        expected = declared[0]
+    if expected is None and len(draft.timeline.measures) >= MAX_UNITS and draft.timeline.measure(unit) is None:
+        return  # it is on record in the reading
+    if expected is None:
+        take_amount(draft, unit, seen, draft.authority, draft.timeline.finding_count)
+    else:
+        open_finding(draft, FindingKind.QUANTITY, unit, expected=from_millionths(expected), seen=from_millionths(seen))

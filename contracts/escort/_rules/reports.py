@@ -1,0 +1,90 @@
+"""The events that say what somebody saw, in any phase: sightings, readings, positions and notes.
+
+Under `Rules.only_holder_changes_facts`, what the side without the vehicle reports is recorded and compared as usual.
+Each difference becomes a finding for the side with custody, so the record follows it only if that side confirms it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from comity.contracts.escort import record as states
+from comity.contracts.escort._base import positions
+from comity.contracts.escort._base.positions import newest_position, record_fixes, record_position
+from comity.contracts.escort._rules.answers import release_what_left
+from comity.contracts.escort._rules.draft import MovementDraft
+from comity.contracts.escort._rules.findings import open_finding
+from comity.contracts.escort._rules.kinds import FindingKind
+from comity.contracts.escort._rules.readings import record_non_custodian_reading, record_reading
+from comity.contracts.escort.record import Movement
+from comity.contracts.escort.record_extension import append_bounded
+from comity.contracts.escort.timeline import CLOSED, OFFERED, RECEIVED
+from comity.contracts.kernel.machine import OFFICER, Context
+from comity.contracts.kernel.notes import add_note
+
+
+def read(ctx: Context, draft: MovementDraft) -> None:
+    if draft.may_change_facts:
+        record_reading(draft)
+    else:
+        record_non_custodian_reading(draft)
+    _check_found_abroad(ctx, draft)
+    _check_found_at_home(ctx, draft)
+
+
+def seen(ctx: Context, draft: MovementDraft) -> None:
+    """Record a sighting. After the handover, what was seen leaving is free for another movement."""
+    extension, containers = draft.extension, ctx.payload.get("containers", ())
+    vehicle_left = ctx.payload.get("vehicle_left", False)
+    sightings = append_bounded(extension.sightings, (draft.by, draft.time_ms, draft.statement))
+    draft.amend_extension(sightings=sightings, sighting_count=extension.sighting_count + 1)
+    _check_found_abroad(ctx, draft)
+    if draft.may_change_facts:
+        draft.changes["position"] = newest_position(ctx)
+        release_what_left(draft, containers, vehicle=vehicle_left)
+    elif draft.timeline.phase == RECEIVED:
+        _report_what_left(draft, containers, vehicle=vehicle_left)
+    _check_found_at_home(ctx, draft)
+
+
+def _report_what_left(draft: MovementDraft, containers: Sequence[str], *, vehicle: bool) -> None:
+    """Ask the side with custody to confirm that these have left, unless they are free already."""
+    for each in draft.plan.containers:
+        if each in containers and each not in draft.extension.containers_left:
+            open_finding(draft, FindingKind.LEFT, each, authority=draft.custodian)
+    if vehicle and not draft.timeline.vehicle_left and draft.timeline.milestone != states.ARRIVED:
+        open_finding(draft, FindingKind.LEFT, authority=draft.custodian)
+
+
+def _check_found_abroad(ctx: Context, draft: MovementDraft) -> None:
+    """Open a finding if the destination side has the vehicle without a handover.
+
+    Gates can see across the line, so the sender must say that it is `here`, or be an officer who has the vehicle
+    although it is not at the border.
+    """
+    timeline = draft.timeline
+    if draft.authority != draft.plan.destination or draft.has_crossed:
+        return
+    never_there = draft.record.gate_at_border_ms is None and timeline.phase not in (OFFERED, CLOSED)
+    far_from_border = timeline.milestone == states.ABORTED or (never_there and timeline.milestone != states.AT_BORDER)
+    if ctx.payload.get("here") or (far_from_border and OFFICER in ctx.issuer.roles):
+        open_finding(draft, FindingKind.OUT_OF_PLACE)
+
+
+def _check_found_at_home(ctx: Context, draft: MovementDraft) -> None:
+    """Open a finding if the departure side has the vehicle after the handover, and it is not on another journey."""
+    timeline = draft.timeline
+    has_it = ctx.payload.get("here", OFFICER in ctx.issuer.roles) and not ctx.payload.get("vehicle_left")
+    if has_it and not draft.may_change_facts and timeline.milestone == states.HANDED_OVER and not timeline.vehicle_left:
+        open_finding(draft, FindingKind.OUT_OF_PLACE)
+
+
+def note(ctx: Context, draft: MovementDraft) -> None:
+    draft.timeline.notes = add_note(ctx, draft.timeline.notes)
+
+
+def position(ctx: Context) -> Movement:
+    """Record a position. It is the most frequent statement, so it has no draft, and the usual one has a shortcut."""
+    record, fix = ctx.record, ctx.payload.get("fix")
+    on_the_road = record.state in positions.UNDER_WAY and record.truck == ctx.issuer.id
+    return record_fixes(ctx) if on_the_road and (fix is None or fix["latitude_udeg"]) else record_position(ctx)

@@ -1,0 +1,99 @@
+"""The guards that examine what a statement would make of the movement, before it is committed."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort._rules.bookings import final_booking
+from comity.contracts.escort._rules.crossing import obstacles
+from comity.contracts.escort._rules.draft import MovementDraft, Violation
+from comity.contracts.escort._rules.findings import is_same_matter
+from comity.contracts.escort._rules.invariants import OUTCOMES, violations
+from comity.contracts.escort._rules.kinds import FindingKind
+from comity.contracts.escort.required_documents import _REFUSALS
+from comity.contracts.escort.timeline import ENDED
+from comity.contracts.kernel.machine import Context
+from comity.contracts.kernel.outcome import Outcome
+
+BREACH_OUTCOMES = (*OUTCOMES, *_REFUSALS, Outcome.WEIGHING_MISSING)
+_Check = Callable[[Context, MovementDraft], Outcome | None]
+
+
+@dataclass(frozen=True, slots=True)
+class ResultCheck:
+    """A guard that also takes the draft after the event's change. Its name and docstring appear in the reference."""
+
+    check: _Check
+    outcomes: tuple[Outcome, ...]
+
+
+def checks_result(*outcomes: Outcome) -> Callable[[_Check], ResultCheck]:
+    """Declare a check and the outcomes that it can return, as `refuses` does for a guard."""
+    return lambda check: ResultCheck(check, outcomes)
+
+
+def rejection(ctx: Context, found: Sequence[Violation]) -> Outcome | None:
+    """Return the outcome of the first violation, and explain it to the sender."""
+    if not found:
+        return None
+    ctx.detail = f"{found[0].subject} {found[0].detail}".strip()
+    return found[0].outcome
+
+
+@checks_result(*OUTCOMES, Outcome.AMENDMENT_CHANGES_NOTHING)
+def invariants_hold(ctx: Context, draft: MovementDraft) -> Outcome | None:
+    """The result breaks no invariant that held before: goods are released, recognised and within what was declared,
+    the liable parties can act, and vehicle, containers and seals are on no other movement.
+    """
+    if draft.event == "amend" and draft.timeline == draft.before:
+        return Outcome.AMENDMENT_CHANGES_NOTHING
+    found = [] if ctx.payload.get("on_paper") else list(violations(draft))
+    if found and draft.event not in ("plan", "start"):
+        # What is already wrong must stay possible to record and to mend. An excess is stopped at the handover.
+        known = list(violations(MovementDraft(draft.rules, ctx)))
+        found = [each for each in found if not any(is_same_matter(each, old) for old in known)]
+        found = [each for each in found if each.kind != FindingKind.EXCESS or draft.has_crossed]
+    return rejection(ctx, found)
+
+
+@checks_result(*OUTCOMES, *_REFUSALS)
+def goods_may_start(ctx: Context, draft: MovementDraft) -> Outcome | None:
+    """Nothing stands in the way of the crossing that cannot be mended on the road: the goods are released, recognised,
+    within what was declared and covered by their documents, and nothing is on another movement.
+    """
+    return rejection(ctx, obstacles(draft, starting=True))
+
+
+@checks_result(*BREACH_OUTCOMES)
+def no_breach_follows(ctx: Context, draft: MovementDraft) -> Outcome | None:
+    """A handover that ends a dispute meets no obstacle. To record one that did, as a breach, use `rule`."""
+    return rejection(ctx, draft.breaches)
+
+
+@checks_result(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
+def what_crossed_stands(ctx: Context, draft: MovementDraft) -> Outcome | None:
+    """No less of any declaration counts as crossed than before. Only `rule` can lower or shift that."""
+    ucr = _lowered_crossing(ctx, draft)
+    if ucr is None:
+        return None
+    ctx.detail = f"less of {ucr} would count as crossed: that needs a joint ruling (rule, with shares or goods_g)"
+    return Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
+
+
+def _lowered_crossing(ctx: Context, draft: MovementDraft) -> str | None:
+    """Return a declaration of which less counts as crossed in the draft than on record."""
+    if crossed_at_ms(draft.plan, draft.before) is None:
+        return None
+    before = MovementDraft(draft.rules, ctx)
+    # The receiving side's first weighing before unloading is the count, unless it contradicts the departure side's.
+    is_first = not draft.before.count_is_final and draft.before.phase != ENDED
+    is_weighing = is_first and ctx.payload.keys().isdisjoint(("shares", "declarations"))
+    lots = {lot.ucr: lot for lot in draft.timeline.lots}
+    for earlier in draft.before.lots:
+        lot = lots[earlier.ucr]
+        lost_g = final_booking(before, earlier)[1] - final_booking(draft, lot)[1]
+        if lost_g > len(lots) and not is_weighing:  # a division rounds each lot by a gram
+            return lot.ucr
+    return None

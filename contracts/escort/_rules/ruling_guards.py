@@ -1,0 +1,172 @@
+"""The conditions that a joint ruling must meet: it must be possible, current, and consistent in itself."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import pairwise
+
+from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort._rules.bookings import is_unweighed
+from comity.contracts.escort._rules.draft import MovementDraft, Terms, is_late
+from comity.contracts.escort._rules.kinds import FindingKind, StepKind
+from comity.contracts.escort._rules.load_parts import ruled_removals
+from comity.contracts.escort._rules.payloads import RULED_TIMES
+from comity.contracts.escort._rules.rulings import (
+    BEFORE_CROSSING,
+    apply_entry,
+    begin_ruling,
+    has_crossed,
+    last_decided_ms,
+    proposal_of,
+    ruled_crossing_ms,
+    ruled_entries,
+    ruled_shares_g,
+)
+from comity.contracts.escort._rules.versions import Rules
+from comity.contracts.escort.changeover import timeline_of
+from comity.contracts.escort.record import Movement
+from comity.contracts.escort.timeline import ABOARD, DELIVERED, MISREAD, TAKEN_OFF
+from comity.contracts.kernel.machine import Context, Guard, refuses
+from comity.contracts.kernel.outcome import Outcome
+
+# How long before its plan a movement may be ruled to have happened.
+MAX_BACKDATING_MS = 90 * 86_400_000
+
+
+@refuses(Outcome.RULING_MOVEMENT_INVALID, Outcome.RULING_TIMES_IMPOSSIBLE, Outcome.WEIGHING_MISSING)
+def ruling_is_possible(ctx: Context) -> Outcome | None:
+    """Each movement is named once and runs between these authorities. Its times are past and in order, and the mass
+    of goods that crossed is known.
+    """
+    sides, named = {ctx.record.plan.departure, ctx.record.plan.destination}, set()
+    for record, entry in ruled_entries(ctx):
+        mrn = entry.get("mrn", ctx.statement.sub)
+        ctx.detail = f"movement {mrn}"
+        if record is None or mrn in named or {record.plan.departure, record.plan.destination} != sides:
+            return Outcome.RULING_MOVEMENT_INVALID
+        named.add(mrn)
+        if not _are_in_order(ctx, record, entry):
+            return Outcome.RULING_TIMES_IMPOSSIBLE
+        crosses = ruled_crossing_ms(ctx.payload, record, entry) is not None
+        if "goods_g" not in entry and crosses and is_unweighed(timeline_of(record)):
+            return Outcome.WEIGHING_MISSING
+    return None
+
+
+def _are_in_order(ctx: Context, record: Movement, entry: Terms) -> bool:
+    times = [entry[name] for name in RULED_TIMES if name in entry]
+    if "truck_at_border_ms" in entry and "gate_at_border_ms" in entry:  # either may report first
+        first = int("started_ms" in entry)
+        times[first : first + 2] = sorted(times[first : first + 2])
+    result, latest_ms = ctx.payload["result"], ctx.time_ms + ctx.parameters.iat_skew_soft_s * 1000
+    times = [record.plan.planned_ms - MAX_BACKDATING_MS, *times, entry["happened_ms"], latest_ms]
+    beyond = {"departing": ("handed_over_ms", "arrived_ms"), "handed_over": ("arrived_ms",)}.get(result, ())
+    return not any(name in entry for name in beyond) and all(one <= other for one, other in pairwise(times))
+
+
+@refuses(Outcome.DECISION_BEFORE_STOP)
+def signature_is_current(ctx: Context) -> Outcome | None:
+    """It was signed after the last decision about each of its movements, if it is older than `iat_skew_soft_s`."""
+    signed_ms = ctx.statement.iat_s * 1000
+    stale = is_late(ctx) and any(signed_ms < last_decided_ms(record) for record, _ in ruled_entries(ctx))
+    return Outcome.DECISION_BEFORE_STOP if stale else None
+
+
+@refuses(Outcome.RULING_CONTRADICTS_RECORD)
+def ruling_agrees_with_the_record(ctx: Context) -> Outcome | None:
+    """The time of each crossing fits what was reported at the border, unless the ruling restates or denies that."""
+    for record, entry in ruled_entries(ctx):
+        crossed_ms = ruled_crossing_ms(ctx.payload, record, entry)
+        if crossed_ms is None:
+            continue
+        for what, statement, happened_ms in _contradictions(ctx, record, entry, crossed_ms):
+            if statement not in entry.get("denies", ()):
+                by = f" (statement {statement.hex()})" if statement else ""
+                ctx.detail = f"movement {record.plan.mrn}: {what} at {happened_ms}{by}, but handed over at {crossed_ms}"
+                return Outcome.RULING_CONTRADICTS_RECORD
+    return None
+
+
+def _contradictions(
+    ctx: Context, record: Movement, entry: Terms, crossed_ms: int
+) -> Iterator[tuple[str, bytes | None, int]]:
+    """Yield what the record has on the wrong side of a crossing at this time, beyond the tolerance of clocks."""
+    timeline, skew_ms = timeline_of(record), ctx.parameters.iat_skew_soft_s * 1000
+    for step in timeline.steps:
+        too_late = step.what in BEFORE_CROSSING and step.happened_ms > crossed_ms + skew_ms
+        too_early = step.what == StepKind.ARRIVED and step.happened_ms < crossed_ms - skew_ms
+        if (too_late or too_early) and not step.void and f"{step.what}_ms" not in entry:
+            yield step.what, step.statement, step.happened_ms
+    if crossed_at_ms(record.plan, timeline) is None:
+        weighings = [each for each in timeline.readings if each.event == "read" and each.mass_g is not None]
+        for weighing in [each for each in weighings if each.authority == record.plan.departure][-1:]:
+            if weighing.happened_ms > crossed_ms + skew_ms:
+                yield "weighed by the departure side", weighing.statement, weighing.happened_ms
+    for each in timeline.open_findings() if ctx.payload.get("verdict") != MISREAD else ():
+        is_abroad = each.kind == FindingKind.OUT_OF_PLACE and each.authority == record.plan.destination
+        if is_abroad and each.happened_ms < crossed_ms - skew_ms:
+            yield each.kind, each.statement, each.happened_ms
+
+
+@refuses(Outcome.GOODS_NOT_ABOARD)
+def ruled_shares_fit(ctx: Context) -> Outcome | None:
+    """Shares are of goods that crossed on the movement, each named once, and include what was removed abroad."""
+    for record, entry in ruled_entries(ctx):
+        if "shares" not in entry:
+            continue
+        timeline, result, stated_g = timeline_of(record), ctx.payload["result"], ruled_shares_g(entry)
+        supplement = timeline.supplement
+        if "removed" in entry:
+            supplement = supplement._replace(removed=ruled_removals(entry["removed"]))
+        least_g = {
+            lot.ucr: supplement.removed_g(lot.ucr, abroad=True) for lot in timeline.lots if lot.place != TAKEN_OFF
+        }
+        is_abroad = result in ("handed_over", "delivered") or (result == "lost" and has_crossed(record))
+        if not is_abroad or "goods_g" in entry:
+            problem = "expected only for goods that are abroad, and without goods_g"
+        elif len(stated_g) < len(entry["shares"]) or not stated_g.keys() <= least_g.keys():
+            problem = "expected declarations of the movement, each once"
+        elif any(stated_g.get(ucr, 0) < mass_g for ucr, mass_g in least_g.items()):
+            problem = "expected at least what was removed abroad"
+        else:
+            continue
+        ctx.detail = f"movement {record.plan.mrn}: shares: {problem}"
+        return Outcome.GOODS_NOT_ABOARD
+    return None
+
+
+def ruled_removals_fit(rules: Rules) -> Guard:
+    @refuses(Outcome.GOODS_NOT_ABOARD)
+    def ruled_removals_fit(ctx: Context) -> Outcome | None:
+        """Removed goods are of the movement, the ruling states the mass, and what was removed abroad had crossed."""
+        if "removed" not in ctx.payload:
+            return None
+        problem = _removal_problem(begin_ruling(rules, ctx, ctx.record), ctx.payload)
+        if problem is None:
+            return None
+        ctx.detail = f"removed: {problem}"
+        return Outcome.GOODS_NOT_ABOARD
+
+    return ruled_removals_fit
+
+
+def _removal_problem(draft: MovementDraft, terms: Terms) -> str | None:
+    """Try the ruling on a draft that is never committed, and return what is wrong with its removals."""
+    timeline, supplement = draft.timeline, draft.timeline.supplement
+    containers = {"", *draft.plan.containers, *(each.container for each in supplement.removed)}
+    if "goods_g" not in terms and "shares" not in terms:  # a weighing may have corrected the count already, or not
+        return "expected goods_g or shares with it"
+    for each in terms["removed"]:
+        if all(lot.ucr != each["ucr"] for lot in timeline.lots) or each.get("container", "") not in containers:
+            return "expected declarations and containers of the movement"
+        if each["fate"] == DELIVERED and not each["abroad"]:
+            return "goods are delivered only abroad"
+    apply_entry(draft, terms, (proposal_of(draft),), draft.plan.mrn)
+    crossed_g = {lot.ucr: lot.mass_g for lot in timeline.lots if lot.place in (ABOARD, DELIVERED)}
+    abroad = [each["ucr"] for each in terms["removed"] if each["abroad"]]
+    if abroad and crossed_at_ms(draft.plan, timeline) is None:
+        return "goods that never crossed were not removed abroad"
+    is_over = any(timeline.supplement.removed_g(ucr, abroad=True) > crossed_g.get(ucr, 0) for ucr in abroad)
+    if is_over or (draft.has_crossed and draft.removed_abroad_g() > terms.get("goods_g", draft.removed_abroad_g())):
+        return "expected no more removed abroad than crossed"
+    return None
