@@ -2,6 +2,8 @@
 
 A truck uses its documents from the start. They are assigned again at the handover, so a document that was withdrawn on
 the road can be made good by another. From then on it only grows, unless the goods come back.
+
+Only version 4 decides by this module. Later versions use `_rules.crossing` and `_rules.settlement`.
 """
 
 from __future__ import annotations

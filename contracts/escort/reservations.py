@@ -6,6 +6,8 @@ alone (`reservation_status`, `reserved_containers`).
 One rule covers every decision, including an undo: `update_reservations` compares the record before and after, and
 updates the indexes and the declarations.
 
+Only version 3 reserves in this way. Later versions use `_rules.claims` and `_rules.bookings`.
+
 Goods count against their declaration from the start of the movement. The loaded mass is compared with the remaining
 mass at loading, and again at the start. If two trucks are loaded with the same last tonnes, the first one to start gets
 them.

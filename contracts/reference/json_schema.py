@@ -53,7 +53,8 @@ def payload_schemas() -> dict[str, dict[str, Any]]:
     documents = {}
     for (name, version), contract in CONTRACTS.items():
         for event, schema in contract.schemas.items():
-            if version != newest[name] and schema == CONTRACTS[(name, newest[name])].schemas.get(event):
+            current = CONTRACTS[(name, newest[name])].schemas.get(event)
+            if version != newest[name] and current is not None and schema.json_schema() == current.json_schema():
                 continue
             suffix = "" if version == newest[name] else f".v{version}"
             documents[f"{name}.{event}{suffix}"] = payload_schema(contract, event)

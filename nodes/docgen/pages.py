@@ -19,6 +19,7 @@ from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter
 from comity.contracts.kernel.retention_warnings import RETENTION_WARNINGS
 from comity.contracts.kernel.schema import Schema
 from comity.contracts.reference.advice import STATEMENT_OUTCOMES, advice_of, kinds_by_outcome
+from comity.contracts.reference.json_schema import payload_schemas
 
 _INTRODUCTION = """# Contracts
 
@@ -252,10 +253,11 @@ def _payloads() -> Iterator[str]:
     yield "A field that is not listed on this page is refused. Each has a schema document in [`schemas`](schemas)."
     yield ""
     maps: dict[str, Schema] = {}
+    documents = payload_schemas()
     for contract in CONTRACTS.values():
         newest = CONTRACTS[(contract.name, newest_versions()[contract.name])]
         for event, schema in contract.schemas.items():
-            if contract is not newest and schema == newest.schemas.get(event):
+            if contract is not newest and f"{contract.name}.{event}.v{contract.version}" not in documents:
                 continue
             version = "" if contract.version == newest_versions()[contract.name] else f", version {contract.version}"
             yield f"### `{contract.name}.{event}`{version}"

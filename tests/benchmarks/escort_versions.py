@@ -70,7 +70,8 @@ def _is_rule(node):
 def size_of(version):
     contract = CONTRACTS["escort", version]
     rows = contract.machines[0].transitions
-    files = [each for each in (Path(escort.__file__).parent / f"v{version}").glob("*.py") if each.name != "payloads.py"]
+    folder = Path(escort.__file__).parent / ("v3" if version == 3 else "_rules")  # which later versions share
+    files = [each for each in folder.glob("*.py") if each.name != "payloads.py"]
     return {
         "lines of rules": sum(len(each.read_text(encoding="utf-8").splitlines()) for each in files),
         "Python statements": sum(_is_rule(node) for each in files for node in ast.walk(ast.parse(each.read_bytes()))),

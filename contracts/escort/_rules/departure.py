@@ -48,6 +48,7 @@ def _documented_g(draft: MovementDraft) -> int | None:
 
 
 def load(ctx: Context, draft: MovementDraft) -> None:
+    """Record the loading. It cannot be undone, because sending it again corrects it."""
     timeline = draft.timeline
     if "shares" not in ctx.payload and draft.rules.tracks_parts_of_load:
         draft.amend_supplement(stowage=())

@@ -30,7 +30,7 @@ def unload(ctx: Context, draft: MovementDraft) -> None:
     payload, timeline = ctx.payload, draft.timeline
     take_up_inspections(draft)
     record_reading(draft)
-    if "seals" not in payload and any(seal.state == states.INTACT for seal in draft.seals):
+    if "seals" not in payload and seals_in_force(draft):
         open_finding(draft, FindingKind.REPORTED, seen="the seals were not read")
     if not payload["as_declared"] and FINDING not in timeline.flags:
         open_finding(draft, FindingKind.REPORTED, seen=payload.get("note", "not as declared"))
@@ -63,6 +63,7 @@ def forward(ctx: Context, draft: MovementDraft) -> None:
 
 
 def discrepancy(ctx: Context, draft: MovementDraft) -> None:
+    """Record what differed at unloading. Of a declaration's differences, only missing goods open a finding."""
     open_reported_findings(draft)
     for each in ctx.payload.get("by_declaration", ()):
         found = (each["ucr"], each.get("hs", ""), each.get("mass_g", 0), each.get("missing", False))
@@ -84,6 +85,7 @@ def discharge(ctx: Context, draft: MovementDraft) -> None:
 
 
 def send_back(ctx: Context, draft: MovementDraft) -> None:
+    """Begin the way back. The count of what crossed is final, so that a loss on the way shows as goods that stayed."""
     restate(draft, as_amendment(draft), seals_in_force(draft))
     draft.timeline.count_is_final, draft.timeline.vehicle_left = 1, 0
     draft.move(states.SENT_BACK, StepKind.SENT_BACK)

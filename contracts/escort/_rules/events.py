@@ -105,7 +105,7 @@ def _result_is_sound(rules: Rules) -> tuple[ResultCheck, ...]:
 
 
 def _restated(rules: Rules) -> tuple[Guard | ResultCheck, ...]:
-    return *_named_in_terms(rules), guards.new_seals_fit, *_result_is_sound(rules)
+    return *_named_in_terms(rules), guards.new_seals_fit(rules), *_result_is_sound(rules)
 
 
 def _goods_are_aboard(rules: Rules) -> tuple[Guard, ...]:
@@ -140,7 +140,7 @@ def _departure(rules: Rules) -> Iterator[Event]:
         name="seal",
         phases=(PLANNED,),
         senders=(*by.DEPARTURE, *by.DEPARTURE_TERMINAL),
-        guards=(terminal_is_on_route, guards.new_seals_fit, invariants_hold),
+        guards=(terminal_is_on_route, guards.new_seals_fit(rules), invariants_hold),
         change=departure.seal,
     )
     may_start = (goods_may_start,) if rules.one_crossing_rule else (invariants_hold, documents_allow_start)
@@ -210,7 +210,7 @@ def _border(rules: Rules) -> Iterator[Event]:
             reason_is_given,
             guards.decision_follows_the_stop,
             ruling_guards.signature_is_current,
-            guards.new_seals_fit,
+            guards.new_seals_fit(rules),
             no_breach_follows if rules.one_crossing_rule else superseded.no_breach_follows,
         ),
         change=rulings.resolve,
@@ -239,7 +239,7 @@ def _destination(rules: Rules) -> Iterator[Event]:
         name="unload",
         phases=(RECEIVED,),
         senders=by.DESTINATION,
-        guards=(guards.declarations_fit, guards.new_seals_fit, guards.lines_exist),
+        guards=(guards.declarations_fit, guards.new_seals_fit(rules), guards.lines_exist),
         change=destination.unload,
         to=(SAME, ENDED, CLOSED),
     )

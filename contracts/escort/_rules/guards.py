@@ -213,10 +213,18 @@ def _corridor_refusal(ctx: Context) -> Outcome | None:
     return None
 
 
-@refuses(Outcome.SEAL_LIMIT_REACHED, Outcome.SEAL_CONTAINER_NOT_ON_MOVEMENT, Outcome.SEAL_DEVICE_UNKNOWN)
-def new_seals_fit(ctx: Context) -> Outcome | None:
-    """New seals close the movement's containers, their devices are enrolled, and there are not too many."""
-    entries = [*new_seals(ctx), *ctx.payload.get("add_seals", ())]
+@cache
+def new_seals_fit(rules: Rules) -> Guard:
+    @refuses(Outcome.SEAL_LIMIT_REACHED, Outcome.SEAL_CONTAINER_NOT_ON_MOVEMENT, Outcome.SEAL_DEVICE_UNKNOWN)
+    def new_seals_fit(ctx: Context) -> Outcome | None:
+        """New seals close the movement's containers, their devices are enrolled, and there are not too many."""
+        added = ctx.payload.get("add_seals", ()) if rules.seals_can_be_added else ()
+        return _seals_refusal(ctx, [*new_seals(ctx), *added])
+
+    return new_seals_fit
+
+
+def _seals_refusal(ctx: Context, entries: list[Terms]) -> Outcome | None:
     if not entries:
         return None
     if len({*(seal.id for seal in ctx.record.seals), *(each["id"] for each in entries)}) > MAX_SEALS:

@@ -54,8 +54,7 @@ def offer(ctx: Context, draft: MovementDraft) -> None:
     """Offer the goods. If the acceptance has overtaken this offer and agrees with it, custody passes at once."""
     acceptance = None
     if draft.rules.late_handover_counts:
-        lapse = lapse_of(draft.timeline) if draft.is_late else None
-        if lapse is not None and draft.happened_ms < lapse.happened_ms:
+        if draft.is_late and (lapse := lapse_of(draft.timeline)) is not None and draft.happened_ms < lapse.happened_ms:
             _void_lapse(draft, lapse)  # the offer was renewed in time
         acceptance = _waiting_acceptance(draft) if draft.timeline.findings else None
     _record_as(draft, "offer")

@@ -1,6 +1,6 @@
 """The payload of each event. A version accepts everything that an earlier one does, from version 1 on.
 
-The order of events and fields is part of a released version, so a new field goes at the end of its payload.
+Fields are checked in order, which decides the error that a sender gets. So a new field goes at the end of its payload.
 """
 
 from __future__ import annotations

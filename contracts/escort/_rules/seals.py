@@ -58,11 +58,11 @@ def _describes(entry: Terms, seal: Seal) -> bool:
     return all(entry.get(name, value) == value for name, value in known.items())
 
 
-def take_seals_as_found(draft: MovementDraft, intact: str) -> None:
-    """End each seal in force as the statement found it. Those that are intact get the state `intact`."""
+def take_seals_as_found(draft: MovementDraft, if_intact: str) -> None:
+    """Give each seal in force the state in which it was found. One found intact gets `if_intact`."""
     if "seals" in draft.payload:
         found = {each["id"]: each["state"] for each in draft.payload["seals"]}
         for state in (states.BROKEN, states.MISSING):
             if ended := [seal for seal in draft.seals if found.get(seal.id, states.MISSING) == state]:
                 end_seals(draft, state, ended)
-    end_seals(draft, intact, draft.seals)
+    end_seals(draft, if_intact, draft.seals)

@@ -44,9 +44,9 @@ _USE_DOCUMENTS = (UNDER_WAY, CROSSED, DESTROYED)
 def balances_may_have_changed(draft: MovementDraft) -> bool:
     """Return false for the usual statements, which only prepare a plan or move the same goods on."""
     timeline, before = draft.timeline, draft.before
-    if timeline.phase == PLANNED == before.phase and not timeline.findings:
-        return False
-    return not is_same_journey(draft) or timeline.supplement is not before.supplement
+    is_planned = timeline.phase == PLANNED == before.phase and not timeline.findings
+    moves_on = is_same_journey(draft) and timeline.supplement is before.supplement
+    return not is_planned and not moves_on
 
 
 def settle(draft: MovementDraft) -> None:

@@ -2,11 +2,8 @@
 
 **Late reports.** A truck reports its position during its whole journey, also while it is held or waits at the border.
 When offline it signs reports and sends them later: perhaps after the gate has reported its arrival, an officer has
-turned it back, or the goods have moved to another vehicle. Such a report is accepted and counted as late, and does not
-change custody, state or deadlines. There are two conditions. By the device's clock (within the governed soft skew), the
-report falls in the truck's own part of the journey, so no track continues after the goods have left the vehicle. And
-that part ended at most `late_report_s` ago in block time, so that every record eventually closes, on all validators at
-the same moment.
+turned it back, or the goods have moved to another vehicle. `contracts.escort._base.positions` has the conditions
+on such a report.
 
 **Weighings.** A weighing includes the vehicle, so it is compared only with weighings of the same vehicle. After a
 change of vehicle, it is compared with the mass that the officer states when the movement resumes. If the officer states

@@ -11,6 +11,7 @@ import builtins
 import gc
 import json
 import os
+import re
 import signal
 import sys
 import time
@@ -24,7 +25,7 @@ import pytest
 ROOT = Path(__file__).resolve().parents[4]
 CONTRACTS = ROOT / "contracts"
 RULES = (
-    "escort/_v5/*.py",
+    "escort/_rules/*.py",
     "escort/_account.py",
     "declaration/_v4/*.py",
     "document/_v2.py",
@@ -32,12 +33,15 @@ RULES = (
     "official_documents/_allocation.py",
     "official_documents/_line_limits.py",
 )
+SUPERSEDED = "superseded.py"  # the newest version does not run it
 TESTS = ("escort/v5", "escort/v4", "declaration/test_named_decisions.py", "official_documents")
 LEFT_OUT = "not random_days and not many_days and not any_statement and not physical_model and not version_4"
 EXPLAINED = Path(__file__).with_name("explained_mutants.toml")
 TIMEOUT_S = 10  # of processor time for one test, so that a busy machine kills no mutant
 # Every mutant meets its cheapest tests before any meets the rest. An explained one has the first round only.
 ROUNDS = (slice(0, 6), slice(6, 30), slice(30, None))
+# A flag is constant within a version. The corpora of the older versions check the other side of it.
+IS_FLAG = re.compile(r"(not )?(\w+\.)?rules\.\w+").fullmatch
 KILLED, SURVIVED = "killed", "survived"
 
 
@@ -76,6 +80,8 @@ class Mutants:
     def with_switches(self, path):
         tree, numbers = ast.parse(path.read_text(encoding="utf-8")), {}
         for node, value in conditions(tree):
+            if IS_FLAG(ast.unparse(node)):
+                continue
             numbers[node] = len(self.names)
             # A name has no line number, so that it outlives changes elsewhere in the file.
             name = f"{path.relative_to(CONTRACTS)} {function_at(tree, node.lineno)}: {ast.unparse(node)} -> {value}"
@@ -94,7 +100,8 @@ class Mutants:
         return compile(ast.fix_missing_locations(Switches().visit(tree)), str(path), "exec", dont_inherit=True)
 
     def install(self):
-        code = {path: self.with_switches(path) for rule in RULES for path in sorted(CONTRACTS.glob(rule))}
+        paths = (path for rule in RULES for path in sorted(CONTRACTS.glob(rule)) if path.name != SUPERSEDED)
+        code = {path: self.with_switches(path) for path in paths}
         get_code, builtins._switch = SourceFileLoader.get_code, self.switch
         SourceFileLoader.get_code = lambda loader, name: code.get(Path(loader.path).resolve()) or get_code(loader, name)
 

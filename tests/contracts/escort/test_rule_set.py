@@ -1,0 +1,28 @@
+"""The rule set of version 4 and later: its flags, and the kinds that it stores."""
+
+import re
+from dataclasses import fields
+from pathlib import Path
+
+from comity.contracts.escort import _rules
+from comity.contracts.escort._rules.kinds import FindingKind
+from comity.contracts.escort._rules.versions import Rules
+from comity.contracts.escort.timeline import FINDING_KINDS
+
+SOURCES = {path.name: path.read_text(encoding="utf-8") for path in Path(_rules.__file__).parent.glob("*.py")}
+
+
+def asked_for(name):
+    return {file for file, text in SOURCES.items() if re.search(rf"\brules\.{name}\b", text)}
+
+
+def test_some_rule_asks_for_each_flag():
+    assert [each.name for each in fields(Rules) if not asked_for(each.name)] == []
+
+
+def test_no_rule_asks_for_the_number_of_a_version():
+    assert asked_for("version") == {"versions.py", "definition.py"}
+
+
+def test_each_kind_of_finding_has_a_meaning():
+    assert {*FindingKind} == FINDING_KINDS.keys()
