@@ -14,18 +14,11 @@ from comity.contracts.kernel.schema import Field, Schema, boolean
 from tests.contracts import frozen
 
 RULE = "a released version never changes: what is new belongs to the next one"
-# The versions that share one rule set, and differ in its flags.
-FLAGGED = {(name, version) for name, version in CONTRACTS if name == "escort" and version >= 4}
 
 
 def difference(contract: Contract) -> str:
     """What is other than it was when the version was released, line by line; nothing if all is the same."""
-    path = frozen.path_of(contract.name, contract.version)
-    then, now = path.read_text(encoding="utf-8").splitlines(), frozen.lines_of(contract)
-    if (contract.name, contract.version) in FLAGGED:
-        # A limit is found by reading the code, which cannot tell that it stands behind a later version's flag.
-        recorded = {line.split()[1] for line in then if line.startswith("limit ")}
-        now = [line for line in now if not line.startswith("limit ") or line.split()[1] in recorded]
+    then, now = frozen.then_and_now(contract)
     return "\n".join(unified_diff(then, now, "as released", "now", lineterm=""))
 
 

@@ -94,7 +94,8 @@ def frozen_difference() -> str:
     from tests.contracts import frozen
 
     for key in frozen.released():
-        if frozen.path_of(*key).read_text(encoding="utf-8").splitlines() != frozen.lines_of(frozen.CONTRACTS[key]):
+        then, now = frozen.then_and_now(frozen.CONTRACTS[key])
+        if then != now:
             return f"frozen record: {frozen.path_of(*key).name}"
     now = {*frozen.parameter_lines(), *frozen.table_lines()}
     then = (*frozen.recorded("parameters"), *frozen.recorded("tables"))
