@@ -367,7 +367,7 @@ def telemetry_verify(
 
 def _corridor(batch: bytes, mrn: str, plan_path: Path, places: tuple[str, ...]) -> dict[str, Any]:
     """Measure how far the positions of a batch deviate from the corridor of the movement's plan."""
-    from comity.contracts.catalogue import CONTRACTS
+    from comity.contracts.catalogue import CONTRACTS, default_versions
     from comity.contracts.kernel.schema import PayloadError
     from comity.contracts.queries.route_deviation import deviation, positions_of
     from comity.contracts.telemetry import parse_telemetry
@@ -378,7 +378,8 @@ def _corridor(batch: bytes, mrn: str, plan_path: Path, places: tuple[str, ...]) 
         payload: Any = plan.payload
         if plan.kind != "escort.plan" or plan.sub != mrn:
             stop(f"{plan_path}: expected the escort.plan of {mrn}, got {plan.kind} about {plan.sub}", EXIT_FAILED)
-        CONTRACTS["escort", 1].schemas["plan"].check("", payload)
+        # The newest version accepts the plans of all earlier ones.
+        CONTRACTS["escort", default_versions()["escort"]].schemas["plan"].check("", payload)
         # A plan without waypoints means the direct route between the two posts.
         way = payload["route"] or [payload["exit_post"], payload["entry_post"]]
         route = positions_of(way, _positions(places))

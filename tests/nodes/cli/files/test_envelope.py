@@ -241,7 +241,7 @@ def test_a_batch_is_checked_against_the_corridor_of_its_movements_plan(
 ) -> None:
     monkeypatch.chdir(tmp_path)
     mrn = MRN
-    plan = plan_payload()
+    plan = {**plan_payload(), "trailer": "KZ/12ABC16"}
     Path("plan.cose").write_bytes(signed("escort.plan", mrn, plan))
     for name, fixes, outside in (
         ("inside", [Fix(1, 46_660_000, 82_750_000, 1), Fix(5, 46_662_000, 82_760_000, 5)], 0),
