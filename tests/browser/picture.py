@@ -86,7 +86,7 @@ def take_tutorial_pictures(folder: Path, computers: Computers) -> None:
             reader.run(step.commands)
         reader.run("comity crossing pdf $CERTIFICATE --policy $TRUST --out certificate.pdf\n")
     first_page = pypdfium2.PdfDocument(folder / "certificate.pdf")[0]
-    first_page.render(scale=1.4, crop=(0, 300, 0, 20)).to_pil().save(CERTIFICATE_PICTURE)
+    first_page.render(scale=1.4, crop=(0, 314, 0, 20)).to_pil().save(CERTIFICATE_PICTURE)
 
 
 def main() -> int:

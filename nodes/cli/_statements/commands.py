@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from decimal import Decimal
 from typing import Any
 
 import click
 
 from comity.contracts.catalogue import CONTRACTS, newest_versions
+from comity.contracts.escort.timeline import FINDING_KINDS
 from comity.contracts.kernel.identifiers import parse_mrn, parse_ucr
 from comity.contracts.kernel.machine import Contract
 from comity.nodes.cli._statements import defaults
@@ -53,13 +55,30 @@ def _record(session: Session, contract: str, subject: str) -> dict[str, Any]:
     return dict(fetch(subject)["record"])
 
 
-def _state_after(session: Session, contract: str, subject: str) -> str | None:
+def _record_after(session: Session, contract: str, subject: str) -> Mapping[str, Any]:
     from comity.api.client.http import ClientError
 
     try:
-        record = _record(session, contract, subject)
+        return _record(session, contract, subject)
     except ClientError:
-        return None  # the statement is final, whether or not its sender can read the record now
+        return {}  # the statement is final, whether or not its sender can read the record now
+
+
+def _open_findings(record: Mapping[str, Any]) -> Iterator[str]:
+    """Say what holds a movement, and who can release it."""
+    for each in (each for each in record.get("finding_details", ()) if each["open"]):
+        amounts = [
+            f"{name} {f'{Decimal(value) / 1000} kg' if isinstance(value, int) else value}"
+            for name in ("expected", "seen")
+            if (value := each[name]) is not None
+        ]
+        yield f"  finding {each['number']}: {', '.join([FINDING_KINDS.get(each['kind'], each['kind']), *amounts])}"
+        yield f"    an officer of {each['authority']} answers it: comity movement answer --finding {each['number']}"
+
+
+def _state_of(contract: str, record: Mapping[str, Any]) -> str | None:
+    if not record:
+        return None
     if contract != "declaration":
         return str(record["state"])
     recognition = record["recognition"]["state"]
@@ -84,9 +103,10 @@ def _send(session: Session, contract: Contract, event: str, typed: str | None, g
         if typed is None:
             click.echo(f"the MRN is {subject}: name it if you try again, so that nothing is planned twice", err=True)
         raise
-    state = _state_after(session, contract.name, subject)
+    record = _record_after(session, contract.name, subject)
+    state = _state_of(contract.name, record)
     result = {"subject": subject, "kind": kind, "statement": receipt.id, "index": receipt.index, "state": state}
-    session.show(result, [f"{subject}: {state or 'recorded'} (entry {receipt.index})"])
+    session.show(result, [f"{subject}: {state or 'recorded'} (entry {receipt.index})", *_open_findings(record)])
 
 
 def _event_command(contract: Contract, event: str) -> click.Command:

@@ -59,7 +59,7 @@ _DAY_MS = 86_400_000
 @click.option(
     "--out",
     type=click.Path(path_type=Path, file_okay=False),
-    help="Write the crossing certificate of each movement found to this folder.",
+    help="Write the crossing certificate of each movement found to this folder. A changed one gets a new name: MRN-2.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the results as JSON.")
 def find(

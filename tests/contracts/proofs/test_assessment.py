@@ -86,7 +86,7 @@ def test_a_mass_that_no_scale_showed_says_where_it_comes_from():
 
 def test_a_part_load_names_the_declared_mass():
     assessment = verified(certificates()["not weighed"]).assessment
-    assert "30,000\u00a0kg of 900,000\u00a0kg declared" in lead(assessment)[1]
+    assert "30,000\u00a0kg (declared: 900,000\u00a0kg)" in lead(assessment)[1]
 
 
 def test_goods_far_beyond_their_declaration_are_adverse_although_the_record_has_no_breach():

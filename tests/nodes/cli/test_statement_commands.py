@@ -114,6 +114,19 @@ def test_a_truck_crosses_by_options_alone(gateway, tmp_path):
     assert gateway.must(CN, f"movement unload {read} --as-declared")["state"] == "discharged"
 
 
+def test_a_step_that_holds_the_truck_says_why_and_who_answers(gateway):
+    gateway.ledger = Border()
+    mrn = gateway.ledger.trip(gateway.ledger.declare(30), "offered", seals=[{"id": "HS1", "class": "H"}])
+    state, finding, advice = gateway.run(
+        CN, f"movement accept {mrn} --seal HS1,intact --mass-kg 36000"
+    ).stdout.splitlines()
+    assert state == f"{mrn}: disputed (entry 1)"
+    assert finding.endswith("expected 30000 kg, seen 21000 kg")
+    assert advice == "    an officer of cn-gacc answers it: comity movement answer --finding 1"
+    answered = gateway.run(CN, f"movement answer {mrn} --finding 1 --verdict misread --reason-code data_error")
+    assert "finding" not in answered.stdout
+
+
 def test_a_record_is_shown_as_plain_lines_that_its_text_cannot_imitate(gateway, monkeypatch):
     monkeypatch.setattr(gateway, "movement", lambda _: {"record": {"state": "held", "note": '"a"\nstate: \x1b[2K'}})
     assert gateway.run(KZ, f"movement show {c.MRN}").stdout == 'state: held\nnote: "a"\\nstate: \\u001b[2K\n'
