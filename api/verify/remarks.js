@@ -62,6 +62,9 @@ function* ofTimeline(state, timeline, extension) {
   yield* ofMass(timeline, extension);
   yield* ofStates(state, timeline);
   for (const { result } of timeline.rulings) yield* classified("ruling", result);
+  // A first signature lapses when the movement takes another step. Its last field is its time.
+  if (timeline.proposals.some((each) => timeline.steps.every((step) => each.at(-1) >= step.recorded_ms)))
+    yield* classified("ruling", "proposed");
   for (const [name] of timeline.amendments.flatMap(({ changes }) => changes)) yield* classified("amendment", name);
   const reasons = [
     ...timeline.amendments.map(({ reason_code }) => reason_code),
@@ -136,7 +139,13 @@ function standing({ state, recognition, valid_from_ms, valid_until_ms, recognise
 
 function ofInspection({ content, subject }) {
   const inspection = decode(content, MAX_RECORD_BYTES).get("inspection");
-  return inspection ? classified("inspection", inspection.get("result"), subject) : [];
+  if (!inspection) return [];
+  return [
+    ...classified("inspection", inspection.get("result"), subject),
+    ...(inspection.get("findings") ?? []).flatMap((each) =>
+      classified("inspection_finding", each.get("code"), subject),
+    ),
+  ];
 }
 
 export function ofDocument(value, time_ms) {
@@ -149,9 +158,9 @@ export function* ofDocuments({ mrn, timeline }, states) {
   const load = (id) => (states.get(`document/${id}`) ? documentOf(states.get(`document/${id}`)) : null);
   const [used, presented] = documentRows(mrn, states);
   if (!listsDocuments(mrn, states)) yield* notShown("documents");
-  for (const id of used) {
-    let document = load(id);
-    while (document?.replaced_by) document = load(document.replaced_by);
+  for (let id of used) {
+    while (load(id)?.replaced_by) id = load(id).replaced_by;
+    const document = load(id);
     if (document === null) yield* notShown("document", id);
     // The contract checked that it was in force at the crossing. It has merely run out or been renewed since.
     else if (!["expired", "awaiting_recognition"].includes(standing(document)))

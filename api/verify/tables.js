@@ -999,7 +999,8 @@ export const TOPICS = {
     "curable": [
       "held",
       "overdue",
-      "disputed"
+      "disputed",
+      "unloaded"
     ]
   },
   "finding": {
@@ -1126,6 +1127,7 @@ export const TOPICS = {
   "ruling": {
     "words": "remark.ruling",
     "values": {
+      "proposed": "pending",
       "departing": "notice",
       "handed_over": "notice",
       "delivered": "notice",
@@ -1187,6 +1189,21 @@ export const TOPICS = {
       "differs": "critical",
       "inconclusive": "notice",
       "conforms": null
+    },
+    "curable": []
+  },
+  "inspection_finding": {
+    "words": "value",
+    "values": {
+      "undeclared_goods": "critical",
+      "goods_differ": "critical",
+      "mass_differs": "critical",
+      "concealment": "critical",
+      "seal_damaged": "major",
+      "pests": "major",
+      "temperature": "major",
+      "image_unclear": "notice",
+      "other": "notice"
     },
     "curable": []
   },

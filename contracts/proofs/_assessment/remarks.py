@@ -17,7 +17,7 @@ from comity.contracts.kernel.notes import MAX_NOTES_KEPT, Note
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents import record as documents
 from comity.contracts.official_documents.indexes import presented_for_movement
-from comity.contracts.official_documents.record import OfficialDocument, current_document, load_document
+from comity.contracts.official_documents.record import OfficialDocument, load_document
 from comity.contracts.official_documents.write_offs import movement_documents
 from comity.contracts.proofs._assessment.result import Remark
 from comity.contracts.proofs._assessment.table import DECISIONS, FLAGS, TOPICS, classified
@@ -83,6 +83,9 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
     yield from _of_states(record.state, timeline)
     for ruling in timeline.rulings:
         yield from classified("ruling", ruling.result)
+    # A first signature lapses when the movement takes another step.
+    if any(all(each.recorded_ms >= step.recorded_ms for step in timeline.steps) for each in timeline.proposals):
+        yield from classified("ruling", "proposed")
     for amendment in timeline.amendments:
         for name, _, _ in amendment.changes:
             yield from classified("amendment", name)
@@ -155,9 +158,11 @@ def of_documents(record: Movement, states: States) -> Iterator[Remark]:
     if not all(key in states for key in document_row_keys(mrn)):
         yield from not_shown("documents")
     for use in movement_documents(working, mrn):
-        document = current_document(working, use.document)
+        name = use.document
+        while (document := load_document(working, name)) is not None and document.replaced_by:
+            name = document.replaced_by
         if document is None:
-            yield from not_shown("document", use.document)
+            yield from not_shown("document", name)
         elif document.standing() not in _LATER_STANDINGS:
             yield from classified("document", document.standing(), document.subject)
     taken_up = {each.subject for each in record.timeline.findings} if record.timeline else set()
@@ -171,7 +176,12 @@ def of_documents(record: Movement, states: States) -> Iterator[Remark]:
 
 def of_inspection(document: OfficialDocument) -> list[Remark]:
     inspection = document.details().get("inspection")
-    return classified("inspection", inspection["result"], document.subject) if inspection else []
+    if not inspection:
+        return []
+    found = classified("inspection", inspection["result"], document.subject)
+    for each in inspection.get("findings", ()):
+        found += classified("inspection_finding", each["code"], document.subject)
+    return found
 
 
 def of_statements(statements: Iterable[Statement], subject: str, *, with_incidents: bool = False) -> Iterator[Remark]:

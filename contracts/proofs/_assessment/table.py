@@ -50,7 +50,8 @@ TOPICS: Mapping[str, Topic] = {
             (PENDING, "planned loaded sealed started at_border offered handed_over arrived"),
             (ORDINARY, "discharged"),
         ),
-        curable=("held", "overdue", "disputed"),
+        # Whatever kept an unloading from discharging the movement is a finding, a breach or an incident of its own.
+        curable=("held", "overdue", "disputed", "unloaded"),
     ),
     "finding": Topic("finding", _FINDINGS, curable=tuple(_CONDITIONS.split())),
     "breach": Topic("finding", dict.fromkeys((*_FINDINGS, "uncontrolled"), CRITICAL)),
@@ -72,7 +73,9 @@ TOPICS: Mapping[str, Topic] = {
     # How the mass was found, unless it is a weighing less a stated tare.
     "mass": Topic("remark.mass", _values((NOTICE, "assumed_tare not_weighed"))),
     # What a ruling or an amendment found is also in the state, the findings and the breaches.
-    "ruling": Topic("remark.ruling", _values((NOTICE, "departing handed_over delivered returned lost"))),
+    "ruling": Topic(
+        "remark.ruling", _values((PENDING, "proposed"), (NOTICE, "departing handed_over delivered returned lost"))
+    ),
     "amendment": Topic(
         "remark.amendment",
         _values(
@@ -96,6 +99,14 @@ TOPICS: Mapping[str, Topic] = {
     ),
     "inspection": Topic(
         "remark.inspection", _values((CRITICAL, "differs"), (NOTICE, "inconclusive"), (ORDINARY, "conforms"))
+    ),
+    "inspection_finding": Topic(
+        "value",
+        _values(
+            (CRITICAL, "undeclared_goods goods_differ mass_differs concealment"),
+            (MAJOR, "seal_damaged pests temperature"),
+            (NOTICE, "image_unclear other"),
+        ),
     ),
     "control": Topic("value", _values((MAJOR, "findings"), (ORDINARY, "satisfactory"))),
     "note": Topic("remark.note", _values((MAJOR, "findings"), (PENDING, "pending"), (ORDINARY, "satisfactory"))),

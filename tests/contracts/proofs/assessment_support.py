@@ -188,10 +188,24 @@ def ruled_lost_in_error(x):
     x.post.rule(x.mrn, "delivered", goods_g=grams(x.tonnes - 15))
 
 
+def unloaded_light(x, verdict):
+    x.post.deliver(x.mrn, x.tonnes - 7)
+    x.post.answer(CN, x.mrn, verdict)
+    x.do("discharge", CN, WHY)
+
+
+def unloading_misread(x):
+    unloaded_light(x, "misread")
+
+
+@troubled
+def unloaded_short(x):
+    unloaded_light(x, "confirmed")
+
+
 def loss_overturned(x):
-    x.post.deliver(x.mrn, x.tonnes)
-    for tonnes in (x.tonnes - 22, x.tonnes - 15):
-        x.post.rule(x.mrn, "delivered", goods_g=grams(tonnes))
+    unloaded_light(x, "confirmed")
+    x.post.rule(x.mrn, "delivered", goods_g=grams(x.tonnes - 15))
     x.do("discharge", CN, WHY)
 
 
@@ -257,6 +271,17 @@ def import_refused(x):
     x.do("declaration.cancel_import", CN_SYSTEM, {"number": x.declare_import(), "reason": "pests"})
 
 
+def ruled_lost_by_one_side(x):
+    x.do("rule", CN, {"result": "lost", "happened_ms": x.post.now_ms, **WHY})
+    x.awaited.append("the second signature")
+
+
+@troubled
+def scan_shows_a_damaged_seal(x):
+    inspection = {"method": "scan", "result": "inconclusive", "findings": [{"code": "seal_damaged"}]}
+    x.post.issue("inspection", f"LATE-{x.mrn}", mrn=x.mrn, inspection=inspection)
+
+
 def sample_taken(x):
     x.do("note", CN, {"kind": "laboratory", "pending": True})
     x.awaited.append("the laboratory")
@@ -298,13 +323,15 @@ STAGES = (
         (still_on_the_road, turned_back, loss_unanswered, crossed_uncontrolled),
     ),
     (
-        (delivered, ruled_lost_in_error, loss_overturned),
-        (not_unloaded_yet, theft_confirmed, scan_differs, loss_ruled, seal_found_cut),
+        (delivered, ruled_lost_in_error, unloading_misread, loss_overturned),
+        (not_unloaded_yet, theft_confirmed, scan_differs, unloaded_short, loss_ruled, seal_found_cut),
     ),
     (
         (nothing, recognition_resumed, imported_on_guarantee, import_declared_again, sample_clean),
         (
             sample_taken,
+            ruled_lost_by_one_side,
+            scan_shows_a_damaged_seal,
             import_under_control,
             import_refused,
             sample_bad,

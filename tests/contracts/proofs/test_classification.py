@@ -7,6 +7,7 @@ import pytest
 
 from comity.api._messages import catalogue
 from comity.contracts.catalogue import CONTRACTS
+from comity.contracts.document.v1.payloads import FINDING_CODES
 from comity.contracts.escort import _account, record, timeline
 from comity.contracts.escort._rules import amendments
 from comity.contracts.escort.incidents import INCIDENTS
@@ -79,6 +80,7 @@ VALUES = {
     "amendment": amended_particulars,
     "reason": lambda: choices("escort", "amend", "reason_code") | choices("escort", "rule", "reason_code"),
     "inspection": lambda: choices("document", "issue", "inspection", "result"),
+    "inspection_finding": lambda: set(FINDING_CODES),
     "control": lambda: choices("escort", "control", "result"),
     "note": lambda: choices("escort", "note", "result"),
     "declaration": lambda: states("declaration", "status"),
