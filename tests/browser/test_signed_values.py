@@ -167,7 +167,7 @@ def test_everybody_sees_every_value_that_they_sign(computers, corridor):
     assert recognised.payload["version"] == 2
     # A release does not need the recognition, and the console refuses to sign if that arrives during the review.
     go(kz, address("declaration", ucr))
-    expect(kz.locator(f"a[href='#/entry/{recognised.id_hex}']")).to_be_visible()
+    expect(kz.locator(f"a[href='#/entry/{recognised.id_hex}']").first).to_be_visible()
     assert decide(kz, corridor, "release", ucr, "Tacheng Oil Mill", flags[0]).payload["version"] == 2
     for side, officer in ((KZ, allowed.iss), (CN, recognised.iss)):
         with client_of(corridor, f"{side}/officer", side) as client:
