@@ -64,7 +64,7 @@ function* ofTimeline(state, timeline, extension) {
   for (const { result } of timeline.rulings) yield* classified("ruling", result);
   // A first signature lapses when the movement takes another step. Its last field is its time.
   if (timeline.proposals.some((each) => timeline.steps.every((step) => each.at(-1) >= step.recorded_ms)))
-    yield* classified("ruling", "proposed");
+    yield* classified("proposal", "ruling");
   for (const [name] of timeline.amendments.flatMap(({ changes }) => changes)) yield* classified("amendment", name);
   const reasons = [
     ...timeline.amendments.map(({ reason_code }) => reason_code),

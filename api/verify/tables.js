@@ -1127,12 +1127,18 @@ export const TOPICS = {
   "ruling": {
     "words": "remark.ruling",
     "values": {
-      "proposed": "pending",
       "departing": "notice",
       "handed_over": "notice",
       "delivered": "notice",
       "returned": "notice",
       "lost": "notice"
+    },
+    "curable": []
+  },
+  "proposal": {
+    "words": "remark.proposal",
+    "values": {
+      "ruling": "pending"
     },
     "curable": []
   },

@@ -17,8 +17,8 @@ from tests.waiting import PATIENCE_S, wait_until
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 PAGE = DOCS / "start" / "tutorial.md"
 _END = "--- end of a block"
-# What the page says will differ: times, hashes and entry numbers.
-_VARYING = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:[\d:+]+|\b[0-9a-f]{64}\b|(?<=entry )\d+")
+# What the page says will differ: times, hashes and entry numbers. So does the count of the demo's reports.
+_VARYING = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:[\d:+]+|\b[0-9a-f]{64}\b|(?<=entry )\d+|\d+(?= statements final)")
 
 
 class Step(NamedTuple):

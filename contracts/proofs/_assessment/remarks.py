@@ -85,7 +85,7 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
         yield from classified("ruling", ruling.result)
     # A first signature lapses when the movement takes another step.
     if any(all(each.recorded_ms >= step.recorded_ms for step in timeline.steps) for each in timeline.proposals):
-        yield from classified("ruling", "proposed")
+        yield from classified("proposal", "ruling")
     for amendment in timeline.amendments:
         for name, _, _ in amendment.changes:
             yield from classified("amendment", name)

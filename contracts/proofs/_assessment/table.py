@@ -73,9 +73,8 @@ TOPICS: Mapping[str, Topic] = {
     # How the mass was found, unless it is a weighing less a stated tare.
     "mass": Topic("remark.mass", _values((NOTICE, "assumed_tare not_weighed"))),
     # What a ruling or an amendment found is also in the state, the findings and the breaches.
-    "ruling": Topic(
-        "remark.ruling", _values((PENDING, "proposed"), (NOTICE, "departing handed_over delivered returned lost"))
-    ),
+    "ruling": Topic("remark.ruling", _values((NOTICE, "departing handed_over delivered returned lost"))),
+    "proposal": Topic("remark.proposal", _values((PENDING, "ruling"))),
     "amendment": Topic(
         "remark.amendment",
         _values(

@@ -10,8 +10,13 @@ from comity.ledger.safe_text import escape_controls
 _COLOURS = {True: "green", False: "red", None: "yellow"}
 
 
+def plain(text: str) -> str:
+    """Return a text that is safe on a terminal, with ordinary spaces so that a search for a mass finds it."""
+    return escape_controls(text.replace("\u00a0", " "))
+
+
 def echo_answer(answer: Answer) -> None:
-    text = click.style(escape_controls(answer.text), fg=_COLOURS[answer.is_good], bold=True)
+    text = click.style(plain(answer.text), fg=_COLOURS[answer.is_good], bold=True)
     click.echo(f"  {f'{answer.question}:':<10} {text}")
     for line in answer.details:
-        click.echo(f"    - {escape_controls(line)}")
+        click.echo(f"    - {plain(line)}")

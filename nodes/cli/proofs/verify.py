@@ -186,13 +186,13 @@ def report(found: list[tuple[Path, Verification]], as_json: bool, required: tupl
 
 def _print(file: Path, found: Verification) -> None:
     from comity.api._assessment_text import answers, lead
-    from comity.nodes.cli.proofs._answers import echo_answer
+    from comity.nodes.cli.proofs._answers import echo_answer, plain
 
     # At a gate, the only question is whether the truck may pass now.
     at_gate = "" if found.kind != "pass" else ": MAY PASS" if found.holds else ": MAY NOT PASS"
     click.echo(f"{escape_controls(str(file))}: {found.kind}{at_gate}")
     for line in lead(found.assessment):
-        click.echo(f"  {escape_controls(line)}")
+        click.echo(f"  {plain(line)}")
     click.echo()
     for answer in answers(found.assessment):
         echo_answer(answer)
