@@ -135,7 +135,7 @@ async def run(catching_up: SnapshotFetcher, needed: int = 1, first: str | None =
 
 
 async def trouble_of(catching_up: SnapshotFetcher, needed: int = 1) -> str:
-    """Return the first problem that the catch-up reports."""
+    """Run the catch-up until it reports a problem, and return its latest one."""
     catching_up.need(needed, "cn-gacc-1")
     task = asyncio.create_task(catching_up.run())
     await until(lambda: catching_up.trouble is not None or catching_up.done.is_set())

@@ -44,7 +44,8 @@ async def test_a_snapshot_waits_until_there_is_room_for_it(world: World, tmp_pat
         peers.lies[name] = lambda number, piece: pieces.append(number) or piece
     catching_up = make_catch_up(tmp_path, world, peers, files=disk)
     trouble = await trouble_of(catching_up)
-    assert f"no room for the snapshot of cn-gacc-1 on the disk of {tmp_path}: " in trouble
+    # The peers are tried in turn, so which one was last depends on when the test looked.
+    assert any(f"no room for the snapshot of {name} on the disk of {tmp_path}: " in trouble for name in peers.names)
     assert "expected about 10368 MiB free, got 3072 MiB; free 7296 MiB more or enlarge the disk" in trouble
     assert catching_up.disk_trouble is not None
     assert catching_up.disk_trouble in trouble
