@@ -89,7 +89,8 @@ def _refusals(row: Transition, context: Context) -> Iterator[Outcome]:
 
 
 def schema_name(contract: Contract, event: str) -> str:
-    """Return the name of an event's schema document, as used by `contracts.reference.json_schema`."""
+    """Return the name of an event's schema document. It has the version only if the newest one's payload differs."""
     latest = contract_of(contract.name)
-    same = latest is not None and (latest is contract or contract.schemas[event] == latest.schemas.get(event))
+    newest = None if latest is None else latest.schemas.get(event)
+    same = latest is contract or (newest is not None and contract.schemas[event].json_schema() == newest.json_schema())
     return f"{contract.name}.{event}" + ("" if same else f".v{contract.version}")

@@ -13,6 +13,7 @@ from typing import Any
 
 from comity.contracts.catalogue import CONTRACTS, newest_versions
 from comity.contracts.kernel.machine import Contract
+from comity.contracts.queries.allowed_actions import schema_name
 
 DIALECT = "https://json-schema.org/draft/2020-12/schema"
 _COMMENT = (
@@ -52,10 +53,8 @@ def payload_schemas() -> dict[str, dict[str, Any]]:
     newest = newest_versions()
     documents = {}
     for (name, version), contract in CONTRACTS.items():
-        for event, schema in contract.schemas.items():
-            current = CONTRACTS[(name, newest[name])].schemas.get(event)
-            if version != newest[name] and current is not None and schema.json_schema() == current.json_schema():
-                continue
-            suffix = "" if version == newest[name] else f".v{version}"
-            documents[f"{name}.{event}{suffix}"] = payload_schema(contract, event)
+        for event in contract.schemas:
+            document = schema_name(contract, event)
+            if version == newest[name] or document != f"{name}.{event}":
+                documents[document] = payload_schema(contract, event)
     return documents

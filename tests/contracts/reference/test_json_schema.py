@@ -20,6 +20,7 @@ from comity.contracts.kernel.schema import (
     Schema,
     Type,
 )
+from comity.contracts.queries.allowed_actions import schema_name
 from comity.contracts.reference.json_schema import as_json, payload_schema, payload_schemas
 from tests.contracts.kernel.schema_support import EITHER, EVERYTHING
 from tests.contracts.payloads_support import GOOD
@@ -150,3 +151,10 @@ def test_a_schema_document_names_kind_version_meaning_and_subject() -> None:
     assert document["$id"] == "urn:comity:schema:escort.plan:1"
     assert document["title"] == "escort.plan"
     assert "MRN" in document["description"]
+
+
+def test_every_event_of_every_version_names_a_document_with_its_own_fields() -> None:
+    documents = payload_schemas()
+    for contract in CONTRACTS.values():
+        for event, schema in contract.schemas.items():
+            assert documents[schema_name(contract, event)]["properties"] == schema.json_schema()["properties"]
