@@ -61,7 +61,7 @@ class Onward(NamedTuple):
 
 
 @dataclass(slots=True)
-class Compared:
+class LoadComparison:
     """Each difference with the MRN of the onward truck, if it is about one, and whether each aspect agrees."""
 
     differences: dict[Difference, str] = field(default_factory=dict)
@@ -92,7 +92,7 @@ def is_whole(goods: DeclaredGoods, mass_g: int, mrns: Collection[str], tolerance
     return is_most or tolerance.masses_agree(goods.gross_mass_g, mass_g, goods.totals)
 
 
-def compare(arrivals: Sequence[Arrival], onward: Sequence[Onward]) -> Compared:
+def compare(arrivals: Sequence[Arrival], onward: Sequence[Onward]) -> LoadComparison:
     """Compare declarations and their trucks with all that they cite. Neither list is empty."""
     # Goods arrive once, however many of their certificates are cited.
     latest: dict[object, Arrival] = {}
@@ -112,7 +112,7 @@ class _Comparison:
     def __init__(self, arrivals: Sequence[Arrival], onward: Sequence[Onward]) -> None:
         self._arrivals = arrivals
         self._onward = [each.goods for each in onward]
-        self._found = Compared()
+        self._found = LoadComparison()
         self._tolerance = arrivals[0].leg.tolerance
         self._arrived_g = sum(each.mass_g for each in arrivals)
         self._tare_g = sum(each.tare_g for each in arrivals)
@@ -128,7 +128,7 @@ class _Comparison:
         self._leaving = _trucks((truck, truck.masses_g[each.goods.ucr]) for each in onward for truck in each.transports)
         self._is_loaded = all(each.transports and all(truck.is_loaded for truck in each.transports) for each in onward)
 
-    def run(self) -> Compared:
+    def run(self) -> LoadComparison:
         for arrival in self._arrivals:
             self._of_arrival(arrival)
         self._of_goods()

@@ -11,7 +11,14 @@ from dataclasses import replace
 from typing import TypeVar
 
 from comity.contracts.declaration._citations import Citation
-from comity.contracts.proofs._journey.comparison import Arrival, Compared, Onward, compare, irregularities, is_whole
+from comity.contracts.proofs._journey.comparison import (
+    Arrival,
+    LoadComparison,
+    Onward,
+    compare,
+    irregularities,
+    is_whole,
+)
 from comity.contracts.proofs._journey.differences import Difference
 from comity.contracts.proofs._journey.legs import CheckedLeg, DeclaredGoods, Leg
 
@@ -65,7 +72,7 @@ class Links:
                 found = [Difference("hidden", ucr)] if goods is None else self._gaps_of(at, leg, goods)
                 yield from ((at, each) for each in found)
 
-    def comparisons(self) -> Iterator[tuple[list[int], Compared]]:
+    def comparisons(self) -> Iterator[tuple[list[int], LoadComparison]]:
         """Compare the declarations that continue the same earlier ones, and yield the positions of their legs too."""
         arrivals = {key: found for key in self._carrying if (found := self._arrivals(key))}
         earlier = {key: [(each.leg.genesis_sha256, each.ucr) for each in found] for key, found in arrivals.items()}
