@@ -10,13 +10,13 @@ from collections.abc import Sequence
 
 from comity.contracts.escort import record as states
 from comity.contracts.escort._base.fields import MAX_FINDINGS
-from comity.contracts.escort._rules import superseded
 from comity.contracts.escort._rules.claims import update_claims
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.quantities import agrees
 from comity.contracts.escort._rules.scales import count_outvoted
 from comity.contracts.escort._rules.seals import seals_in_force
 from comity.contracts.escort._rules.settlement import balances_may_have_changed, judge_goods_abroad, settle
+from comity.contracts.escort._rules.superseded import version_4
 from comity.contracts.escort.record import Custody, Movement, movement_key
 from comity.contracts.escort.record_extension import EMPTY_EXTENSION
 from comity.contracts.escort.timeline import (
@@ -61,13 +61,13 @@ def commit(draft: MovementDraft) -> Movement:
     _record_progress(draft)
     # Bookings and claims write into the timeline, so they must come before it is frozen.
     if not rules.balances_follow_account:
-        superseded.book_goods(draft)
+        version_4.book_goods(draft)
     elif balances_may_have_changed(draft):
         settle(draft)
     update_claims(draft)
     after = _frozen_record(draft)
     if not rules.balances_follow_account:
-        superseded.update_write_offs(draft, after)
+        version_4.update_write_offs(draft, after)
     return after
 
 

@@ -16,7 +16,7 @@ from comity.contracts.escort._rules.documents import carried_g, matches, require
 from comity.contracts.escort._rules.draft import MovementDraft, Violation
 from comity.contracts.escort._rules.invariants import violations
 from comity.contracts.escort._rules.kinds import FindingKind
-from comity.contracts.escort._rules.precedence import started_ms
+from comity.contracts.escort._rules.order import started_ms
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import load_movement
 from comity.contracts.escort.required_documents import _REFUSALS

@@ -15,7 +15,8 @@ from comity.contracts.declaration.record import Content
 from comity.contracts.declaration.required_documents import declared_goods
 from comity.contracts.escort._account import crossed_at_ms
 from comity.contracts.escort._rules.draft import MovementDraft
-from comity.contracts.escort._rules.precedence import held_by_later_trucks, without_what_was_yielded
+from comity.contracts.escort._rules.order import held_by_later_trucks
+from comity.contracts.escort._rules.superseded.precedence import without_what_was_yielded
 from comity.contracts.escort.required_documents import _load_changed_ms
 from comity.contracts.escort.timeline import ABOARD, DELIVERED
 from comity.contracts.governance._requirement_history import requirements_at

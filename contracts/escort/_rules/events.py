@@ -31,7 +31,6 @@ from comity.contracts.escort._rules import (
     ruling_guards,
     rulings,
     stops,
-    superseded,
 )
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.guards import has_occasion, reason_is_given
@@ -42,6 +41,7 @@ from comity.contracts.escort._rules.result_checks import (
     no_breach_follows,
     what_crossed_stands,
 )
+from comity.contracts.escort._rules.superseded import version_4
 from comity.contracts.escort._rules.versions import Rules, only_if
 from comity.contracts.escort.required_documents import documents_allow_start
 from comity.contracts.escort.timeline import CLOSED, DEPARTING, ENDED, JOURNEY, OFFERED, PLANNED, RECEIVED, RETURNING
@@ -211,7 +211,7 @@ def _border(rules: Rules) -> Iterator[Event]:
             guards.decision_follows_the_stop,
             ruling_guards.signature_is_current,
             guards.new_seals_fit(rules),
-            no_breach_follows if rules.one_crossing_rule else superseded.no_breach_follows,
+            no_breach_follows if rules.one_crossing_rule else version_4.no_breach_follows,
         ),
         change=rulings.resolve,
         to=(SAME, RECEIVED, ENDED, CLOSED),
@@ -405,7 +405,7 @@ def _reports_and_rulings(rules: Rules) -> Iterator[Event]:
         name="accept",
         phases=(DEPARTING,),
         senders=by.RECEIVING,
-        guards=(terminal_is_on_route, handover.acceptance_was_delayed if counts_late else superseded.gate_was_offline),
+        guards=(terminal_is_on_route, handover.acceptance_was_delayed if counts_late else version_4.gate_was_offline),
         change=handover.accept,
         to=(SAME, *only_if(counts_late, OFFERED, RECEIVED, CLOSED)),
     )

@@ -11,7 +11,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from comity.contracts.escort import record as states
-from comity.contracts.escort._rules import superseded
 from comity.contracts.escort._rules.answers import close_findings
 from comity.contracts.escort._rules.crossing import (
     OPEN_FINDING,
@@ -30,6 +29,7 @@ from comity.contracts.escort._rules.readings import (
     record_non_custodian_reading,
     record_reading,
 )
+from comity.contracts.escort._rules.superseded import version_4
 from comity.contracts.escort._rules.versions import Rules
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.timeline import (
@@ -84,7 +84,7 @@ def accept(ctx: Context, draft: MovementDraft) -> None:
     elif draft.rules.one_crossing_rule:
         open_findings_for(draft, as_findings(obstacles(draft)))
     else:
-        open_findings_for(draft, superseded.crossing_violations(draft))
+        open_findings_for(draft, version_4.crossing_violations(draft))
     _doubt_acceptance(draft)
     if timeline.flags in ((), (BREACH,)):
         hand_over(draft)
@@ -129,7 +129,7 @@ def _short_form(reading: Reading) -> states.Reading:
 def _obstacles_to_offer(draft: MovementDraft) -> Iterable[Violation]:
     """Return what holds the goods at the offer: documents and inspections. The acceptance checks everything else."""
     if not draft.rules.one_crossing_rule:
-        return superseded.document_violations(draft)
+        return version_4.document_violations(draft)
     offered_ms = draft.happened_ms if draft.happened_ms < draft.time_ms else None
     return [*missing_documents(draft, offered_ms), *adverse_inspections(draft)]
 

@@ -13,7 +13,7 @@ from comity.contracts.escort._rules.crossing import missing_documents, obstacles
 from comity.contracts.escort._rules.documents import carried_g, matches
 from comity.contracts.escort._rules.draft import MovementDraft, RecordContext, Violation
 from comity.contracts.escort._rules.kinds import FindingKind
-from comity.contracts.escort._rules.precedence import movements_of
+from comity.contracts.escort._rules.order import movements_of
 from comity.contracts.escort._rules.settlement import used_g, write_off
 from comity.contracts.escort._rules.versions import Rules, rules_in_force
 from comity.contracts.escort.changeover import timeline_of

@@ -12,26 +12,26 @@ from typing import cast
 
 from comity.contracts.escort import record as states
 from comity.contracts.escort._account import crossed_at_ms
-from comity.contracts.escort._rules import superseded
 from comity.contracts.escort._rules.answers import close_findings, confirm_own_findings
 from comity.contracts.escort._rules.commit import commit, number_the_load
 from comity.contracts.escort._rules.crossing import OPEN_FINDING, obstacles, uncovered_gain
-from comity.contracts.escort._rules.displacement import (
-    contested_declarations,
-    contested_documents,
-    pass_on_excess,
-    pass_on_shortfall,
-)
 from comity.contracts.escort._rules.draft import MovementDraft, Terms, Violation, begin_change
 from comity.contracts.escort._rules.findings import is_same_matter, open_finding, record_breaches
 from comity.contracts.escort._rules.inspections import take_up_inspections
 from comity.contracts.escort._rules.invariants import excesses
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
 from comity.contracts.escort._rules.load_parts import follow_ruled_removals, replace_removals, undo_removals_abroad
+from comity.contracts.escort._rules.order import crossing_ms
 from comity.contracts.escort._rules.payloads import RULED_TIMES
-from comity.contracts.escort._rules.precedence import crossing_ms
 from comity.contracts.escort._rules.quantities import agrees, take_amount
 from comity.contracts.escort._rules.seals import restate_seals, seals_in_force
+from comity.contracts.escort._rules.superseded import version_4
+from comity.contracts.escort._rules.superseded.displacement import (
+    contested_declarations,
+    contested_documents,
+    pass_on_excess,
+    pass_on_shortfall,
+)
 from comity.contracts.escort._rules.versions import Rules, only_if
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, load_movement, movement_key
@@ -326,7 +326,7 @@ def _rule_shares(draft: MovementDraft, stated_g: dict[str, int]) -> None:
 def _breaches(draft: MovementDraft, crossed_ms: int | None) -> list[Violation]:
     """Return the breaches of a crossing that the ruling dates or judges again; otherwise those of a greater mass."""
     if not draft.rules.one_crossing_rule:
-        return superseded.ruled_breaches(draft, crossed_ms)
+        return version_4.ruled_breaches(draft, crossed_ms)
     known_ms = crossed_at_ms(draft.plan, draft.timeline)
     if crossed_ms is None and not draft.payload.get("lift_breaches"):
         if known_ms is None or not draft.has_crossed:

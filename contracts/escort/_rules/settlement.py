@@ -21,7 +21,7 @@ from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.findings import record_breaches
 from comity.contracts.escort._rules.invariants import excesses
 from comity.contracts.escort._rules.kinds import FindingKind
-from comity.contracts.escort._rules.precedence import lots_abroad, movements_key
+from comity.contracts.escort._rules.order import lots_abroad, movements_key
 from comity.contracts.escort.record import Plan
 from comity.contracts.escort.timeline import BREACHED, DESTROYED, JOURNEY, PLANNED, UNDER_WAY, Timeline
 from comity.contracts.kernel.plain_record import load_plain

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 from comity.contracts.escort import record as states
 from comity.contracts.escort._account import CROSSED, RETURNED, account_of
-from comity.contracts.escort._rules.precedence import started_ms
+from comity.contracts.escort._rules.order import started_ms
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import PLANNED

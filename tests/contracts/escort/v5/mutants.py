@@ -33,7 +33,6 @@ RULES = (
     "official_documents/_allocation.py",
     "official_documents/_line_limits.py",
 )
-SUPERSEDED = "superseded.py"  # the newest version does not run it
 TESTS = ("escort/v5", "escort/v4", "declaration/test_named_decisions.py", "official_documents")
 LEFT_OUT = "not random_days and not many_days and not any_statement and not physical_model and not version_4"
 EXPLAINED = Path(__file__).with_name("explained_mutants.toml")
@@ -100,7 +99,7 @@ class Mutants:
         return compile(ast.fix_missing_locations(Switches().visit(tree)), str(path), "exec", dont_inherit=True)
 
     def install(self):
-        paths = (path for rule in RULES for path in sorted(CONTRACTS.glob(rule)) if path.name != SUPERSEDED)
+        paths = (path for rule in RULES for path in sorted(CONTRACTS.glob(rule)))
         code = {path: self.with_switches(path) for path in paths}
         get_code, builtins._switch = SourceFileLoader.get_code, self.switch
         SourceFileLoader.get_code = lambda loader, name: code.get(Path(loader.path).resolve()) or get_code(loader, name)

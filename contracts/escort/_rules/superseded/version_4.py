@@ -1,7 +1,4 @@
-"""Rules that only version 4 runs. They stay so that its blocks replay, and a reader of later versions can skip them.
-
-Each section names the flag that replaces it.
-"""
+"""Rules that only version 4 runs. Each section names the flag that replaces it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Which of two trucks comes first on a document or a declaration, under `Rules.earlier_crossing_comes_first`.
+"""Which of two trucks comes first on a document, under `Rules.earlier_crossing_comes_first`.
 
 Goods that have crossed come before a truck that started after that crossing and is still at home. If a joint ruling
 dates the crossing, they also come before such a truck that has crossed since.
@@ -11,15 +11,15 @@ from collections.abc import Iterable, Iterator
 from typing import cast
 
 from comity.contracts.declaration.record import Declaration
-from comity.contracts.escort._account import crossed_at_ms, last_handover
+from comity.contracts.escort._account import crossed_at_ms
 from comity.contracts.escort._rules.bookings import final_booking
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, Plan, load_movement
-from comity.contracts.escort.timeline import UNDER_WAY, Lot, Timeline
+from comity.contracts.escort.timeline import Lot, Timeline
 from comity.contracts.kernel.working_set import WorkingSet
-from comity.contracts.official_documents._allocation import OVERDRAWN, TOTAL, Allocation, Share, load_allocation
+from comity.contracts.official_documents._allocation import Allocation, Share, load_allocation
 from comity.contracts.official_documents.record import OfficialDocument, load_document
 
 NEVER = 2**64  # as the time of a crossing
@@ -30,7 +30,7 @@ def started_ms(plan: Plan, timeline: Timeline) -> int:
     return next(starts, plan.planned_ms)
 
 
-def _users(working: WorkingSet, documents: Iterable[str]) -> Iterator[Movement]:
+def users_of(working: WorkingSet, documents: Iterable[str]) -> Iterator[Movement]:
     records = (cast(OfficialDocument, load_document(working, name)) for name in dict.fromkeys(documents))
     for mrn in dict.fromkeys(use[0] for each in records for use in (*each.under_way, *each.finished)):
         yield cast(Movement, load_movement(working, mrn))
@@ -66,7 +66,7 @@ def came_after(other: Movement, crossed_ms: int) -> bool:
 
 def later_trucks(working: WorkingSet, documents: Iterable[str], crossed_ms: int) -> Iterator[Movement]:
     """Yield the users of these documents that came after a crossing."""
-    return (other for other in _users(working, documents) if came_after(other, crossed_ms))
+    return (other for other in users_of(working, documents) if came_after(other, crossed_ms))
 
 
 def dates_the_crossing(draft: MovementDraft, kind: FindingKind = FindingKind.DOCUMENT) -> bool:
@@ -76,34 +76,10 @@ def dates_the_crossing(draft: MovementDraft, kind: FindingKind = FindingKind.DOC
     return is_new and not stands
 
 
-def abroad_g(record: Movement, ucr: str) -> int:
-    """Return what a declaration counts for a movement's goods that are abroad, wherever the truck is."""
-    is_abroad = record.custody.authority == record.plan.destination
-    lots = [lot for lot in timeline_of(record).lots if lot.ucr == ucr]
-    return sum(lot.booked_g for lot in lots if is_abroad or lot.booked != UNDER_WAY)
-
-
 def lots_abroad(draft: MovementDraft) -> list[Lot]:
     """Return the lots that are abroad. If the truck has come back, return the part of each that stayed."""
     stayed = (lot._replace(mass_g=final_booking(draft, lot)[1]) for lot in draft.timeline.lots)
     return [lot for lot in stayed if lot.mass_g]
-
-
-def exceeds(record: Movement, ucr: str) -> bool:
-    return any((each.kind, each.subject) == (FindingKind.EXCESS, ucr) for each in timeline_of(record).breaches)
-
-
-def yielded_g(draft: MovementDraft, declaration: Declaration) -> int:
-    """Return the mass that crossed after these goods and bears the declaration's excess, or will after this ruling."""
-    crossed_ms, ucr = crossed_at_ms(draft.plan, draft.timeline) or NEVER, declaration.ucr
-    all_give_way = draft.is_ruling and dates_the_crossing(draft, FindingKind.EXCESS)
-    return sum(
-        abroad_g(other, ucr)
-        for other in movements_of(draft.working, declaration)
-        if other.plan.mrn != draft.plan.mrn
-        and (crossed_ms, draft.plan.mrn) < (crossing_ms(other), other.plan.mrn)
-        and (exceeds(other, ucr) or (all_give_way and came_after(other, crossed_ms)))
-    )
 
 
 def held_by_later_trucks(draft: MovementDraft, documents: Iterable[str], crossed_ms: int) -> Allocation:
@@ -115,16 +91,3 @@ def held_by_later_trucks(draft: MovementDraft, documents: Iterable[str], crossed
         if gives_way and other.plan.mrn != draft.plan.mrn:
             held.update(load_allocation(draft.working, other.plan.mrn))
     return dict(held)
-
-
-def without_what_was_yielded(draft: MovementDraft, allocation: Allocation) -> Allocation:
-    """Return a truck's allocation, in which what it has had to yield since its start counts as overdrawn."""
-    start_ms, found = started_ms(draft.plan, draft.timeline), Counter(allocation)
-    documents = dict.fromkeys(share.document for share in allocation)
-    for other in _users(draft.working, documents):
-        handover = last_handover(other.plan, timeline_of(other))
-        if handover is not None and handover.happened_ms < start_ms <= handover.recorded_ms:
-            for share, amount in load_allocation(draft.working, other.plan.mrn).items():
-                if share.part in (TOTAL, OVERDRAWN):
-                    found[Share(share.document, "", OVERDRAWN)] += amount if share.part == TOTAL else -amount
-    return dict(found)

@@ -3,6 +3,8 @@
 Under `Rules.earlier_crossing_comes_first`, the ruled crossing takes what a document or declaration had left at its
 time. The last trucks to use that then lack it: one that has crossed gets a breach, and one that has not is stopped by
 the rule for crossing.
+
+Only version 5 runs this. It is replaced by `Rules.ruling_displaces_nobody`.
 """
 
 from __future__ import annotations
@@ -19,18 +21,17 @@ from comity.contracts.escort._rules.draft import MovementDraft, RecordContext, V
 from comity.contracts.escort._rules.findings import record_breaches
 from comity.contracts.escort._rules.invariants import excesses
 from comity.contracts.escort._rules.kinds import FindingKind
-from comity.contracts.escort._rules.precedence import (
+from comity.contracts.escort._rules.order import (
     NEVER,
-    abroad_g,
     came_after,
     crossing_ms,
     dates_the_crossing,
-    exceeds,
     later_trucks,
     lots_abroad,
     movements_of,
 )
 from comity.contracts.escort._rules.settlement import is_under_way, used_g, write_off
+from comity.contracts.escort._rules.superseded.precedence import abroad_g, exceeds
 from comity.contracts.escort._rules.versions import Rules
 from comity.contracts.escort.record import movement_key
 from comity.contracts.kernel.machine import Context
