@@ -18,9 +18,10 @@ from comity.contracts.declaration.v1.contract import DECLARATION
 from comity.contracts.declaration.v2.contract import DECLARATION_2
 from comity.contracts.declaration.v3.contract import DECLARATION_3
 from comity.contracts.document._v2 import DOCUMENT_2
+from comity.contracts.document._v3 import DOCUMENT_3
 from comity.contracts.document.v1.contract import DOCUMENT
 from comity.contracts.escort._rules import queries as movements
-from comity.contracts.escort._rules.definition import ESCORT_4, ESCORT_5
+from comity.contracts.escort._rules.definition import ESCORT_4, ESCORT_5, ESCORT_6
 from comity.contracts.escort.v1_2.contract import ESCORT, ESCORT_2
 from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.governance._v5 import GOVERNANCE_5
@@ -66,6 +67,7 @@ CONTRACTS = _catalogue(
     ESCORT_3,
     ESCORT_4,
     ESCORT_5,
+    ESCORT_6,
     GOVERNANCE,
     GOVERNANCE_2,
     GOVERNANCE_3,
@@ -73,6 +75,7 @@ CONTRACTS = _catalogue(
     GOVERNANCE_5,
     DOCUMENT,
     DOCUMENT_2,
+    DOCUMENT_3,
     TRIP,
     PHYTOSANITARY,
     PHYTOSANITARY_2,

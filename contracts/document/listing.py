@@ -12,6 +12,7 @@ from comity.contracts.governance.changes import contract_version
 from comity.contracts.kernel.listing import Listing, Summary, Task
 from comity.contracts.kernel.machine import AGENCY, OFFICER, SYSTEM
 from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents._overdrafts import unaware_of_overdraft
 from comity.contracts.official_documents.record import AWAITING_RECOGNITION, IN_FORCE, VALID, OfficialDocument
 from comity.contracts.official_documents.standing import load_standing
 from comity.contracts.official_documents.trusted import trusted_status
@@ -61,6 +62,8 @@ def _tasks(record: OfficialDocument, working: WorkingSet) -> Iterator[Task]:
     recalls = record.state != VALID and contract_version(working, "document") >= 2
     for authority in sides_to_tell(record) if recalls else record.unaware_authorities():
         yield _alert(record.subject, record.standing(), authority)
+    for authority in unaware_of_overdraft(working, record) if contract_version(working, "document") >= 3 else ():
+        yield _alert(record.subject, "overdrawn", authority)
 
 
 def _alerts_of_movement(record: Movement, working: WorkingSet) -> Iterator[Task]:

@@ -6,7 +6,8 @@ themselves. Masses are gross masses of the goods, without the vehicle.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections import Counter
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from comity.contracts.escort.changeover import timeline_of
@@ -15,17 +16,21 @@ from comity.contracts.escort.timeline import (
     ABOARD,
     DELIVERED,
     DESTROYED,
+    GRAMS,
     JOURNEY,
+    LOST,
     MISSING,
     PLANNED,
+    SEIZED,
     TAKEN_OFF,
     UNDER_WAY,
     CustodyPeriod,
     Lot,
     Timeline,
 )
+from comity.contracts.escort.timeline import RETURNED as RETURNED
 
-LOADED, CROSSED, RETURNED = "loaded", "crossed", "returned"
+LOADED, CROSSED = "loaded", "crossed"
 STATUSES = {
     PLANNED: "not loaded yet; the mass is what the declaration has left, or an estimate",
     LOADED: "on the vehicle, which has not started",
@@ -33,6 +38,8 @@ STATUSES = {
     CROSSED: "handed over to the destination side",
     RETURNED: "back at home, or never left; it may be shipped again",
     DESTROYED: "lost beyond recovery; its documents stay used",
+    SEIZED: "taken by an authority; its documents stay used",
+    LOST: "confirmed by a scale to be gone, and not explained",
     MISSING: "declared, and found not to be on the vehicle",
 }
 _STATUS_OF_PLACE = {DELIVERED: CROSSED, TAKEN_OFF: RETURNED, MISSING: MISSING}
@@ -47,6 +54,55 @@ class Entry(NamedTuple):
     mass_g: int
     crossed: bool  # they are abroad, or were destroyed there
     breach: bool  # they crossed against the rules
+    undeclared: str = ""  # their tariff code, if the declaration does not have it
+
+
+class Balance(NamedTuple):
+    """The equation of the account: the first two masses add up to the other six. Missing goods were never loaded."""
+
+    loaded_g: int
+    gained_g: int
+    on_board_g: int
+    crossed_g: int
+    returned_g: int
+    destroyed_g: int
+    seized_g: int
+    lost_g: int
+    basis: str  # `weighed`, or `assumed_tare` or `not_weighed` if the masses rest on that
+
+
+def balance_of(record: Movement) -> Balance:
+    timeline, masses_g = timeline_of(record), Counter[str]()
+    for entry in account(record.plan, timeline):
+        masses_g[entry.status] += entry.mass_g
+    basis = "assumed_tare" if record.extension.tare_g is None and timeline.assumed_tare_g else "weighed"
+    return Balance(
+        loaded_g=total_g(timeline) - timeline.supplement.gained_g,
+        gained_g=timeline.supplement.gained_g,
+        on_board_g=masses_g[PLANNED] + masses_g[LOADED] + masses_g[UNDER_WAY],
+        crossed_g=masses_g[CROSSED],
+        returned_g=masses_g[RETURNED],
+        destroyed_g=masses_g[DESTROYED],
+        seized_g=masses_g[SEIZED],
+        lost_g=masses_g[LOST],
+        basis="not_weighed" if timeline.measure(GRAMS) is None else basis,
+    )
+
+
+def total_g(timeline: Timeline) -> int:
+    """Return the mass of all goods in the account, wherever they are."""
+    missing = {lot.ucr for lot in timeline.lots if lot.place == MISSING}
+    # A lot counts what left it abroad, unless the lot itself is missing.
+    removed_g = sum(each.mass_g for each in timeline.supplement.removed if not each.abroad or each.ucr in missing)
+    return removed_g + sum(lot.mass_g for lot in timeline.lots if lot.place != MISSING)
+
+
+def undeclared_abroad_g(plan: Plan, timeline: Timeline, lot: Lot) -> int:
+    """Return the part of a lot that is abroad and is not the declared goods."""
+    supplement = timeline.supplement
+    if not supplement.undeclared and not supplement.removed:
+        return 0
+    return sum(mass_g for _, _, mass_g, crossed, code in _parts(plan, timeline, lot) if crossed and code)
 
 
 def account_of(record: Movement) -> list[Entry]:
@@ -55,9 +111,9 @@ def account_of(record: Movement) -> list[Entry]:
 
 def account(plan: Plan, timeline: Timeline) -> list[Entry]:
     return [
-        Entry(lot.ucr, container, status, mass_g, crossed, crossed and bool(lot.breached))
+        Entry(lot.ucr, container, status, mass_g, crossed, crossed and bool(lot.breached or code), code)
         for lot in timeline.lots
-        for container, status, mass_g, crossed in _parts(plan, timeline, lot)
+        for container, status, mass_g, crossed, code in _parts(plan, timeline, lot)
         if mass_g > 0
     ]
 
@@ -79,18 +135,19 @@ def last_handover(plan: Plan, timeline: Timeline) -> CustodyPeriod | None:
     return handover
 
 
-def _parts(plan: Plan, timeline: Timeline, lot: Lot) -> Iterator[tuple[str, str, int, bool]]:
+def _parts(plan: Plan, timeline: Timeline, lot: Lot) -> Iterator[tuple[str, str, int, bool, str]]:
+    """Yield container, status, mass, whether they are abroad, and the code of undeclared goods."""
     supplement = timeline.supplement
     for each in supplement.removed:
         if each.ucr == lot.ucr:
-            yield each.container, DESTROYED if each.fate == DESTROYED else CROSSED, each.mass_g, bool(each.abroad)
+            status = CROSSED if each.fate == DELIVERED else each.fate
+            yield each.container, status, each.mass_g, bool(each.abroad), each.undeclared
     removed_g = supplement.removed_g(lot.ucr, abroad=True)
     rest_g = lot.mass_g - removed_g
     abroad = timeline.custody[-1].authority == plan.destination
     if lot.place != ABOARD:
-        yield "", _STATUS_OF_PLACE[lot.place], rest_g, lot.place == DELIVERED
-        return
-    if _is_lost(timeline):
+        status, abroad = _STATUS_OF_PLACE[lot.place], lot.place == DELIVERED
+    elif _is_lost(timeline):
         status = DESTROYED
     elif abroad:
         status = CROSSED
@@ -100,12 +157,16 @@ def _parts(plan: Plan, timeline: Timeline, lot: Lot) -> Iterator[tuple[str, str,
         status = PLANNED if timeline.milestone == PLANNED else LOADED
     else:
         status = RETURNED
-    if not abroad and lot.booked != UNDER_WAY:  # what the declaration counts as gone did not come back
-        stayed_g = max(0, lot.booked_g - removed_g)
-        yield "", CROSSED, stayed_g, True
+    if lot.place == ABOARD and not abroad and lot.booked != UNDER_WAY:
+        stayed_g = max(0, lot.booked_g - removed_g)  # what the declaration counts as gone did not come back
+        yield "", CROSSED, stayed_g, True, ""
         rest_g -= stayed_g
-    for container, mass_g in _by_container(plan, timeline, lot.ucr, rest_g):
-        yield container, status, mass_g, abroad
+    for part in supplement.undeclared:
+        if part.ucr == lot.ucr:
+            yield "", status, min(part.mass_g, rest_g), abroad, part.hs
+            rest_g -= min(part.mass_g, rest_g)
+    for container, mass_g in _by_container(plan, timeline, lot.ucr, rest_g) if lot.place == ABOARD else [("", rest_g)]:
+        yield container, status, mass_g, abroad, ""
 
 
 def _is_lost(timeline: Timeline) -> bool:
@@ -126,8 +187,13 @@ def _by_container(plan: Plan, timeline: Timeline, ucr: str, mass_g: int) -> Iter
         exchanged = any(change[0] == "containers" for each in timeline.amendments for change in each.changes)
         yield plan.containers[0] if len(plan.containers) == 1 and not exchanged else "", mass_g
         return
-    total_g = sum(stowed.values())
-    for container, stowed_g in stowed.items():
-        share_g = mass_g * stowed_g // total_g
-        yield container, share_g
-        mass_g, total_g = mass_g - share_g, total_g - stowed_g
+    yield from zip(stowed, apportion(mass_g, [*stowed.values()]), strict=True)
+
+
+def apportion(mass_g: int, weights: Sequence[int]) -> list[int]:
+    """Divide a mass in proportion to the weights, or evenly if all are 0. No gram is lost to rounding."""
+    parts, rest = [], sum(weights)
+    for position, weight in enumerate(weights):
+        parts.append(mass_g * weight // rest if rest else mass_g // (len(weights) - position))
+        mass_g, rest = mass_g - parts[-1], rest - weight
+    return parts

@@ -43,6 +43,9 @@ def timeline_view(timeline: Timeline) -> View:
         if manifest is None
         else {"sha256": manifest[0].hex(), "lines": manifest[1], "mass_g": manifest[2]},
         "load_number": timeline.supplement.load_number,
+        "removals": len(timeline.supplement.named_removals()),
+        "items": [_entry(each) for each in timeline.supplement.items],
+        "keeps_documents": bool(timeline.supplement.keeps_documents),
         "awaiting_consent": _maps(("role", "party"), timeline.nominees),
         "goods_g": None if mass is None else mass.latest,
         "quantities": [

@@ -67,7 +67,8 @@ BY_RULE = "rule"
 GRAMS = "g"
 # Where a declaration's goods are.
 ABOARD, DELIVERED, TAKEN_OFF, MISSING = "aboard", "delivered", "taken_off", "missing"
-DESTROYED = "destroyed"
+# Why goods left the vehicle early, besides `DELIVERED`. `LOST` is a confirmed loss that nothing has explained.
+DESTROYED, SEIZED, RETURNED, LOST = "destroyed", "seized", "returned", "lost"
 # How a declaration counts them.
 FREE, UNDER_WAY, EXPORTED, BREACHED = "free", "under_way", "exported", "breached"
 
@@ -98,6 +99,7 @@ FINDING_KINDS = {
     **FINDING_KINDS_4,
     "inspection": "an inspection or a control found something",
     "left": "the other side saw the vehicle or a container leave on another journey",
+    "undeclared": "goods were found that the declaration does not have",
 }
 
 
@@ -180,6 +182,8 @@ class Finding(NamedTuple):
             return f"line {self.line}: {self.seen}" if self.line else str(self.seen or FINDING_KINDS[self.kind])
         if self.kind == "mass":
             return f"mass differs by {int(self.seen or 0) - int(self.expected or 0)} g"
+        if self.kind == "undeclared" and self.expected:
+            return f"{self.expected} g of {self.subject} are undeclared goods {self.seen}"
         values = "" if self.expected is None else f"expected {self.expected}, seen {self.seen}"
         return " ".join(filter(None, (self.kind.replace("_", " "), self.subject, values)))
 
@@ -253,12 +257,21 @@ class Removal(NamedTuple):
     ucr: str
     container: str
     mass_g: int
-    fate: str  # `delivered` or `destroyed`
+    fate: str  # `delivered`, `destroyed`, `seized`, `returned` or `lost`
     abroad: int
+    undeclared: str = ""  # their tariff code, if the declaration does not have it
+
+
+class Part(NamedTuple):
+    """The goods of one tariff code within a lot."""
+
+    ucr: str
+    hs: str
+    mass_g: int
 
 
 class Supplement(NamedTuple):
-    """What version 5 adds to a timeline. The record stores it outside the timeline's array."""
+    """What versions 5 and 6 add to a timeline. The record stores it outside the timeline's array."""
 
     load_number: int = 0  # rises whenever an inspection would no longer be of this load
     load_changed_ms: int = 0
@@ -266,12 +279,27 @@ class Supplement(NamedTuple):
     stowage: tuple[tuple[str, str, int], ...] = ()  # container, UCR and mass, by the documents
     removed: tuple[Removal, ...] = ()
     list_rulings: tuple[bytes, ...] = ()  # statements that are about other movements too
+    # Since version 6.
+    gained_g: int = 0  # confirmed, beyond what was loaded
+    items: tuple[Part, ...] = ()  # in which proportions a lot consists of its declaration's goods
+    undeclared: tuple[Part, ...] = ()  # those on the vehicle
+    keeps_documents: int = 0  # 1 if goods that came back still use their documents
 
     def removed_g(self, ucr: str, *, abroad: bool) -> int:
         return sum(each.mass_g for each in self.removed if each.ucr == ucr and each.abroad == abroad)
 
+    def named_removals(self) -> list[Removal]:
+        """Return the removals that somebody has stated, as opposed to the losses that a scale has shown."""
+        return [each for each in self.removed if each.fate != LOST]
+
+    def needs_version_6(self) -> bool:
+        """Return whether a reader that knows only version 5 would miss or misreport a part of it."""
+        is_new = (each.undeclared or each.fate not in (DELIVERED, DESTROYED) for each in self.removed)
+        return any(self[_FIELDS_OF_VERSION_5:]) or any(is_new)
+
 
 NO_SUPPLEMENT = Supplement()
+_FIELDS_OF_VERSION_5 = Supplement._fields.index("gained_g")
 
 
 @dataclass(slots=True)
@@ -387,11 +415,19 @@ def _encode_settings(values: tuple[Any, ...]) -> tuple[bytes, bytes]:
 
 @lru_cache(ENCODING_CACHE_SIZE)
 def encode_supplement(supplement: Supplement) -> bytes | None:
-    """Return the encoding, or None for a supplement that has its defaults."""
+    """Return the encoding, or None for a supplement that has its defaults.
+
+    Lanes of release 0.4.0 reject a longer supplement or removal, but do not look into `list_rulings`. So what version 6
+    adds, if there is any, is one array at the end of that list.
+    """
     if supplement == NO_SUPPLEMENT:
         return None
-    plain = supplement._replace(removed=tuple(map(tuple, supplement.removed)))  # type: ignore[arg-type]
-    return encode(tuple(plain))
+    first, removed, list_rulings = supplement[:4], supplement.removed, supplement.list_rulings
+    added = []
+    if supplement.needs_version_6():
+        parts = ([*map(tuple, supplement.items)], [*map(tuple, supplement.undeclared)])
+        added = [(supplement.gained_g, *parts, supplement.keeps_documents, [each.undeclared for each in removed])]
+    return encode((*first, [each[:-1] for each in removed], (*list_rulings, *added)))
 
 
 @lru_cache(ENCODING_CACHE_SIZE)
@@ -419,8 +455,22 @@ def _as_tuples(value: Any) -> Any:
 
 
 def _decode_supplement(raw: bytes) -> Supplement:
-    supplement = Supplement(*_as_tuples(decode(raw)))
-    return supplement._replace(removed=tuple(Removal(*each) for each in supplement.removed))
+    load_number, load_changed_ms, request, stowage, removed, list_rulings = _as_tuples(decode(raw))
+    gained_g, items, undeclared, keeps_documents, codes = 0, (), (), 0, ("",) * len(removed)
+    if list_rulings and isinstance(list_rulings[-1], tuple):
+        list_rulings, (gained_g, items, undeclared, keeps_documents, codes) = list_rulings[:-1], list_rulings[-1]
+    return Supplement(
+        load_number=load_number,
+        load_changed_ms=load_changed_ms,
+        request=request,
+        stowage=stowage,
+        removed=tuple(Removal._make((*each, code)) for each, code in zip(removed, codes, strict=True)),
+        list_rulings=list_rulings,
+        gained_g=gained_g,
+        items=tuple(map(Part._make, items)),
+        undeclared=tuple(map(Part._make, undeclared)),
+        keeps_documents=keeps_documents,
+    )
 
 
 def decode_timeline(values: list[Any], encoded_supplement: bytes | None = None) -> Timeline:

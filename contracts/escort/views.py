@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from comity.contracts.escort import record as states
-from comity.contracts.escort._account import account_of
+from comity.contracts.escort._account import account_of, balance_of
 from comity.contracts.escort._timeline_views import timeline_view
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, Reading
@@ -41,6 +41,7 @@ _NEXT: dict[str, tuple[str, str, str]] = {
     states.OVERDUE: ("resolve_overdue", "custody", "officer"),
     states.SENT_BACK: ("take_back", "departure", "customs or terminal"),
 }
+_NEED_A_RULING = ("out_of_place", "undeclared")
 
 
 def movement_pending(record: Movement) -> list[View]:
@@ -51,10 +52,10 @@ def movement_pending(record: Movement) -> list[View]:
     plan, found = record.plan, timeline.open_findings()
     # A cancelled plan keeps its findings unanswered. Only an inspection's still matters after the end.
     due = [each for each in found if timeline.phase != CLOSED or each.kind == "inspection"]
-    sides = dict.fromkeys(each.authority for each in due if each.kind != "out_of_place")
+    sides = dict.fromkeys(each.authority for each in due if each.kind not in _NEED_A_RULING)
     pending = [pending_view("answer", side, "officer") for side in sides]
     proposed = [each.authority for each in timeline.proposals if each.event == "rule"]
-    if proposed or any(each.kind == "out_of_place" for each in found):
+    if proposed or any(each.kind in _NEED_A_RULING for each in found):
         unsigned = [side for side in (plan.departure, plan.destination) if side not in proposed]
         pending += [pending_view("rule", side, "officer") for side in unsigned or proposed]
     pending += [pending_view("consent", party, "carrier") for _, party in timeline.nominees if timeline.phase != CLOSED]
@@ -183,7 +184,11 @@ def movement_view(record: Movement) -> View:
         "pending": movement_pending(record),
         **_particulars_view(record),
         **timeline_view(timeline_of(record)),
-        "account": [{**each._asdict(), "container": each.container or None} for each in account_of(record)],
+        "account": [
+            {**each._asdict(), "container": each.container or None, "undeclared": each.undeclared or None}
+            for each in account_of(record)
+        ],
+        "balance": balance_of(record)._asdict(),
     }
 
 

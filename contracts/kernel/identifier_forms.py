@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from comity.contracts.kernel._plates import CYRILLIC_LETTERS, parse_any_vehicle
 from comity.contracts.kernel.container_types import TYPE_PATTERN, parse_container_type
 from comity.contracts.kernel.dangerous_goods import CLASS_PATTERN, parse_danger_class, parse_un_number
 from comity.contracts.kernel.identifiers import (
@@ -49,6 +50,11 @@ IDENTIFIER_PATTERNS: Mapping[Callable[[str], object], Mapping[str, Any]] = {
     parse_hs: _form("[0-9]{6}(?:[0-9]{4})?", "100199"),
     parse_vehicle: _form(
         f"fleet/[A-Z0-9-]{{1,{MAX_FLEET_ID_CHARS}}}|[A-Z]{{2}}/[A-Z0-9\\u4e00-\\u9fff]{{1,{MAX_PLATE_CHARS}}}",
+        "KZ/123ABC02",
+    ),
+    parse_any_vehicle: _form(
+        f"fleet/[A-Z0-9-]{{1,{MAX_FLEET_ID_CHARS}}}"
+        f"|[A-Z]{{2}}/[A-Z0-9{CYRILLIC_LETTERS}\\u4e00-\\u9fff]{{1,{MAX_PLATE_CHARS}}}",
         "KZ/123ABC02",
     ),
     parse_participant_id: _form(f"[a-z0-9][a-z0-9./_-]{{0,{MAX_PARTICIPANT_ID_CHARS - 1}}}", "kz/declarant/astyk"),

@@ -7,8 +7,9 @@ count against a goods line, and the parts for which the document had no room.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from functools import cached_property
 from typing import Any, NamedTuple
 
 from comity.contracts.kernel.working_set import WorkingSet
@@ -24,6 +25,7 @@ from comity.contracts.official_documents.coverage import (
     Shortfall,
 )
 from comity.contracts.official_documents.ids import kind_in
+from comity.contracts.official_documents.indexes import presented_for_movement
 from comity.contracts.official_documents.kinds import DocumentKind
 from comity.contracts.official_documents.record import IN_FORCE, OfficialDocument, load_document
 from comity.contracts.official_documents.requirements import Rule
@@ -109,7 +111,8 @@ class AllocatingMatcher(Matcher):
     `rules` are the requirements at that time. `earlier` is the movement's present allocation. If the goods `have_left`,
     what they were lawfully given stays theirs, whoever has overdrawn the document since. `yielded` is what other
     movements hold and must give way with. Unless the time `is_past`, the latest decision on a document counts: a
-    reader's clock may be behind the block that recorded it.
+    reader's clock may be behind the block that recorded it. With `own_documents_first`, goods for which a certificate
+    names this truck use no other.
     """
 
     def __init__(
@@ -124,6 +127,7 @@ class AllocatingMatcher(Matcher):
         is_past: bool = False,
         have_left: bool = False,
         load_number: int = 0,
+        own_documents_first: bool = False,
         **options: Any,
     ) -> None:
         super().__init__(working, direction, time_ms, **options)
@@ -131,8 +135,18 @@ class AllocatingMatcher(Matcher):
         self._rules = self._rules if rules is None else dict(rules)
         self._earlier, self._have_left, self._load_number = earlier or {}, have_left, load_number
         self._yielded, self._is_past = yielded or {}, is_past
+        self._own_documents_first = own_documents_first
         self._ucr = self._code = ""  # of the goods that are being covered
         self._exempt: set[str] = set()  # their codes that need no document, if others of them do
+
+    def _ids_for_goods(self, kind: DocumentKind, goods: DeclaredGoods) -> Iterator[str]:
+        if self._own_documents_first and kind.applies_to == kinds.GOODS:
+            yield from (each for each in self._named if kind_in(each) == kind.name)
+        yield from super()._ids_for_goods(kind, goods)
+
+    @cached_property
+    def _named(self) -> tuple[str, ...]:
+        return presented_for_movement(self._working, self._mrn)
 
     def _cover(self, kind: DocumentKind, goods: DeclaredGoods, documents: list[OfficialDocument]) -> Coverage:
         self._ucr = goods.ucr
@@ -155,6 +169,10 @@ class AllocatingMatcher(Matcher):
         self._code = line.code
         if line.code in self._exempt:  # a document that names no goods is there for those that need it
             documents = [each for each in documents if each.codes]
+        if self._own_documents_first and kind.applies_to == kinds.GOODS:
+            documents = [
+                each for each in documents if each.mrn and each.match_length(line.code) is not None
+            ] or documents
         # A document that is not required blocks nothing, but it shows all that crossed on it.
         covering = (each for each in documents if each.match_length(line.code) is not None)
         overdraw = overdraw or (self._crossed and any(self._standing(each) == IN_FORCE for each in covering))

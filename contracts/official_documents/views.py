@@ -58,6 +58,7 @@ def document_view(record: OfficialDocument) -> View:
         "quantity": record.quantity,
         "used": record.used,
         "remaining": record.remaining,
+        "overdrawn": 0 if record.quantity is None else max(0, record.used - record.quantity),
         "write_offs": [
             {"mrn": mrn, "amount": amount, "under_way": under_way}
             for entries, under_way in write_offs

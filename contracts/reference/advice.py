@@ -625,6 +625,18 @@ ADVICE: dict[Outcome, Advice] = {
         "It names goods or a container that the movement does not have, or delivers goods before the handover.",
         "Compare `removed` and `shares` with the movement's `account`.",
     ),
+    O.ACCOUNT_UNBALANCED: Advice(
+        "The masses that it states do not add up to what was loaded and gained.",
+        "Compare them with the movement's `balance`. If the load itself was another, a ruling states `loaded_g`.",
+    ),
+    O.REMOVAL_REPEATED: Advice(
+        "The same removal is on record already, or another one was recorded after this statement was prepared.",
+        "Look at the movement's `account`. For a further removal, give its `removals` as `removals_before`.",
+    ),
+    O.OTHER_STATEMENT_NEEDED: Advice(
+        "It confirms a finding that the record cannot follow by itself.",
+        "Send the statement that the detail names, or answer `misread` if the finding is wrong.",
+    ),
     O.INSPECTED_LOAD_DIFFERS: Advice(
         "The movement's load, seals or vehicle have changed since the inspection.", "Inspect the present load."
     ),

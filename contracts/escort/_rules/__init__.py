@@ -15,5 +15,6 @@ Four mechanisms take the place of special cases:
 4. A note adds a result or a reference in any phase (`contracts.kernel.notes`).
 
 The states of the machine are phases. Custody and flags are stored beside them (`contracts.escort.timeline`). Only the
-rules in `invariants` are strict. Movements and payloads of every earlier version are still accepted.
+rules in `invariants` are strict, and that the account of the goods balances (`mass`).
+Movements and payloads of every earlier version are still accepted.
 """

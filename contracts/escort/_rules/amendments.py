@@ -11,17 +11,21 @@ from typing import Any
 
 from comity.contracts.escort import record as states
 from comity.contracts.escort._base.positions import MAX_FORMER_TRUCKS
-from comity.contracts.escort._rules.answers import confirm_own_findings
+from comity.contracts.escort._rules.answers import close_findings, confirm_own_findings
 from comity.contracts.escort._rules.draft import MovementDraft, Terms
 from comity.contracts.escort._rules.kinds import StepKind
 from comity.contracts.escort._rules.load_parts import amend_parts
+from comity.contracts.escort._rules.mass import explaining_a_loss, losses_g, measure_the_lots, restating_the_load
 from comity.contracts.escort._rules.quantities import divide, lighten, tare_of
-from comity.contracts.escort._rules.readings import record_reading, take_tare
+from comity.contracts.escort._rules.readings import record_reading
 from comity.contracts.escort._rules.seals import amended_seals, end_seals, restate_seals, seals_in_force
+from comity.contracts.escort._rules.tares import take_tare
+from comity.contracts.escort._rules.verdicts import shows
 from comity.contracts.escort.record import Seal
 from comity.contracts.escort.record_extension import append_bounded
 from comity.contracts.escort.timeline import (
     ABOARD,
+    CONFIRMED,
     DELIVERED,
     DEPARTING,
     GRAMS,
@@ -90,7 +94,7 @@ def _particulars(draft: MovementDraft) -> dict[str, Any]:
         "vehicle": draft.vehicle,
         "truck": draft.truck,
         "manned": int(draft.extension.manned),
-        "removed_g": sum(each.mass_g for each in draft.timeline.supplement.removed),
+        "removed_g": sum(each.mass_g for each in draft.timeline.supplement.named_removals()),
         "trailer": draft.timeline.trailer,
         "seals": tuple(seal.id for seal in seals_in_force(draft)),
         "unsealed": shortened(draft.extension.unsealed),
@@ -119,7 +123,7 @@ def restate(draft: MovementDraft, terms: Terms, kept_seals: Sequence[Seal] = ())
     if "seals" in terms or "add_seals" in terms or "unsealed" in terms:
         restate_seals(draft, new_seals, kept_seals)
     if "declarations" in terms or "shares" in terms:
-        restate_declarations(draft, terms.get("declarations", before["declarations"]))
+        _restate_load(draft, terms.get("declarations", before["declarations"]))
     timeline.manifest = manifest_of(terms) or timeline.manifest
     nominees = {**dict(timeline.nominees), **{role: terms[role] for role in ("carrier", "receiver") if role in terms}}
     timeline.nominees = tuple(sorted(each for each in nominees.items() if each[1] != getattr(draft.plan, each[0])))
@@ -136,6 +140,8 @@ def restate(draft: MovementDraft, terms: Terms, kept_seals: Sequence[Seal] = ())
     changes = tuple((name, before[name], new) for name, new in _particulars(draft).items() if new != before[name])
     if changes:
         _record(draft, changes)
+        if draft.rules.confirming_changes_record:
+            close_findings(draft, [each for each in timeline.open_findings() if shows(draft, each)], CONFIRMED)
 
 
 def _frozen(value: Any) -> Any:
@@ -189,6 +195,22 @@ def _restate_vehicle(draft: MovementDraft, terms: Terms) -> None:
         draft.changes["former_trucks"] = (*others, (record.truck, until_ms))[-MAX_FORMER_TRUCKS:]
 
 
+def _restate_load(draft: MovementDraft, ucrs: Sequence[str]) -> None:
+    """Change the declarations aboard or their shares. Goods that come aboard add to what was loaded."""
+    if not draft.rules.conserves_mass:
+        restate_declarations(draft, ucrs)
+    elif {*ucrs} - {ucr for ucr, _ in draft.plan.declarations}:
+        with restating_the_load(draft):
+            restate_declarations(draft, ucrs)
+        measure_the_lots(draft)
+    else:
+        lost_g, supplement = losses_g(draft, abroad=draft.has_crossed), draft.timeline.supplement
+        leaving = [lot for lot in draft.aboard() if lot.ucr not in ucrs]
+        off_g = sum(lot.mass_g - supplement.removed_g(lot.ucr, abroad=True) + lost_g[lot.ucr] for lot in leaving)
+        with explaining_a_loss(draft, off_g, abroad=draft.has_crossed):
+            restate_declarations(draft, ucrs)
+
+
 def restate_declarations(draft: MovementDraft, ucrs: Sequence[str], how: str = "taken off") -> None:
     """Make these the declarations aboard. The goods of the others stay on the side that has custody."""
     timeline, versions = draft.timeline, dict(draft.plan.declarations)
@@ -204,7 +226,13 @@ def restate_declarations(draft: MovementDraft, ucrs: Sequence[str], how: str = "
     now = tuple((ucr, versions.get(ucr) or draft.declaration(ucr).version) for ucr in ucrs)
     draft.plan = replace(draft.plan, declarations=now)
     measure = timeline.measure(GRAMS)
-    if coming or "shares" in draft.payload:
+    if draft.rules.conserves_mass and measure is not None and not coming:
+        # The mass stays what it was. A weighing in the same statement is compared with it afterwards.
+        if leaving:
+            lighten(draft, measure.latest - draft.on_vehicle_g())
+        if "shares" in draft.payload:
+            divide(draft, draft.on_vehicle_g(), anew=True)
+    elif coming or "shares" in draft.payload:
         mass_g, goods_g = draft.payload.get("mass_g"), None if measure is None else measure.latest
         if mass_g is not None:
             goods_g = mass_g - (draft.payload.get("tare_g") or tare_of(draft, mass_g))

@@ -7,11 +7,15 @@ from collections.abc import Iterable
 from comity.contracts.declaration.quantities import to_millionths
 from comity.contracts.escort import record as states
 from comity.contracts.escort._rules.draft import MovementDraft
-from comity.contracts.escort._rules.findings import STATED_TARE, is_weighed
+from comity.contracts.escort._rules.findings import STATED_TARE, is_weighed, open_finding
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
-from comity.contracts.escort._rules.quantities import take_amount
+from comity.contracts.escort._rules.load_parts import take_as_missing
+from comity.contracts.escort._rules.mass import take_amount
+from comity.contracts.escort._rules.payloads import MAX_SHARES
+from comity.contracts.escort._rules.quantities import differs_from
 from comity.contracts.escort._rules.seals import end_seals
 from comity.contracts.escort._rules.stale_readings import is_superseded, keep_findings_newer_than_confirmed
+from comity.contracts.escort._rules.tares import has_own_tare, weighed_g, weighing_behind
 from comity.contracts.escort.timeline import (
     BY_RULE,
     CONFIRMED,
@@ -20,10 +24,10 @@ from comity.contracts.escort.timeline import (
     FINDING,
     GRAMS,
     MISREAD,
-    MISSING,
     RECEIVED,
     Finding,
     Measure,
+    Part,
     Timeline,
 )
 from comity.contracts.kernel.machine import Context
@@ -53,6 +57,10 @@ def answer(ctx: Context, draft: MovementDraft) -> None:
         misread = {each.statement for each in weighed if each.number in numbers}
         numbers |= {each.number for each in weighed if each.statement in misread}
     close_findings(draft, [each for each in found if each.number in numbers], verdict)
+    if verdict == MISREAD and has_own_tare(draft):
+        for each in found:
+            if each.number in numbers and each.subject == STATED_TARE:
+                _compare_again(draft, each, MISREAD)
     if draft.rules.late_readings_keep_their_time:
         keep_findings_newer_than_confirmed(draft)
 
@@ -68,8 +76,10 @@ def confirm_own_findings(draft: MovementDraft) -> None:
     close_findings(draft, own, CONFIRMED)
 
 
-def close_findings(draft: MovementDraft, findings: Iterable[Finding], verdict: str, *, by_rule: str = "") -> None:
-    """Close findings with a verdict. The record follows those that are confirmed.
+def close_findings(
+    draft: MovementDraft, findings: Iterable[Finding], verdict: str, *, by_rule: str = "", follows: bool = True
+) -> None:
+    """Close findings with a verdict. The record follows those that are confirmed, unless the caller sees to that.
 
     `by_rule` is the reason code if the contract closes them by itself, and not the sender.
     """
@@ -89,7 +99,7 @@ def close_findings(draft: MovementDraft, findings: Iterable[Finding], verdict: s
     if not answered:
         return
     timeline.findings = tuple(answered.get(each.number, each) for each in timeline.findings)
-    if verdict == CONFIRMED:
+    if verdict == CONFIRMED and follows:
         # The receiving side's readings come last, because they decide what is exported.
         for each in sorted(answered.values(), key=lambda each: (each.authority == draft.plan.destination, each.number)):
             if _may_follow(draft, each):
@@ -117,27 +127,55 @@ def _may_follow(draft: MovementDraft, finding: Finding) -> bool:
 
 
 def _follow(draft: MovementDraft, finding: Finding) -> None:
-    """Change the record as a confirmed finding says. The kinds that have no branch here change nothing."""
+    """Change the record as a confirmed finding says. `verdicts` says what becomes of the other kinds."""
     timeline = draft.timeline
-    is_count = finding.kind in (FindingKind.MASS, FindingKind.EXCESS)
-    if is_count and draft.rules.crossed_mass_stands and draft.has_crossed and not draft.is_ruling:
-        timeline.count_is_final = 1  # so that one side's word can only raise the count
+    if finding.kind in (FindingKind.MASS, FindingKind.EXCESS):
+        _close_the_count(draft)
     if finding.kind in _SEAL_STATES:
         end_seals(draft, _SEAL_STATES[finding.kind], [seal for seal in draft.seals if seal.id == finding.subject])
     elif finding.subject == STATED_TARE:
         if finding.authority == draft.plan.destination or not draft.has_crossed:
             draft.amend_extension(tare_g=finding.seen)
+            if has_own_tare(draft):
+                _compare_again(draft, finding, CONFIRMED)
     elif finding.kind == FindingKind.GOODS_MISSING:
-        timeline.lots = tuple(
-            lot._replace(place=MISSING) if lot.ucr == finding.subject else lot for lot in timeline.lots
-        )
+        take_as_missing(draft, finding.subject)
+    elif finding.kind == FindingKind.UNDECLARED and finding.expected:  # otherwise it repeats what the account says
+        part = Part(finding.subject, str(finding.seen), int(finding.expected))
+        others = [each for each in timeline.supplement.undeclared if each[:2] != part[:2]]
+        draft.amend_supplement(undeclared=(*others, part)[-MAX_SHARES:])
     elif finding.kind == FindingKind.LEFT:
         release_what_left(draft, [finding.subject], vehicle=not finding.subject)
     elif finding.kind == FindingKind.QUANTITY or isinstance(finding.seen, int):
         unit = GRAMS if isinstance(finding.seen, int) else finding.subject
         if not _is_replaced(draft, finding, timeline.measure(unit)):
-            seen = finding.seen if isinstance(finding.seen, int) else to_millionths(str(finding.seen))
+            seen = weighed_g(draft, finding) if unit == GRAMS else to_millionths(str(finding.seen))
             take_amount(draft, unit, seen, finding.authority, finding.number, confirmed=True)
+
+
+def _compare_again(draft: MovementDraft, tare: Finding, verdict: str) -> None:
+    """Compare the weighing behind an answered tare, with the tare that now stands.
+
+    After a confirmed tare the mass follows. After a misread one, a difference is a finding of its own.
+    """
+    timeline, behind = draft.timeline, weighing_behind(draft, tare)
+    if behind is None:
+        return
+    goods_g, known = behind.gross_g - (draft.extension.tare_g or 0), timeline.finding_count
+    expected_g = differs_from(draft, GRAMS, goods_g)
+    if expected_g is not None:
+        open_finding(draft, FindingKind.MASS, expected=expected_g, seen=goods_g, authority=tare.authority)
+        if verdict == MISREAD:
+            return
+        close_findings(draft, [each for each in timeline.findings if each.number > known], CONFIRMED, follows=False)
+        _close_the_count(draft)
+    take_amount(draft, GRAMS, goods_g, tare.authority, behind.findings_before, confirmed=expected_g is not None)
+
+
+def _close_the_count(draft: MovementDraft) -> None:
+    """After the handover, one side's word can only raise what crossed."""
+    if draft.rules.crossed_mass_stands and draft.has_crossed and not draft.is_ruling:
+        draft.timeline.count_is_final = 1
 
 
 def _is_replaced(draft: MovementDraft, finding: Finding, measure: Measure | None) -> bool:

@@ -8,8 +8,10 @@ from __future__ import annotations
 from comity.contracts.declaration import consignment
 from comity.contracts.declaration.record import CLEARED, RELEASED, Declaration, declaration_key
 from comity.contracts.escort import record as states
+from comity.contracts.escort._account import undeclared_abroad_g
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.kinds import FindingKind
+from comity.contracts.escort.record import Plan
 from comity.contracts.escort.timeline import (
     ABOARD,
     BREACHED,
@@ -35,7 +37,15 @@ MAX_UNWEIGHED_G = 60_000_000
 def available_g(draft: MovementDraft, lot: Lot) -> int | None:
     """Return the declared mass that other movements have left for this one, or None if it is not tracked."""
     left_g = consignment.remaining_g(draft.declaration(lot.ucr), draft.plan.mrn)
-    return left_g + lot.booked_g if left_g is not None and lot.booked in (EXPORTED, BREACHED) else left_g
+    if left_g is None or lot.booked not in (EXPORTED, BREACHED):
+        return left_g
+    return left_g + lot.booked_g + booked_as_undeclared_g(draft.record.plan, draft.before, lot.ucr)
+
+
+def booked_as_undeclared_g(plan: Plan, timeline: Timeline, ucr: str) -> int:
+    """Return the part of an exported lot that uses up its declaration as a breach, because it was other goods."""
+    lots = (lot for lot in timeline.lots if lot.ucr == ucr and lot.booked == EXPORTED)
+    return sum(undeclared_abroad_g(plan, timeline, lot) for lot in lots)
 
 
 def _due_booking(draft: MovementDraft, lot: Lot) -> tuple[str, int]:
@@ -50,7 +60,9 @@ def _due_booking(draft: MovementDraft, lot: Lot) -> tuple[str, int]:
     if lot.place in (TAKEN_OFF, MISSING) or timeline.phase == PLANNED or timeline.milestone == states.REFUSED:
         return FREE, 0
     crossed = BREACHED if lot.breached else EXPORTED
-    if lot.place == DELIVERED and (lot.booked == crossed or FINDING not in timeline.flags):
+    if lot.place == DELIVERED and (
+        FINDING not in timeline.flags or (lot.booked == crossed and not _is_doubted(draft, lot))
+    ):
         return crossed, lot.mass_g
     if timeline.phase in JOURNEY or FINDING in timeline.flags:
         if lot.mass_g == lot.booked_g or draft.has_crossed:
@@ -59,6 +71,10 @@ def _due_booking(draft: MovementDraft, lot: Lot) -> tuple[str, int]:
         most_g = consignment.loadable_g(draft.declaration(lot.ucr), draft.parameters, draft.plan.mrn)
         return UNDER_WAY, lot.mass_g if most_g is None else min(lot.mass_g, most_g)
     return final_booking(draft, lot)
+
+
+def _is_doubted(draft: MovementDraft, lot: Lot) -> bool:
+    return any(each[1:3] == (FindingKind.UNDECLARED, lot.ucr) for each in draft.timeline.open_findings())
 
 
 def final_booking(draft: MovementDraft, lot: Lot) -> tuple[str, int]:
@@ -110,10 +126,16 @@ def book_lots(draft: MovementDraft) -> None:
     timeline = draft.timeline
     for at, lot in enumerate(timeline.lots):
         status, mass_g = _due_booking(draft, lot)
+        undeclared_g = undeclared_abroad_g(draft.plan, timeline, lot) if status == EXPORTED else 0
+        mass_g -= undeclared_g
         if status != lot.booked or mass_g != lot.booked_g:
             draft.working.put(declaration_key(lot.ucr), _rebooked(draft, lot, status, mass_g))
             booked = lot._replace(booked=status, booked_g=mass_g)
             timeline.lots = (*timeline.lots[:at], booked, *timeline.lots[at + 1 :])
+        if undeclared_g != (before_g := booked_as_undeclared_g(draft.record.plan, draft.before, lot.ucr)):
+            movements = bool(undeclared_g) - bool(before_g)
+            counted = consignment.count_breach(draft.declaration(lot.ucr), movements, undeclared_g - before_g)
+            draft.working.put(declaration_key(lot.ucr), counted)
 
 
 def _rebooked(draft: MovementDraft, lot: Lot, status: str, mass_g: int) -> Declaration:

@@ -9,9 +9,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from comity.contracts.escort import record as states
+from comity.contracts.escort._account import account
 from comity.contracts.escort._base.fields import MAX_FINDINGS
 from comity.contracts.escort._rules.claims import update_claims
 from comity.contracts.escort._rules.draft import MovementDraft
+from comity.contracts.escort._rules.kinds import StepKind
 from comity.contracts.escort._rules.quantities import agrees
 from comity.contracts.escort._rules.scales import count_outvoted
 from comity.contracts.escort._rules.seals import seals_in_force
@@ -28,6 +30,7 @@ from comity.contracts.escort.timeline import (
     HELD,
     LATE,
     MISREAD,
+    RETURNED,
     VEHICLE_CHANGED,
     Finding,
     Step,
@@ -54,6 +57,8 @@ def commit(draft: MovementDraft) -> Movement:
         count_outvoted(draft, draft.outvoted_scale)
     if rules.inspections_open_findings and not draft.has_crossed:
         number_the_load(draft)
+    if rules.health_return_keeps_documents and _returns_goods_for_health(draft):
+        draft.amend_supplement(keeps_documents=1)
     if rules.balances_follow_account:
         judge_goods_abroad(draft)
     if draft.before.phase == CLOSED and rules.answers_after_closing:  # a later finding is answered, not undone
@@ -69,6 +74,21 @@ def commit(draft: MovementDraft) -> Movement:
     if not rules.balances_follow_account:
         version_4.update_write_offs(draft, after)
     return after
+
+
+def _returns_goods_for_health(draft: MovementDraft) -> bool:
+    """Return whether the statement refuses the goods or takes some back, and gives `health` as the reason."""
+    timeline, reasons = draft.timeline, [draft.payload.get("reason_code")]
+    if timeline.rulings is not draft.before.rulings:
+        reasons = [reason_code for _, _, _, reason_code, _ in timeline.rulings[-1].signatures]
+    if "health" not in reasons:
+        return False
+    refuses = any(what in (StepKind.SENT_BACK, StepKind.HANDOVER_REFUSED) for what, _ in draft.new_steps)
+    earlier, now = (
+        sum(each.mass_g for each in account(draft.plan, of) if each.status == RETURNED)
+        for of in (draft.before, timeline)
+    )
+    return refuses or now > earlier or any(what == StepKind.RETURNED for what, _ in draft.new_steps)
 
 
 def number_the_load(draft: MovementDraft, *, with_seals: bool = True, mass_g: int | None = None) -> None:

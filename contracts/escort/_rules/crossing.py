@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 
 from comity.contracts.declaration._recognised_content import recognised_content
+from comity.contracts.escort._account import account
 from comity.contracts.escort._rules.bookings import is_unweighed
 from comity.contracts.escort._rules.claims import other_holder
 from comity.contracts.escort._rules.documents import carried_g, matches, requirements_as_of
@@ -20,7 +21,7 @@ from comity.contracts.escort._rules.order import started_ms
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import load_movement
 from comity.contracts.escort.required_documents import _REFUSALS
-from comity.contracts.escort.timeline import PLANNED
+from comity.contracts.escort.timeline import PLANNED, UNDER_WAY
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.official_documents import kinds
 from comity.contracts.official_documents.coverage import Coverage, first_shortfall
@@ -45,6 +46,7 @@ def obstacles(draft: MovementDraft, crossed_ms: int | None = None, *, starting: 
     if is_unweighed(draft.timeline):
         found.append(UNWEIGHED_LOAD)
     found += adverse_inspections(draft)
+    found += undeclared_goods(draft)
     for each in draft.timeline.open_findings():
         found.append(
             Violation(OPEN_FINDING, str(each.number), Outcome.FINDINGS_ON_RECORD, detail=each.text(), summary=each.kind)
@@ -104,6 +106,16 @@ def adverse_inspections(draft: MovementDraft) -> Iterator[Violation]:
         is_known = any((each.kind, each.subject) == (FindingKind.INSPECTION, name) for each in draft.timeline.findings)
         if not is_known and record.details()["inspection"]["result"] == _ADVERSE:
             yield Violation(FindingKind.INSPECTION, name, Outcome.FINDINGS_ON_RECORD, detail=_ADVERSE, summary=_ADVERSE)
+
+
+def undeclared_goods(draft: MovementDraft) -> list[Violation]:
+    """Return one obstacle for each declaration under which other goods are on the vehicle, or have crossed."""
+    supplement = draft.timeline.supplement
+    if not supplement.undeclared and not supplement.removed:
+        return []
+    entries = [each for each in account(draft.plan, draft.timeline) if each.crossed or each.status == UNDER_WAY]
+    codes = {each.ucr: each.undeclared for each in entries if each.undeclared}
+    return [Violation(FindingKind.UNDECLARED, ucr, Outcome.FINDINGS_ON_RECORD, hs) for ucr, hs in codes.items()]
 
 
 def uncovered_gain(draft: MovementDraft, crossed_ms: int, also: Iterable[str] = ()) -> list[Violation]:

@@ -12,11 +12,12 @@ from comity.contracts.escort._rules.commit import commit
 from comity.contracts.escort._rules.departure import planned_record
 from comity.contracts.escort._rules.draft import MovementDraft, begin_change
 from comity.contracts.escort._rules.events import SAME, Change, events
+from comity.contracts.escort._rules.mass import take_over_account
 from comity.contracts.escort._rules.payloads import schemas
-from comity.contracts.escort._rules.result_checks import ResultCheck
+from comity.contracts.escort._rules.result_checks import ResultCheck, account_balances
 from comity.contracts.escort._rules.scales import scale_tasks
 from comity.contracts.escort._rules.stops import pass_limit
-from comity.contracts.escort._rules.versions import VERSION_4, VERSION_5, Rules
+from comity.contracts.escort._rules.versions import VERSION_4, VERSION_5, VERSION_6, Rules, only_if
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.listing import LISTING
 from comity.contracts.escort.record import Movement
@@ -51,6 +52,8 @@ def _drafted(rules: Rules, change: Change, ctx: Context) -> MovementDraft:
     """Return the draft after the change. It is made once: the result checks and then the effect get the same one."""
     if ctx.looked_up is None:
         draft = begin_change(rules, ctx, ctx.record or planned_record(ctx))
+        if rules.conserves_mass:
+            take_over_account(draft)
         change(ctx, draft)
         ctx.looked_up = draft
     found: MovementDraft = ctx.looked_up
@@ -82,9 +85,8 @@ def _transitions(rules: Rules) -> Transitions:
     for event in events(rules):
         change = cast(Change, event.change)
         effect = event.effect or _committing(rules, change)
-        guards = tuple(
-            _checking(rules, change, each) if isinstance(each, ResultCheck) else each for each in event.guards
-        )
+        checks = (*event.guards, *only_if(rules.conserves_mass and event.change is not None, account_balances))
+        guards = tuple(_checking(rules, change, each) if isinstance(each, ResultCheck) else each for each in checks)
         for phase in event.phases:
             targets = [phase if each == SAME else each for each in (*event.to, *event.also_to.get(phase, ()))]
             rows[phase, event.name] = Transition(event.senders, effect, tuple(dict.fromkeys(targets)), guards)
@@ -124,3 +126,4 @@ def _contract(rules: Rules) -> Contract:
 
 ESCORT_4 = _contract(VERSION_4)
 ESCORT_5 = _contract(VERSION_5)
+ESCORT_6 = _contract(VERSION_6)

@@ -10,6 +10,7 @@ from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.findings import open_finding, open_findings_for, open_reported_findings
 from comity.contracts.escort._rules.inspections import take_up_inspections
 from comity.contracts.escort._rules.invariants import violations
+from comity.contracts.escort._rules.items import is_declared
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
 from comity.contracts.escort._rules.readings import record_reading
 from comity.contracts.escort._rules.seals import restate_seals, seals_in_force, take_seals_as_found
@@ -63,15 +64,24 @@ def forward(ctx: Context, draft: MovementDraft) -> None:
 
 
 def discrepancy(ctx: Context, draft: MovementDraft) -> None:
-    """Record what differed at unloading. Of a declaration's differences, only missing goods open a finding."""
+    """Record what differed at unloading. Of a declaration's differences, missing and undeclared goods are findings."""
     open_reported_findings(draft)
     for each in ctx.payload.get("by_declaration", ()):
         found = (each["ucr"], each.get("hs", ""), each.get("mass_g", 0), each.get("missing", False))
         draft.amend_extension(found=append_bounded(draft.extension.found, found))
         if each.get("missing"):
             open_finding(draft, FindingKind.GOODS_MISSING, each["ucr"])
+        elif "hs" in each and draft.rules.accounts_for_undeclared_goods:
+            _report_other_goods(draft, each["ucr"], each["hs"], each.get("mass_g"))
     if draft.timeline.milestone == states.UNLOADED:
         draft.move(states.DISCREPANCY, StepKind.DISCREPANCY)
+
+
+def _report_other_goods(draft: MovementDraft, ucr: str, hs: str, mass_g: int | None) -> None:
+    """Open a finding unless the declaration has these goods. Without a mass, they are its whole lot."""
+    if not is_declared(draft.declaration(ucr), hs):
+        lot_g = sum(lot.mass_g for lot in draft.timeline.lots if lot.ucr == ucr)
+        open_finding(draft, FindingKind.UNDECLARED, ucr, expected=mass_g or lot_g, seen=hs)
 
 
 def recover(ctx: Context, draft: MovementDraft) -> None:
@@ -100,3 +110,9 @@ def take_back(ctx: Context, draft: MovementDraft) -> None:
     take_seals_as_found(draft, states.INTACT)
     draft.pass_custody(draft.plan.departure, draft.plan.carrier)
     draft.move(states.RETURNED, StepKind.TAKEN_BACK)
+
+
+def free_documents(ctx: Context, draft: MovementDraft) -> None:
+    draft.amend_supplement(keeps_documents=0)
+    draft.undoable = False
+    draft.step(StepKind.DOCUMENTS_FREED)

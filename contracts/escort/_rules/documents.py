@@ -6,19 +6,20 @@ escape a document nor use less of one.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 from comity.contracts.declaration._recognised_content import recognised_content
-from comity.contracts.declaration.consignment import tolerance_g
+from comity.contracts.declaration.consignment import goods_permille_of, tolerance_g
 from comity.contracts.declaration.record import Content
 from comity.contracts.declaration.required_documents import declared_goods
 from comity.contracts.escort._account import crossed_at_ms
 from comity.contracts.escort._rules.draft import MovementDraft
+from comity.contracts.escort._rules.items import by_item, by_line
 from comity.contracts.escort._rules.order import held_by_later_trucks
 from comity.contracts.escort._rules.superseded.precedence import without_what_was_yielded
 from comity.contracts.escort.required_documents import _load_changed_ms
-from comity.contracts.escort.timeline import ABOARD, DELIVERED
+from comity.contracts.escort.timeline import ABOARD, DELIVERED, DESTROYED, RETURNED, SEIZED, Supplement
 from comity.contracts.governance._requirement_history import requirements_at
 from comity.contracts.official_documents import kinds
 from comity.contracts.official_documents._allocation import OVERDRAWN, AllocatingMatcher, Allocation, load_allocation
@@ -48,11 +49,17 @@ def requirements_as_of(draft: MovementDraft, time_ms: int) -> dict[str, str]:
     )
 
 
+def keeps_documents(supplement: Supplement, status: str) -> bool:
+    """Return whether goods with this status use their documents although they have not crossed."""
+    return status in (DESTROYED, SEIZED) or (status == RETURNED and bool(supplement.keeps_documents))
+
+
 def carried_g(draft: MovementDraft) -> dict[str, int]:
     """Return the mass of each declaration that needs documents to cross. Destroyed goods keep their part of them."""
-    timeline = draft.timeline
+    timeline, supplement = draft.timeline, draft.timeline.supplement
+    spent = [each for each in supplement.removed if not each.abroad and keeps_documents(supplement, each.fate)]
     return {
-        lot.ucr: lot.mass_g + timeline.supplement.removed_g(lot.ucr, abroad=False)
+        lot.ucr: lot.mass_g + sum(each.mass_g for each in spent if each.ucr == lot.ucr)
         for lot in timeline.lots
         if lot.place in (ABOARD, DELIVERED)
     }
@@ -79,7 +86,7 @@ def matches(
     earlier, crossed_ms = load_allocation(draft.working, draft.plan.mrn), crossed_at_ms(draft.plan, draft.timeline)
     comes_first = draft.rules.earlier_crossing_comes_first
     is_ruled_now = draft.is_ruling and crossed_at_ms(draft.plan, draft.before) is None
-    if comes_first and crossed_ms is not None and is_ruled_now:
+    if comes_first and crossed_ms is not None and is_ruled_now and not draft.rules.ruling_displaces_nobody:
         earlier = without_what_was_yielded(draft, earlier)
     for contents in (present,) if recognised == present else (present, recognised):
         match = _match(draft, masses_g, contents, time_ms, overdraw, earlier, {})
@@ -100,10 +107,23 @@ def _goods(draft: MovementDraft, ucr: str, content: Content, mass_g: int) -> Dec
 
     It can be, if destroyed goods were replaced or the declaration was lowered. A weighing error is not more goods.
     """
-    goods, declared_g = declared_goods(ucr, draft.declaration(ucr).declarant, content, mass_g), content.gross_mass_g
+    declarant, declared_g = draft.declaration(ucr).declarant, content.gross_mass_g
+    if draft.timeline.supplement.items and (items_g := by_item(draft.timeline, ucr, mass_g)):
+        whole = declared_goods(ucr, declarant, content)
+        net_g = sum(line.mass_g for line in whole.lines)
+        parts = zip(whole.lines, by_line(whole.lines, items_g), strict=True)
+        return whole._replace(lines=tuple(line._replace(mass_g=g * net_g // declared_g) for line, g in parts if g))
+    goods = declared_goods(ucr, declarant, content, mass_g)
     if not declared_g or mass_g <= declared_g + tolerance_g(declared_g, draft.parameters):
         return goods
     return goods._replace(lines=tuple(line._replace(mass_g=line.mass_g * mass_g // declared_g) for line in goods.lines))
+
+
+def _tolerance_permille(draft: MovementDraft, ucrs: Iterable[str]) -> int:
+    """Return by how much the trucks may exceed a document in total."""
+    parameters = draft.parameters
+    of_goods = (goods_permille_of(draft.declaration(ucr), parameters) for ucr in ucrs if draft.rules.one_tolerance)
+    return max(parameters.mass_tolerance_permille, min(of_goods, default=0))
 
 
 def _match(
@@ -129,7 +149,8 @@ def _match(
         load_number=draft.timeline.supplement.load_number,
         load_changed_ms=_changed_ms(draft),
         mrn=plan.mrn,
-        tolerance_permille=draft.parameters.mass_tolerance_permille,
+        tolerance_permille=_tolerance_permille(draft, masses_g),
+        own_documents_first=draft.rules.certificate_names_truck,
         crossed=overdraw,
     )
     coverage: list[Coverage] = []

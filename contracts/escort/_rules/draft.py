@@ -18,6 +18,7 @@ from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import (
     ABOARD,
     BREACH,
+    DELIVERED,
     FINDING,
     HELD,
     JOURNEY,
@@ -26,6 +27,7 @@ from comity.contracts.escort.timeline import (
     VEHICLE_CHANGED,
     CustodyPeriod,
     Lot,
+    Part,
     Step,
     Timeline,
     appended,
@@ -97,6 +99,7 @@ class MovementDraft:
         self.breaches: Sequence[Violation] = ()  # those that a ruling has just found
         self.outvoted_scale: str | None = None  # the terminal that this statement's weighing has outvoted
         self.has_precedence = False  # whether trucks that crossed later give way to these goods on a declaration
+        self.loaded_change_g = 0  # by how much the statement restates what was loaded
         self.happened_ms = ctx.time_ms
         self.new_steps: list[tuple[str, int]] = []
         self.payload: Terms = {}
@@ -144,10 +147,18 @@ class MovementDraft:
     def aboard(self) -> list[Lot]:
         return [lot for lot in self.timeline.lots if lot.place == ABOARD]
 
+    def carried(self) -> list[Lot]:
+        """Return the lots whose crossing is judged: those aboard, and those that were unloaded on the way."""
+        places = (ABOARD, DELIVERED) if self.rules.ruling_states_account else (ABOARD,)
+        return [lot for lot in self.timeline.lots if lot.place in places]
+
     def removed_abroad_g(self) -> int:
         """Return the mass that the lots aboard count, and that has left the vehicle since they crossed."""
         supplement = self.timeline.supplement
         return sum(supplement.removed_g(lot.ucr, abroad=True) for lot in self.aboard()) if supplement.removed else 0
+
+    def on_vehicle_g(self) -> int:
+        return sum(lot.mass_g for lot in self.aboard()) - self.removed_abroad_g()
 
     def amend_extension(self, **changes: Any) -> None:
         self.extension = self.extension.amended(**changes)
@@ -213,15 +224,16 @@ class MovementDraft:
 def begin_change(rules: Rules, ctx: Context, record: Movement) -> MovementDraft:
     """Return the draft on which a statement makes its change."""
     draft = MovementDraft(rules, ctx, record)
-    draft.has_precedence = rules.earlier_crossing_comes_first
+    draft.has_precedence = rules.earlier_crossing_comes_first and not rules.ruling_displaces_nobody
     if draft.is_late and rules.late_handover_counts and lapse_of(draft.timeline) is not None:
         # A lapse is no event at the post, so a statement that was signed before it does not have to follow it.
         offers = (each.happened_ms for each in draft.timeline.readings if each.event == "offer")
         draft.happened_ms = max([draft.signed_s * 1000, *offers])
     if "shares" in draft.payload and rules.tracks_parts_of_load and not draft.is_ruling:
         shares, stowage = _split_shares(draft.payload["shares"])
+        items = tuple(Part(each["ucr"], each["hs"], each["mass_g"]) for each in draft.payload["shares"] if "hs" in each)
         draft.payload = {**draft.payload, "shares": shares}
-        draft.amend_supplement(stowage=stowage)
+        draft.amend_supplement(stowage=stowage, items=items)
     return draft
 
 

@@ -39,9 +39,10 @@ from comity.contracts.escort._rules.result_checks import (
     goods_may_start,
     invariants_hold,
     no_breach_follows,
+    record_follows_what_is_confirmed,
     what_crossed_stands,
 )
-from comity.contracts.escort._rules.superseded import version_4
+from comity.contracts.escort._rules.superseded import ruled_masses, version_4
 from comity.contracts.escort._rules.versions import Rules, only_if
 from comity.contracts.escort.required_documents import documents_allow_start
 from comity.contracts.escort.timeline import CLOSED, DEPARTING, ENDED, JOURNEY, OFFERED, PLANNED, RECEIVED, RETURNING
@@ -101,7 +102,11 @@ def _named_in_terms(rules: Rules) -> tuple[Guard, ...]:
 
 
 def _result_is_sound(rules: Rules) -> tuple[ResultCheck, ...]:
-    return invariants_hold, *only_if(rules.crossed_mass_stands, what_crossed_stands)
+    return *_record_follows(rules), invariants_hold, *only_if(rules.crossed_mass_stands, what_crossed_stands)
+
+
+def _record_follows(rules: Rules) -> tuple[ResultCheck, ...]:
+    return only_if(rules.confirming_changes_record, record_follows_what_is_confirmed)
 
 
 def _restated(rules: Rules) -> tuple[Guard | ResultCheck, ...]:
@@ -109,7 +114,11 @@ def _restated(rules: Rules) -> tuple[Guard | ResultCheck, ...]:
 
 
 def _goods_are_aboard(rules: Rules) -> tuple[Guard, ...]:
-    return only_if(rules.tracks_parts_of_load, guards.goods_are_aboard)
+    return (
+        *only_if(rules.tracks_parts_of_load, guards.goods_are_aboard),
+        *only_if(rules.conserves_mass, guards.removals_are_new),
+        *only_if(rules.shares_name_items, guards.items_are_declared),
+    )
 
 
 def _departure(rules: Rules) -> Iterator[Event]:
@@ -212,6 +221,7 @@ def _border(rules: Rules) -> Iterator[Event]:
             ruling_guards.signature_is_current,
             guards.new_seals_fit(rules),
             no_breach_follows if rules.one_crossing_rule else version_4.no_breach_follows,
+            *_record_follows(rules),
         ),
         change=rulings.resolve,
         to=(SAME, RECEIVED, ENDED, CLOSED),
@@ -380,6 +390,14 @@ def _mechanisms(rules: Rules) -> Iterator[Event]:
     yield Event(
         name="note", phases=_ALL, senders=_ANY_CUSTOMS, guards=(guards.note_refers_to_what_exists,), change=reports.note
     )
+    if rules.health_return_keeps_documents:
+        yield Event(
+            name="free_documents",
+            phases=_ALL,
+            senders=by.OFFICER_OF_EITHER,
+            guards=(has_occasion("free_documents"), reason_is_given),
+            change=destination.free_documents,
+        )
 
 
 def _answer(rules: Rules, phases: tuple[str, ...]) -> Event:
@@ -419,11 +437,19 @@ def _reports_and_rulings(rules: Rules) -> Iterator[Event]:
             ruling_guards.ruling_is_possible,
             ruling_guards.signature_is_current,
             *only_if(rules.ruling_agrees_with_record, ruling_guards.ruling_agrees_with_the_record),
-            *only_if(rules.ruling_revises_crossing, ruling_guards.ruled_shares_fit),
-            *only_if(rules.tracks_parts_of_load, ruling_guards.ruled_removals_fit(rules)),
+            *_ruled_masses_fit(rules),
         ),
         effect=lambda ctx: rulings.rule(rules, ctx),
         to=(SAME, DEPARTING, RECEIVED, ENDED, CLOSED),
+    )
+
+
+def _ruled_masses_fit(rules: Rules) -> tuple[Guard, ...]:
+    if rules.ruling_states_account:
+        return (ruling_guards.ruled_account_balances(rules),)
+    return (
+        *only_if(rules.ruling_revises_crossing, ruled_masses.ruled_shares_fit),
+        *only_if(rules.tracks_parts_of_load, ruled_masses.ruled_removals_fit(rules)),
     )
 
 

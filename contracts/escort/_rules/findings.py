@@ -99,7 +99,8 @@ def record_breaches(draft: MovementDraft, found: list[Violation]) -> None:
             )
             timeline.breaches = appended(timeline.breaches, breach)
         of_one = any(lot.ucr == each.subject for lot in timeline.lots)
-        timeline.lots = tuple(
-            lot if of_one and lot.ucr != each.subject else lot._replace(breached=1) for lot in timeline.lots
-        )
+        if each.kind != FindingKind.UNDECLARED:  # the account has those goods apart, so the rest of their lot is lawful
+            timeline.lots = tuple(
+                lot if of_one and lot.ucr != each.subject else lot._replace(breached=1) for lot in timeline.lots
+            )
         draft.set_flag(BREACH)

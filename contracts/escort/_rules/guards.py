@@ -20,6 +20,7 @@ from comity.contracts.escort._base.fields import MAX_SEALS
 from comity.contracts.escort._base.guards import new_seals, place_of
 from comity.contracts.escort._rules.answers import answerable
 from comity.contracts.escort._rules.draft import Terms, has_vehicle
+from comity.contracts.escort._rules.items import is_declared
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
 from comity.contracts.escort._rules.payloads import MAX_REMOVALS
 from comity.contracts.escort._rules.versions import Rules, only_if
@@ -30,15 +31,19 @@ from comity.contracts.escort.timeline import (
     ABOARD,
     BREACH,
     CONFIRMED,
+    DELIVERED,
     DEPARTING,
     DESTROYED,
     DISPUTED,
     FINDING,
     HELD,
     LATE,
+    LOST,
     OFFERED,
     PLANNED,
     RECOVERY,
+    RETURNED,
+    SEIZED,
     Timeline,
 )
 from comity.contracts.escort.trip_request import Trip, request_is_open
@@ -271,21 +276,53 @@ def goods_are_aboard(ctx: Context) -> Outcome | None:
     timeline = timeline_of(ctx.record)
     aboard = [lot for lot in timeline.lots if lot.place == ABOARD and timeline.phase != PLANNED]
     left_g = Counter({lot.ucr: lot.mass_g - timeline.supplement.removed_g(lot.ucr, abroad=True) for lot in aboard})
+    left_g.update({each.ucr: each.mass_g for each in timeline.supplement.removed if each.fate == LOST})
     for each in payload["removed"]:
         if each["mass_g"] > left_g[each["ucr"]]:
             ctx.detail = f"removed: expected at most {left_g[each['ucr']]} g of {each['ucr']}, got {each['mass_g']} g"
         elif each.get("container", "") not in ("", *plan.containers):
             ctx.detail = f"removed: {each['container']} is not on the movement"
-        elif each["fate"] != DESTROYED and ctx.record.custody.authority != plan.destination:
+        elif each["fate"] == RETURNED and ctx.record.custody.authority == plan.destination:
+            ctx.detail = "removed: goods are taken off as returned only at home; abroad, use send_back"
+        elif each["fate"] == DELIVERED and ctx.record.custody.authority != plan.destination:
             ctx.detail = "removed: goods are delivered only after the handover; before it, state the new mass"
-        elif each["fate"] == DESTROYED and OFFICER not in ctx.issuer.roles:
+        elif each["fate"] in (DESTROYED, SEIZED) and OFFICER not in ctx.issuer.roles:
             return Outcome.OFFICER_NEEDED
         else:
             left_g[each["ucr"]] -= each["mass_g"]
             continue
         return Outcome.GOODS_NOT_ABOARD
-    is_full = len(timeline.supplement.removed) + len(payload["removed"]) > MAX_REMOVALS
+    is_full = len(timeline.supplement.named_removals()) + len(payload["removed"]) > MAX_REMOVALS
     return Outcome.MOVEMENT_LIMIT_REACHED if is_full else None
+
+
+@refuses(Outcome.REMOVAL_REPEATED)
+def removals_are_new(ctx: Context) -> Outcome | None:
+    """`removals_before` is the number of removals on record. Without it, no removal equals one of those."""
+    known, payload = timeline_of(ctx.record).supplement.named_removals(), ctx.payload
+    if "removals_before" in payload:
+        if payload["removals_before"] == len(known):
+            return None
+        ctx.detail = f"removals_before: expected {len(known)}, got {payload['removals_before']}"
+        return Outcome.REMOVAL_REPEATED
+    for each in payload.get("removed", ()):
+        if any(old[:4] == (each["ucr"], each.get("container", ""), each["mass_g"], each["fate"]) for old in known):
+            ctx.detail = f"removed: it is on record; for a further one, state removals_before {len(known)}"
+            return Outcome.REMOVAL_REPEATED
+    return None
+
+
+@refuses(Outcome.GOODS_NOT_ABOARD)
+def items_are_declared(ctx: Context) -> Outcome | None:
+    """A share names only goods that its declaration has, and then every share of that declaration names its goods."""
+    shares = ctx.payload.get("shares", ())
+    named = {each["ucr"] for each in shares if "hs" in each}
+    for each in shares:
+        declaration = load_declaration(ctx.working, each["ucr"]) if each["ucr"] in named else None
+        if declaration is not None and ("hs" not in each or not is_declared(declaration, each["hs"])):
+            ctx.detail = f"shares: expected a tariff code of {each['ucr']}, got {each.get('hs', 'none')}"
+            return Outcome.GOODS_NOT_ABOARD
+    return None
 
 
 @refuses(Outcome.VEHICLE_WITH_OTHER_SIDE)
@@ -332,6 +369,7 @@ _IS_DUE: dict[str, Callable[[Movement, Timeline], bool]] = {
     "recover": lambda record, timeline: RECOVERY not in timeline.flags,
     "discrepancy": lambda record, timeline: record.custody.authority == record.plan.destination,
     "send_back": lambda record, timeline: record.custody.authority == record.plan.destination,
+    "free_documents": lambda record, timeline: bool(timeline.supplement.keeps_documents),
 }
 
 

@@ -22,7 +22,8 @@ from comity.contracts.escort._rules.crossing import (
 from comity.contracts.escort._rules.draft import MovementDraft, Violation, is_late, lapse_of
 from comity.contracts.escort._rules.findings import open_finding, open_findings_for
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
-from comity.contracts.escort._rules.quantities import agrees, take_amount
+from comity.contracts.escort._rules.mass import take_amount
+from comity.contracts.escort._rules.quantities import agrees
 from comity.contracts.escort._rules.readings import (
     append_reading,
     compare,

@@ -13,6 +13,7 @@ from comity.contracts.declaration.record import CLEARED, RELEASED, Declaration
 from comity.contracts.escort._rules.bookings import available_g
 from comity.contracts.escort._rules.claims import other_holder, unsecured_claims
 from comity.contracts.escort._rules.draft import MovementDraft, Violation
+from comity.contracts.escort._rules.items import exceeded_item
 from comity.contracts.escort._rules.kinds import FindingKind
 from comity.contracts.escort._rules.superseded.precedence import yielded_g
 from comity.contracts.escort.record import load_movement
@@ -38,21 +39,21 @@ def violations(draft: MovementDraft, crossed_ms: int | None = None) -> Iterator[
     """Yield every rule that the draft breaks. With `crossed_ms`, recognition is judged at that earlier time."""
     timeline = draft.timeline
     if crossed_ms is not None or (timeline.phase in _BEFORE_CROSSING and draft.event != "seal"):
-        for lot in draft.aboard():
-            yield from _declaration_violations(draft, lot, crossed_ms)
+        for lot in draft.carried():
+            yield from declaration_violations(draft, lot, crossed_ms)
         for party in (draft.plan.carrier, draft.plan.receiver):
             participant = load_participant(draft.working, party)
             if participant is not None and {key.state for key in participant.keys} == {REVOKED}:
                 yield Violation(FindingKind.LIABLE, party, Outcome.LIABLE_PARTY_REVOKED)
     if timeline.phase in JOURNEY or draft.has_crossed:
-        yield from excesses(draft, draft.aboard())
+        yield from excesses(draft, draft.carried())
     for key in unsecured_claims(draft):
         if (holder := other_holder(draft, key)) is not None:
             outcome = _IN_USE.get(key.partition("/")[0], Outcome.VEHICLE_IN_OTHER_MOVEMENT)
             yield Violation(FindingKind.IN_USE, key, outcome, f"on movement {holder}")
 
 
-def _declaration_violations(draft: MovementDraft, lot: Lot, crossed_ms: int | None) -> Iterator[Violation]:
+def declaration_violations(draft: MovementDraft, lot: Lot, crossed_ms: int | None) -> Iterator[Violation]:
     declaration = draft.declaration(lot.ucr)
     if declaration.status != RELEASED and (declaration.status != CLEARED or crossed_ms is None):
         yield Violation(FindingKind.NOT_RELEASED, lot.ucr, Outcome.DECLARATION_NOT_RELEASED)
@@ -89,20 +90,29 @@ def excesses(draft: MovementDraft, lots: list[Lot], *, are_abroad: bool = False)
         )
     for lot in lots:
         left_g = available_g(draft, lot)
-        if left_g is None or 0 < lot.mass_g <= left_g:
+        if left_g is None:
             continue
-        declaration = draft.declaration(lot.ucr)
-        if are_abroad or draft.has_crossed:
-            left_g += _still_at_home_g(draft, declaration)
-            left_g += yielded_g(draft, declaration) if draft.has_precedence else 0
+        detail = None if 0 < lot.mass_g <= left_g else _excess(draft, lot, lots, left_g, are_abroad=are_abroad)
+        if detail is None and draft.rules.shares_name_items:
+            detail = exceeded_item(draft, lot, left_g)
+        if detail is not None:
+            yield Violation(FindingKind.EXCESS, lot.ucr, Outcome.DECLARED_MASS_EXCEEDED, detail)
+
+
+def _excess(draft: MovementDraft, lot: Lot, lots: list[Lot], left_g: int, *, are_abroad: bool) -> str | None:
+    parameters, declaration = draft.parameters, draft.declaration(lot.ucr)
+    if are_abroad or draft.has_crossed:
+        left_g += _still_at_home_g(draft, declaration)
+        left_g += yielded_g(draft, declaration) if draft.has_precedence else 0
+    allowed_g = consignment.goods_tolerance_g(declaration, declaration.may_carry_g(), parameters)
+    if not draft.rules.one_tolerance:
         # The scale errs by a share of the whole vehicle, and each lot bears its part of that.
         total_g = sum(each.mass_g for each in lots)
         gross_g = total_g + (draft.extension.tare_g or draft.timeline.assumed_tare_g or 0)
-        scale_g = consignment.tolerance_g(gross_g, parameters) * lot.mass_g // max(1, total_g)
-        allowed_g = max(scale_g, consignment.goods_tolerance_g(declaration, declaration.may_carry_g(), parameters))
-        if lot.mass_g > left_g + allowed_g or (measure is None and left_g <= 0):
-            detail = f"expected at most {max(0, left_g)} g, got {lot.mass_g} g"
-            yield Violation(FindingKind.EXCESS, lot.ucr, Outcome.DECLARED_MASS_EXCEEDED, detail)
+        allowed_g = max(allowed_g, consignment.tolerance_g(gross_g, parameters) * lot.mass_g // max(1, total_g))
+    if lot.mass_g > left_g + allowed_g or (draft.timeline.measure(GRAMS) is None and left_g <= 0):
+        return f"expected at most {max(0, left_g)} g, got {lot.mass_g} g"
+    return None
 
 
 def _still_at_home_g(draft: MovementDraft, declaration: Declaration) -> int:

@@ -34,6 +34,7 @@ class FindingKind(StrEnum):
     REPORTED = auto()
     INSPECTION = auto()
     LEFT = auto()
+    UNDECLARED = auto()
 
 
 class StepKind(StrEnum):
@@ -75,3 +76,4 @@ class StepKind(StrEnum):
     CONSENTED = auto()
     RULED = auto()
     BREACHES_LIFTED = auto()
+    DOCUMENTS_FREED = auto()

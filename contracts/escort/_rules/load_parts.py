@@ -3,10 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import nullcontext
 
 from comity.contracts.escort._rules.draft import MovementDraft, Terms
-from comity.contracts.escort._rules.quantities import divide, lighten
-from comity.contracts.escort.timeline import GRAMS, Lot, Measure, Removal
+from comity.contracts.escort._rules.mass import (
+    book_losses,
+    explaining_a_loss,
+    fits_a_loss,
+    losses_g,
+    measure_the_lots,
+    restating_the_load,
+)
+from comity.contracts.escort._rules.quantities import lighten
+from comity.contracts.escort.timeline import GRAMS, LOST, MISSING, RETURNED, Lot, Removal
 
 
 def removal_of(entry: Terms, *, abroad: bool) -> Removal:
@@ -25,8 +34,15 @@ def amend_parts(draft: MovementDraft, terms: Terms) -> None:
     exchanged = {*terms.get("containers", draft.plan.containers)} != {*draft.plan.containers}
     if exchanged and "shares" not in terms and "removed" not in terms:
         draft.amend_supplement(stowage=())
-    for each in terms.get("removed", ()):
-        _remove(draft, removal_of(each, abroad=draft.has_crossed))
+    if "removed" not in terms:
+        return
+    mass_g = sum(each["mass_g"] for each in terms["removed"])
+    # What a truck lost before it came back has left it abroad, whichever side says what became of it.
+    is_lost = all(each["fate"] != RETURNED for each in terms["removed"]) and fits_a_loss(draft, mass_g, abroad=True)
+    abroad = draft.has_crossed or is_lost
+    with explaining_a_loss(draft, mass_g, abroad=abroad) if draft.rules.conserves_mass else nullcontext():
+        for each in terms["removed"]:
+            _remove(draft, removal_of(each, abroad=abroad))
 
 
 def _remove(draft: MovementDraft, removal: Removal) -> None:
@@ -42,36 +58,34 @@ def _remove(draft: MovementDraft, removal: Removal) -> None:
         )
 
 
-def replace_removals(draft: MovementDraft, entries: Sequence[Terms]) -> None:
-    """Make these the goods that have left the vehicle. The mass that the ruling states then settles the count."""
-    timeline, earlier = draft.timeline, draft.timeline.supplement
-    timeline.supplement = ruled = earlier._replace(removed=ruled_removals(entries))
-
-    def corrected(lot: Lot) -> Lot:
-        back_g = earlier.removed_g(lot.ucr, abroad=False) - ruled.removed_g(lot.ucr, abroad=False)
-        return lot._replace(mass_g=max(0, lot.mass_g + back_g))
-
-    if not timeline.count_is_final:  # otherwise the receiving side has counted what was really there
-        timeline.lots = tuple(map(corrected, timeline.lots))
-
-
-def follow_ruled_removals(draft: MovementDraft, entry: Terms) -> None:
-    """Make the count and the mass on the vehicle agree with each other, after a ruling on what has left it."""
-    timeline = draft.timeline
-    on_vehicle_g = sum(lot.mass_g for lot in draft.aboard()) - draft.removed_abroad_g()
-    if "shares" in entry:
-        timeline.measures = (Measure(GRAMS, on_vehicle_g, on_vehicle_g, timeline.finding_count),)
-    elif entry["goods_g"] > on_vehicle_g and not draft.has_crossed:  # more has come back than was counted
-        divide(draft, entry["goods_g"])
-    timeline.count_is_final |= any(each.abroad for each in timeline.supplement.removed)
-
-
 def undo_removals_abroad(draft: MovementDraft) -> None:
     """Put back what was said to have left the vehicle abroad, after a ruling that it never crossed."""
     timeline, back_g = draft.timeline, draft.removed_abroad_g()
+    lost_g = losses_g(draft, abroad=True)
     at_home = tuple(each for each in timeline.supplement.removed if not each.abroad)
     draft.amend_supplement(removed=at_home)
     timeline.measures = tuple(
         each._replace(reference=each.reference + back_g, latest=each.latest + back_g) if each.unit == GRAMS else each
         for each in timeline.measures
     )
+    if lost_g:  # the scale has shown that, wherever the vehicle was
+        book_losses(draft, lost_g, abroad=False)
+        measure_the_lots(draft)
+
+
+def take_as_missing(draft: MovementDraft, ucr: str) -> None:
+    """Record that a declaration's goods were never on the vehicle. If they were weighed as lost, that is explained."""
+    timeline = draft.timeline
+    if not draft.rules.conserves_mass:
+        timeline.lots = _as_missing(timeline.lots, ucr)
+        return
+    abroad = bool(losses_g(draft, abroad=True))
+    mass_g = sum(lot.mass_g for lot in draft.aboard() if lot.ucr == ucr) + losses_g(draft, abroad=False)[ucr]
+    with explaining_a_loss(draft, mass_g, abroad=abroad), restating_the_load(draft):
+        kept = [each for each in timeline.supplement.removed if (each.ucr, each.fate) != (ucr, LOST)]
+        draft.amend_supplement(removed=tuple(kept))
+        timeline.lots = _as_missing(timeline.lots, ucr)
+
+
+def _as_missing(lots: tuple[Lot, ...], ucr: str) -> tuple[Lot, ...]:
+    return tuple(lot._replace(place=MISSING) if lot.ucr == ucr else lot for lot in lots)

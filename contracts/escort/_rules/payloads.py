@@ -14,6 +14,7 @@ from comity.contracts.declaration.content_schemas import CONTAINER, MASS
 from comity.contracts.declaration.quantities import parse_decimal
 from comity.contracts.declaration.v1.payloads import PARTICIPANT
 from comity.contracts.declaration.v3.payloads import MAX_QUANTITIES, QUANTITY
+from comity.contracts.escort._account import CROSSED
 from comity.contracts.escort._base.fields import (
     BATCH,
     FIX,
@@ -39,9 +40,10 @@ from comity.contracts.escort._base.fields import (
 )
 from comity.contracts.escort._rules.versions import Rules, only_if
 from comity.contracts.escort.incidents import INCIDENTS_3
-from comity.contracts.escort.timeline import CONFIRMED, DELIVERED, DESTROYED, MISREAD
+from comity.contracts.escort.timeline import CONFIRMED, DELIVERED, DESTROYED, LOST, MISREAD, RETURNED, SEIZED, UNDER_WAY
+from comity.contracts.kernel._plates import parse_any_vehicle
 from comity.contracts.kernel.container_types import parse_container_type
-from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn, parse_ucr
+from comity.contracts.kernel.identifiers import IdentifierError, parse_hs, parse_mrn, parse_ucr
 from comity.contracts.kernel.notes import MAX_LINE, NOTE_SCHEMA
 from comity.contracts.kernel.reasons import REASON_CODE
 from comity.contracts.kernel.schema import (
@@ -91,6 +93,7 @@ _AMOUNT, _UNIT = QUANTITY.fields[:2]
 _AMOUNT = replace(
     _AMOUNT, type=replace(identifier(_parse_amount, "decimal number"), json_schema=_AMOUNT.type.json_schema)
 )
+_ANY_VEHICLE = identifier(parse_any_vehicle, "vehicle")
 _LEG = integer(60, MAX_LEG_LIMIT_S)
 _ROUTE = list_of(PLACE, 0, MAX_ROUTE_PLACES)
 _TARE = integer(1, MAX_TARE_G)
@@ -141,12 +144,24 @@ _BY_LINE = _optional(
 _MANNED = _optional("manned", boolean(), "whether somebody is on board; by default, if another vehicle has no `truck`")
 _GOODS = (Field("ucr", UCR), Field("mass_g", MASS), _optional("container", CONTAINER))
 _REMOVAL = (*_GOODS, Field("fate", choice(DELIVERED, DESTROYED)))
-_REMOVED = _optional(
-    "removed",
-    _maps("removed goods", MAX_DECLARATIONS, *_REMOVAL),
-    "goods that have left the vehicle while the rest goes on",
-)
 _RULED_REMOVAL = Schema((*_REMOVAL, Field("abroad", boolean(), meaning="true: they had crossed")))
+_HS = identifier(parse_hs, "HS code")
+_ACCOUNT = (
+    _optional(
+        "account",
+        _maps(
+            "ruled goods",
+            MAX_SHARES,
+            *_GOODS[:2],
+            Field("status", choice(UNDER_WAY, CROSSED, RETURNED, DESTROYED, SEIZED, LOST)),
+            _optional("hs", _HS, "their tariff code; one that the declaration does not have makes them undeclared"),
+            _optional("abroad", boolean(), "where they were destroyed, seized or lost; by default, where the truck is"),
+        ),
+        "where all the goods are, in place of `goods_g`, `shares` and `removed`; a declaration that is left out was "
+        "not on the vehicle",
+    ),
+    _optional("loaded_g", MASS, "the sum of `account`, if that is not what the record has as loaded and gained"),
+)
 _ALL_REMOVED = _optional(
     "removed",
     list_of(map_of(_RULED_REMOVAL, name="ruled removal"), 0, MAX_REMOVALS),
@@ -181,13 +196,38 @@ _RULED = (
 def schemas(rules: Rules) -> Mapping[str, Schema]:
     """Return the payloads of one version, by event."""
     journey = _departure(rules) | _border() | _destination() | _stops(rules) | _detours(rules)
-    return MappingProxyType(journey | _reports(rules) | _mechanisms(rules))
+    found = journey | _reports(rules) | _mechanisms(rules)
+    if rules.health_return_keeps_documents:
+        meaning = "An officer frees the documents of goods that came back for reasons of health."
+        found["free_documents"] = _payload(meaning, *_REASON)
+    if rules.plates_in_any_alphabet:
+        found = {event: _with_any_plate(schema) for event, schema in found.items()}
+    return MappingProxyType(found)
+
+
+def _with_any_plate(schema: Schema) -> Schema:
+    fields = tuple(replace(each, type=_ANY_VEHICLE) if each.type is VEHICLE else each for each in schema.fields)
+    return replace(schema, fields=fields)
+
+
+def _removed(rules: Rules) -> tuple[Field, ...]:
+    fates = choice(DELIVERED, DESTROYED, *only_if(rules.conserves_mass, SEIZED, RETURNED))
+    goods = _maps("removed goods", MAX_DECLARATIONS, *_GOODS, Field("fate", fates))
+    before = _optional("removals_before", integer(0, MAX_REMOVALS), "the movement's `removals`, against a repetition")
+    return (
+        *only_if(
+            rules.tracks_parts_of_load,
+            _optional("removed", goods, "goods that have left the vehicle while the rest goes on"),
+        ),
+        *only_if(rules.conserves_mass, before),
+    )
 
 
 def _shares(rules: Rules) -> Field:
     if rules.tracks_parts_of_load:
+        item = only_if(rules.shares_name_items, _optional("hs", _HS, "which of the declaration's goods these are"))
         meaning = "how the load divides between its declarations and containers, by the documents"
-        return _optional("shares", _maps("share", MAX_SHARES, *_GOODS), meaning)
+        return _optional("shares", _maps("share", MAX_SHARES, *_GOODS, *item), meaning)
     meaning = "how the load divides between its declarations, by the documents"
     return _optional("shares", _maps("share", MAX_DECLARATIONS, *_GOODS[:2]), meaning)
 
@@ -391,7 +431,7 @@ def _stops(rules: Rules) -> dict[str, Schema]:
             _TRAILER,
             REASON_CODE,
             *only_if(rules.vehicle_has_own_crew, _MANNED),
-            *only_if(rules.tracks_parts_of_load, _REMOVED),
+            *_removed(rules),
         ),
         "abort": _payload("An officer of the side that has custody ends a held movement.", *_REASON),
         "resolve_overdue": _payload(
@@ -424,7 +464,7 @@ def _detours(rules: Rules) -> dict[str, Schema]:
             REASON_CODE,
             *only_if(rules.tracks_parts_of_load, _ALL_CONTAINERS, _CURRENT_MASS, _VEHICLE_TARE),
             *only_if(rules.vehicle_has_own_crew, _MANNED),
-            *only_if(rules.tracks_parts_of_load, _REMOVED),
+            *_removed(rules),
         ),
         "take_back": _payload(
             "The departure side has the goods back, and custody with them. They do not count as an exit.",
@@ -540,14 +580,15 @@ def _amend(rules: Rules) -> Schema:
         _WORDS,
         *only_if(rules.vehicle_has_own_crew, _MANNED),
         *only_if(rules.seals_can_be_added, _optional("add_seals", _NEW_SEAL_LIST, "beside those in force")),
-        *only_if(rules.tracks_parts_of_load, _REMOVED),
+        *_removed(rules),
     )
 
 
 def _rule(rules: Rules) -> Schema:
     revisions = (*only_if(rules.ruling_agrees_with_record, _DENIES), *only_if(rules.ruling_revises_crossing, _CROSSED))
     mrn = Field("mrn", identifier(parse_mrn, "MRN"))
-    further = _maps("ruled movement", MAX_RULED_MOVEMENTS - 1, mrn, *_RULED, *revisions)
+    account = only_if(rules.ruling_states_account, *_ACCOUNT)
+    further = _maps("ruled movement", MAX_RULED_MOVEMENTS - 1, mrn, *_RULED, *revisions, *account)
     lift = _optional("lift_breaches", boolean(), "true: drop the breaches on record, and judge the crossing again")
     return _payload(
         "An officer signs what really happened. It takes effect, in any phase, when an officer of the other side "
@@ -563,4 +604,5 @@ def _rule(rules: Rules) -> Schema:
         *revisions,
         *only_if(rules.tracks_parts_of_load, _ALL_REMOVED),
         *only_if(rules.ruling_revises_crossing, lift),
+        *account,
     )

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from comity.contracts.declaration import consignment
 from comity.contracts.declaration.quantities import item_quantities, to_millionths
+from comity.contracts.escort._account import apportion
 from comity.contracts.escort._rules.bookings import available_g
 from comity.contracts.escort._rules.draft import MovementDraft
-from comity.contracts.escort.timeline import ABOARD, GRAMS, RETURNING, Lot, Measure
+from comity.contracts.escort.timeline import ABOARD, GRAMS, Lot, Measure
 
 PACKAGES = "XPK"
 # Units that are measured rather than counted. A count has no tolerance.
@@ -53,13 +54,8 @@ def divided(draft: MovementDraft, goods_g: int | None, *, anew: bool = False) ->
         weights = [_left_g(draft, lot) for lot in lots]
         if goods_g is not None and goods_g * 10 < sum(weights) * 9:
             weights = _smallest_first(weights, goods_g)
-    rest_g, rest = sum(weights) if goods_g is None else max(0, goods_g), sum(weights)
-    found = []
-    for position, (lot, weight) in enumerate(zip(lots, weights, strict=True)):
-        mass_g = rest_g * weight // rest if rest else rest_g // (len(lots) - position)
-        found.append(lot._replace(mass_g=mass_g))
-        rest_g, rest = rest_g - mass_g, rest - weight
-    return found
+    masses_g = apportion(sum(weights) if goods_g is None else max(0, goods_g), weights)
+    return [lot._replace(mass_g=mass_g) for lot, mass_g in zip(lots, masses_g, strict=True)]
 
 
 def _smallest_first(left: list[int], goods_g: int) -> list[int]:
@@ -85,12 +81,19 @@ def _goods_permille(draft: MovementDraft) -> int:
     return min((consignment.goods_permille_of(draft.declaration(lot.ucr), draft.parameters) for lot in lots), default=0)
 
 
+def tolerance_g(draft: MovementDraft, goods_g: int) -> int:
+    """Return the one tolerance for this mass of the goods aboard: that of weighing, or of their kind if greater."""
+    return max(consignment.tolerance_g(goods_g, draft.parameters), goods_g * _goods_permille(draft) // 1000)
+
+
 def agrees(draft: MovementDraft, unit: str, seen: int, expected: int, tare_g: int = 0) -> bool:
     """Return whether two amounts agree within the tolerance of the scale, or of the kind of goods if greater."""
     parameters, difference = draft.parameters, abs(seen - expected)
     if unit != GRAMS:
         permille = max(parameters.mass_tolerance_permille, _goods_permille(draft)) if unit in _MEASURED else 0
         return difference * 1000 <= expected * permille
+    if draft.rules.one_tolerance and not draft.extension.empty:
+        return not difference or difference <= tolerance_g(draft, expected)
     if parameters.mass_within_tolerance(seen + tare_g, expected + tare_g):
         return True
     if draft.extension.empty:
@@ -126,33 +129,6 @@ def declared_amount(draft: MovementDraft, unit: str) -> tuple[int, bool] | None:
             return None
         total, whole = total + sum(amounts), whole and lot.mass_g * 10 >= content.gross_mass_g * 9
     return (total, whole) if total else None
-
-
-def take_amount(
-    draft: MovementDraft, unit: str, seen: int, side: str, findings_before: int, confirmed: bool = False
-) -> None:
-    """Let the record follow a reading by `side`.
-
-    The declarations count the loading, then each confirmed change, and finally what the receiving side weighed. After
-    that, a loss is no longer theirs, but a confirmed gain shows that more has crossed.
-    """
-    timeline, earlier, received = draft.timeline, draft.timeline.measure(unit), side == draft.plan.destination
-    from_afar = not received and draft.has_crossed and timeline.phase != RETURNING
-    if from_afar and earlier is not None and (timeline.count_is_final or seen > earlier.latest):
-        return  # the departure side cannot change what was accepted
-    reference = seen if earlier is None or confirmed else earlier.reference
-    others = [each for each in timeline.measures if each.unit != unit]
-    timeline.measures = (*others, Measure(unit, reference, seen, findings_before))
-    if unit != GRAMS:
-        return
-    timeline.weighed_by = side
-    if earlier is None or (not timeline.count_is_final and (confirmed or received)):
-        divide(draft, seen, anew=earlier is None and not any(lot.booked_g for lot in timeline.lots))
-        timeline.count_is_final |= int(received and draft.has_crossed)
-    elif (
-        confirmed and draft.has_crossed and seen + draft.removed_abroad_g() > sum(lot.mass_g for lot in draft.aboard())
-    ):
-        divide(draft, seen)
 
 
 def lighten(draft: MovementDraft, by_g: int) -> None:

@@ -124,3 +124,10 @@ def uncovered_crossing(ctx: Context, declaration: Declaration) -> tuple[int, str
             if (each.kind, each.subject) == (FindingKind.DOCUMENT, ucr):
                 return _REFUSALS.index(each.outcome), f"movement {draft.plan.mrn}: {each.detail}"
     return None
+
+
+def write_off_movement(ctx: Context, record: Movement) -> None:
+    """Make a movement's write-offs follow a certificate that has just named it."""
+    rules = rules_in_force(ctx.working)
+    if rules is not None and rules.certificate_names_truck:
+        write_off(MovementDraft(rules, RecordContext(ctx.working, ctx.parameters, ctx.time_ms, record)))

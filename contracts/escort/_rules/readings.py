@@ -13,20 +13,20 @@ from comity.contracts.escort import record as states
 from comity.contracts.escort._account import crossed_at_ms
 from comity.contracts.escort._rules.crossing import uncovered_gain
 from comity.contracts.escort._rules.draft import MovementDraft, Terms
-from comity.contracts.escort._rules.findings import STATED_TARE, open_finding, open_findings_for, open_reported_findings
+from comity.contracts.escort._rules.findings import open_finding, open_findings_for, open_reported_findings
 from comity.contracts.escort._rules.invariants import excesses
 from comity.contracts.escort._rules.kinds import FindingKind
+from comity.contracts.escort._rules.mass import fix_the_estimate, take_amount
 from comity.contracts.escort._rules.quantities import (
     agrees,
     declared_amount,
     differs_from,
     divided,
-    take_amount,
-    tare_of,
 )
-from comity.contracts.escort._rules.scales import may_vote, outvote
+from comity.contracts.escort._rules.scales import may_vote, outvote, outvote_plates
 from comity.contracts.escort._rules.seals import seals_in_force
 from comity.contracts.escort._rules.stale_readings import date_new_findings, keep_newer_findings, weighs_earlier_load
+from comity.contracts.escort._rules.tares import take_tare, tare_of_weighing
 from comity.contracts.escort.timeline import (
     CLOSED,
     ENDED,
@@ -53,6 +53,8 @@ def record_reading(draft: MovementDraft, *, with_identity: bool = True) -> None:
         if timeline.measures is not draft.before.measures and draft.event not in _RESTATING_THE_LOAD:
             keep_newer_findings(draft, draft.signed_s)
         date_new_findings(draft)
+    if timeline.findings and rules.second_camera_outvotes and may_vote(draft):
+        outvote_plates(draft, reading)
     if goods_g is None:
         return
     if timeline.findings and rules.second_scale_outvotes and may_vote(draft):
@@ -116,6 +118,10 @@ def compare(draft: MovementDraft, *, with_identity: bool = True, weighs_containe
     if timeline.phase == CLOSED:  # the vehicle is on other journeys by now
         return None
     counted, goods_g = timeline.lots, None
+    # After a ruling on the count, or after unloading, a first weighing does not show that less has crossed.
+    is_counted = (draft.before.count_is_final or draft.before.phase == ENDED) and draft.has_crossed
+    if is_counted and rules.conserves_mass and "mass_g" in payload:
+        fix_the_estimate(draft)
     _take_particulars(draft)
     if "mass_g" in payload and not (rules.late_readings_keep_their_time and weighs_earlier_load(draft)):
         if draft.extension.empty and rules.weighs_empty_containers and weighs_containers:
@@ -123,33 +129,12 @@ def compare(draft: MovementDraft, *, with_identity: bool = True, weighs_containe
         goods_g = _compare_mass(draft, payload["mass_g"])
     for each in payload.get("quantities", ()):
         _compare_quantity(draft, each["unit"], to_millionths(each["amount"]))
-    is_counted = draft.before.count_is_final or draft.before.phase == ENDED
-    if is_counted and rules.crossed_mass_stands and draft.has_crossed:
-        # After a ruling on the count, or after unloading, a first weighing does not show that less has crossed.
+    if is_counted and rules.crossed_mass_stands and not rules.conserves_mass:
         timeline.lots = max(timeline.lots, counted, key=lambda lots: sum(lot.mass_g for lot in lots))
     if with_identity:
         _compare_identity(draft)
     open_reported_findings(draft)
     return goods_g
-
-
-def take_tare(draft: MovementDraft, tare_g: int) -> None:
-    """Take a stated tare. After the start, another tare for the same vehicle could hide a loss, so it is a finding."""
-    known_g = draft.extension.tare_g
-    if known_g is None or draft.timeline.phase == PLANNED or _explains_new_tare(draft):
-        draft.amend_extension(tare_g=tare_g)
-    elif not draft.parameters.mass_within_tolerance(tare_g, known_g):
-        open_finding(draft, FindingKind.TARE, STATED_TARE, expected=known_g, seen=tare_g)
-
-
-def _explains_new_tare(draft: MovementDraft) -> bool:
-    """Return whether the statement has put the goods on other equipment."""
-    record, trailer = draft.record, draft.before.trailer
-    exchanged = (record.vehicle, record.plan.containers) != (draft.vehicle, draft.plan.containers)
-    if draft.rules.new_tare_needs_weighing:
-        # A trailer that is named for the first time was there before.
-        return "mass_g" in draft.payload and (exchanged or trailer not in ("", draft.timeline.trailer))
-    return exchanged or trailer != draft.timeline.trailer
 
 
 def _take_particulars(draft: MovementDraft) -> None:
@@ -201,10 +186,12 @@ def _compare_seals(draft: MovementDraft, entries: Sequence[Terms]) -> None:
             open_finding(draft, FindingKind.SEAL_MISSING, seal)
 
 
-def _compare_mass(draft: MovementDraft, mass_g: int) -> int:
-    """Compare a weighing with the earlier ones and with the declarations, and return the mass of the goods."""
+def _compare_mass(draft: MovementDraft, mass_g: int) -> int | None:
+    """Compare a weighing with the record and the declarations. Return the mass of the goods, if its tare is known."""
     timeline, is_first = draft.timeline, draft.timeline.measure(GRAMS) is None
-    tare_g = tare_of(draft, mass_g)
+    tare_g = tare_of_weighing(draft, mass_g)
+    if tare_g is None:
+        return None
     goods_g, findings_before = mass_g - tare_g, timeline.finding_count
     expected_g = differs_from(draft, GRAMS, goods_g, tare_g)
     if is_first and draft.extension.empty and not agrees(draft, GRAMS, goods_g, 0, tare_g):
@@ -215,7 +202,8 @@ def _compare_mass(draft: MovementDraft, mass_g: int) -> int:
     elif is_first and (draft.extension.tare_g is None if draft.extension.empty else goods_g <= 0):
         differs = True
         open_finding(draft, FindingKind.TARE, seen=goods_g)
-    if differs or is_first or (not timeline.count_is_final and goods_g > sum(lot.mass_g for lot in draft.aboard())):
+    may_count = not draft.rules.conserves_mass and not timeline.count_is_final
+    if differs or is_first or (may_count and goods_g > sum(lot.mass_g for lot in draft.aboard())):
         for each in excesses(draft, divided(draft, goods_g, anew=is_first)):
             differs = True
             open_finding(draft, FindingKind.EXCESS, each.subject, seen=goods_g)

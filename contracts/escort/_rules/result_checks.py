@@ -12,8 +12,10 @@ from comity.contracts.escort._rules.draft import MovementDraft, Violation
 from comity.contracts.escort._rules.findings import is_same_matter
 from comity.contracts.escort._rules.invariants import OUTCOMES, violations
 from comity.contracts.escort._rules.kinds import FindingKind
+from comity.contracts.escort._rules.mass import imbalance
+from comity.contracts.escort._rules.verdicts import VERDICTS, is_contradicted
 from comity.contracts.escort.required_documents import _REFUSALS
-from comity.contracts.escort.timeline import ENDED
+from comity.contracts.escort.timeline import CONFIRMED, ENDED
 from comity.contracts.kernel.machine import Context
 from comity.contracts.kernel.outcome import Outcome
 
@@ -78,7 +80,8 @@ def what_crossed_stands(ctx: Context, draft: MovementDraft) -> Outcome | None:
     ucr = _lowered_crossing(ctx, draft)
     if ucr is None:
         return None
-    ctx.detail = f"less of {ucr} would count as crossed: that needs a joint ruling (rule, with shares or goods_g)"
+    fields = "account" if draft.rules.ruling_states_account else "shares or goods_g"
+    ctx.detail = f"less of {ucr} would count as crossed: that needs a joint ruling (rule, with {fields})"
     return Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
 
 
@@ -97,3 +100,22 @@ def _lowered_crossing(ctx: Context, draft: MovementDraft) -> str | None:
         if lost_g > len(lots) and not is_weighing:  # a division rounds each lot by a gram
             return lot.ucr
     return None
+
+
+@checks_result(Outcome.OTHER_STATEMENT_NEEDED)
+def record_follows_what_is_confirmed(ctx: Context, draft: MovementDraft) -> Outcome | None:
+    """The record agrees with each finding that it confirms. Otherwise the rejection names the statement to send."""
+    if ctx.payload.get("decision") == "returned":  # the goods stay at home, and the findings stay open
+        return None
+    for each in draft.timeline.findings:
+        if (each.verdict, each.answer_statement) == (CONFIRMED, draft.statement) and is_contradicted(draft, each):
+            ctx.detail = f"finding {each.number} ({each.kind}): first send {VERDICTS[FindingKind(each.kind)].needs}"
+            return Outcome.OTHER_STATEMENT_NEEDED
+    return None
+
+
+@checks_result(Outcome.ACCOUNT_UNBALANCED)
+def account_balances(ctx: Context, draft: MovementDraft) -> Outcome | None:
+    """What was loaded and gained equals what is on board, crossed, returned, destroyed, seized or lost."""
+    ctx.detail = imbalance(draft)
+    return None if ctx.detail is None else Outcome.ACCOUNT_UNBALANCED

@@ -14,29 +14,32 @@ from comity.contracts.escort import record as states
 from comity.contracts.escort._account import crossed_at_ms
 from comity.contracts.escort._rules.answers import close_findings, confirm_own_findings
 from comity.contracts.escort._rules.commit import commit, number_the_load
-from comity.contracts.escort._rules.crossing import OPEN_FINDING, obstacles, uncovered_gain
+from comity.contracts.escort._rules.crossing import OPEN_FINDING, obstacles, uncovered_gain, undeclared_goods
+from comity.contracts.escort._rules.documents import carried_g, matches
 from comity.contracts.escort._rules.draft import MovementDraft, Terms, Violation, begin_change
 from comity.contracts.escort._rules.findings import is_same_matter, open_finding, record_breaches
 from comity.contracts.escort._rules.inspections import take_up_inspections
-from comity.contracts.escort._rules.invariants import excesses
+from comity.contracts.escort._rules.invariants import declaration_violations, excesses
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
-from comity.contracts.escort._rules.load_parts import follow_ruled_removals, replace_removals, undo_removals_abroad
-from comity.contracts.escort._rules.order import crossing_ms
+from comity.contracts.escort._rules.load_parts import ruled_removals, undo_removals_abroad
+from comity.contracts.escort._rules.mass import take_amount, take_over_account
+from comity.contracts.escort._rules.order import crossing_ms, dates_the_crossing
 from comity.contracts.escort._rules.payloads import RULED_TIMES
-from comity.contracts.escort._rules.quantities import agrees, take_amount
+from comity.contracts.escort._rules.quantities import agrees
+from comity.contracts.escort._rules.ruled_account import rule_account
 from comity.contracts.escort._rules.seals import restate_seals, seals_in_force
-from comity.contracts.escort._rules.superseded import version_4
+from comity.contracts.escort._rules.superseded import counts, version_4
 from comity.contracts.escort._rules.superseded.displacement import (
     contested_declarations,
     contested_documents,
     pass_on_excess,
     pass_on_shortfall,
 )
+from comity.contracts.escort._rules.verdicts import awaits_amendment
 from comity.contracts.escort._rules.versions import Rules, only_if
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, load_movement, movement_key
 from comity.contracts.escort.timeline import (
-    ABOARD,
     BREACH,
     CONFIRMED,
     DELIVERED,
@@ -44,7 +47,6 @@ from comity.contracts.escort.timeline import (
     GRAMS,
     MAX_DECISIONS_KEPT,
     MISREAD,
-    MISSING,
     RECEIVED,
     TAKEN_OFF,
     CustodyPeriod,
@@ -54,6 +56,7 @@ from comity.contracts.escort.timeline import (
 )
 from comity.contracts.kernel.machine import Context
 from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.official_documents._overdrafts import mark_overdrawn
 from comity.ledger.cbor import encode
 
 # The two officers need not agree in these fields.
@@ -72,24 +75,36 @@ _MILESTONES = {"delivered": states.UNLOADED, "returned": states.RETURNED, "lost"
 def rule(rules: Rules, ctx: Context) -> Movement:
     """Keep the first signature. With the second, apply the ruling to each of its movements."""
     draft, entries = begin_ruling(rules, ctx, ctx.record), ruled_entries(ctx)
-    signatures = _sign(draft, [record for record, _ in entries])
+    signatures = sign(draft, [record for record, _ in entries])
     if signatures is None:
         return commit(draft)
     if rules.earlier_crossing_comes_first:  # the earlier truck takes its documents and declarations first
         entries.sort(key=lambda each: ruled_crossing_ms(ctx.payload, *each) or crossing_ms(each[0]))
     documents: list[tuple[str, int]] = []
     declarations: list[tuple[str, int]] = []
+    overdrawn: list[str] = []
     for record, entry in entries:
         ruled = begin_ruling(rules, ctx, record)
         apply_entry(ruled, entry, signatures, ctx.statement.sub)
-        if rules.earlier_crossing_comes_first:
+        if rules.ruling_displaces_nobody:
+            overdrawn += _documents_taken(ruled)
+        elif rules.earlier_crossing_comes_first:
             documents += contested_documents(ruled)
             declarations += contested_declarations(ruled)
         # The next movement may need what this one has released.
         ctx.working.put(movement_key(record.plan.mrn), commit(ruled))
+    mark_overdrawn(ctx.working, overdrawn)
     pass_on_shortfall(rules, ctx, documents)
     pass_on_excess(rules, ctx, declarations)
     return cast(Movement, load_movement(ctx.working, draft.plan.mrn))
+
+
+def _documents_taken(draft: MovementDraft) -> list[str]:
+    """Return the documents that had room for a crossing at its ruled time, and that later trucks have used since."""
+    crossed_ms = crossed_at_ms(draft.plan, draft.timeline)
+    if crossed_ms is None or not dates_the_crossing(draft):
+        return []
+    return [name for match in matches(draft, carried_g(draft), crossed_ms, overdraw=True) for name in match.contested]
 
 
 def resolve(ctx: Context, draft: MovementDraft) -> None:
@@ -105,7 +120,7 @@ def resolve(ctx: Context, draft: MovementDraft) -> None:
     draft.changes[f"{own}_decision"] = payload["decision"]
     if not any(each.authority != draft.authority for each in draft.timeline.proposals):
         draft.changes[f"{other}_decision"] = ""  # one from before version 4 must be signed again
-    signatures = _sign(draft, [draft.record])
+    signatures = sign(draft, [draft.record])
     if signatures is not None:
         _apply(draft, payload["decision"], {"happened_ms": draft.time_ms}, signatures, draft.plan.mrn)
 
@@ -135,6 +150,8 @@ def has_crossed(record: Movement) -> bool:
 def begin_ruling(rules: Rules, ctx: Context, record: Movement) -> MovementDraft:
     """Return the draft of one ruled movement. If other movements are hidden, it knows their list only by its hash."""
     draft = begin_change(rules, ctx, record)
+    if rules.conserves_mass:
+        take_over_account(draft)
     if "also" in ctx.payload and rules.hides_other_parties:
         terms = {name: value for name, value in ctx.payload.items() if name != "also"}
         draft.payload = {**terms, "list_sha256": hashlib.sha256(encode(ctx.payload["also"])).digest()}
@@ -166,7 +183,7 @@ def proposal_of(draft: MovementDraft) -> Proposal:
     )
 
 
-def _sign(draft: MovementDraft, records: list[Movement]) -> tuple[Proposal, Proposal] | None:
+def sign(draft: MovementDraft, records: list[Movement]) -> tuple[Proposal, Proposal] | None:
     """Return both signatures if the other side has signed the same, and otherwise keep this one."""
     own, timeline = proposal_of(draft), draft.timeline
     others = tuple(each for each in timeline.proposals if each.authority != own.authority)
@@ -193,8 +210,8 @@ def apply_entry(draft: MovementDraft, entry: Terms, signatures: tuple[Proposal, 
         timeline.breaches, timeline.lots = (), tuple(lot._replace(breached=0) for lot in timeline.lots)
         draft.set_flag(BREACH, False)
         draft.step(StepKind.BREACHES_LIFTED)
-    if "removed" in entry:
-        replace_removals(draft, entry["removed"])
+    if "removed" in entry and not draft.rules.ruling_states_account:
+        counts.replace_removals(draft, ruled_removals(entry["removed"]))
     _apply(draft, draft.payload["result"], entry, signatures, signed_on)
 
 
@@ -206,18 +223,19 @@ def _apply(draft: MovementDraft, result: str, entry: Terms, signatures: tuple[Pr
     draft.end_delay(min(entry[name] for name in (*RULED_TIMES[1:], "happened_ms") if name in entry))
     # A finding that is newer than the first signature was not part of what both officers judged.
     judged = [each for each in timeline.open_findings() if each.recorded_ms <= signatures[0].recorded_ms]
-    close_findings(draft, judged, payload.get("verdict", CONFIRMED))
+    verdict = payload.get("verdict", CONFIRMED)
+    if draft.rules.confirming_changes_record and verdict == CONFIRMED and payload.get("decision") != "handed_over":
+        judged = [each for each in judged if not awaits_amendment(draft, each)]
+    close_findings(draft, judged, verdict)
     timeline.flags = tuple(each for each in timeline.flags if each in (FINDING, BREACH))
     _rule_custody(draft, result, crossed_ms)
     if draft.rules.tracks_parts_of_load and crossed_at_ms(draft.plan, timeline) is None:
         undo_removals_abroad(draft)
-    if "goods_g" in entry:
-        _rule_mass(draft, entry["goods_g"])
-    _rule_steps(draft, result, entry, crossed_ms)
-    if "shares" in entry:  # this comes last, because the findings that the ruling confirms change the count too
-        _rule_shares(draft, ruled_shares_g(entry))
-    if "removed" in entry:
-        follow_ruled_removals(draft, entry)
+    if draft.rules.ruling_states_account:
+        rule_account(draft, result, entry)
+        _rule_steps(draft, result, entry, crossed_ms)
+    else:
+        _rule_count_and_steps(draft, result, entry, crossed_ms)
     stated = [Violation(payload["breach"], "", Outcome.ACCEPTED)] if "breach" in payload else []
     record_breaches(draft, _breaches(draft, crossed_ms) + stated)
     if _needs_no_decision(draft, result) or (draft.rules.ruling_keeps_discharge and _discharge_stands(draft)):
@@ -267,6 +285,17 @@ def _rule_custody(draft: MovementDraft, result: str, crossed_ms: int | None) -> 
         timeline.count_is_final = 0
 
 
+def _rule_count_and_steps(draft: MovementDraft, result: str, entry: Terms, crossed_ms: int | None) -> None:
+    """Apply the masses as versions 4 and 5 do. Only they run this and `_rule_mass`."""
+    if "goods_g" in entry:
+        _rule_mass(draft, entry["goods_g"])
+    _rule_steps(draft, result, entry, crossed_ms)
+    if "shares" in entry:  # this comes last, because the findings that the ruling confirms change the count too
+        counts.rule_shares(draft, ruled_shares_g(entry))
+    if "removed" in entry:
+        counts.follow_ruled_removals(draft, entry)
+
+
 def _rule_mass(draft: MovementDraft, goods_g: int) -> None:
     """Take the mass that both sides state. For goods that have crossed, it includes those removed since."""
     if draft.has_crossed:
@@ -312,17 +341,6 @@ def ruled_shares_g(entry: Terms) -> dict[str, int]:
     return {each["ucr"]: each["mass_g"] for each in entry["shares"]}
 
 
-def _rule_shares(draft: MovementDraft, stated_g: dict[str, int]) -> None:
-    """Replace the count of each declaration."""
-    lots, planned = [], dict(draft.plan.declarations)
-    for lot in draft.timeline.lots:
-        if lot.ucr in stated_g:
-            lots.append(lot._replace(mass_g=stated_g[lot.ucr], place=ABOARD if lot.ucr in planned else DELIVERED))
-        else:
-            lots.append(lot if lot.place == TAKEN_OFF else lot._replace(place=MISSING))
-    draft.timeline.lots, draft.timeline.count_is_final = tuple(lots), 1
-
-
 def _breaches(draft: MovementDraft, crossed_ms: int | None) -> list[Violation]:
     """Return the breaches of a crossing that the ruling dates or judges again; otherwise those of a greater mass."""
     if not draft.rules.one_crossing_rule:
@@ -330,8 +348,11 @@ def _breaches(draft: MovementDraft, crossed_ms: int | None) -> list[Violation]:
     known_ms = crossed_at_ms(draft.plan, draft.timeline)
     if crossed_ms is None and not draft.payload.get("lift_breaches"):
         if known_ms is None or not draft.has_crossed:
-            return []
-        return [*excesses(draft, draft.aboard()), *uncovered_gain(draft, known_ms)]
+            return undeclared_goods(draft) if known_ms is not None else []
+        known = {lot.ucr for lot in draft.before.lots if lot.place != TAKEN_OFF}
+        added = [lot for lot in draft.carried() if lot.ucr not in known]
+        found = [each for lot in added for each in declaration_violations(draft, lot, known_ms)]
+        return [*found, *excesses(draft, draft.carried()), *uncovered_gain(draft, known_ms), *undeclared_goods(draft)]
     # Findings are answered, not punished. Who could be liable matters only to a handover that happens now.
     ignored = (OPEN_FINDING, FindingKind.INSPECTION, *only_if(draft.event == "rule", FindingKind.LIABLE))
     judged_ms = crossed_ms or known_ms

@@ -1,7 +1,7 @@
 """Lets a second scale outvote a faulty one, and tells its authority when that happens often.
 
 These rules apply under `Rules.second_scale_outvotes`. The row `scale/<terminal>` has the latest times at which a scale
-was outvoted.
+was outvoted. Under `Rules.second_camera_outvotes`, a second camera does the same for a plate.
 """
 
 from __future__ import annotations
@@ -86,3 +86,20 @@ def scale_tasks(record: Participant, working: WorkingSet) -> Iterator[Task]:
     )
     if row is not None and int(row[0]) > noted_ms:
         yield Task("note", record.authority, (OFFICER,), "other scales have outvoted this one repeatedly: check it")
+
+
+def outvote_plates(draft: MovementDraft, reading: Reading) -> None:
+    """Close the finding of a camera that read another plate, if this one reads the plate on record after it."""
+    timeline = draft.timeline
+    for name, plate in (("vehicle", draft.vehicle), ("trailer", timeline.trailer)):
+        found = [each for each in timeline.open_findings() if (each.kind, each.authority) == (name, reading.authority)]
+        if not found or {getattr(reading, name), *(each.expected for each in found)} != {plate}:
+            continue
+        # The readings vote, not the findings: a difference that is open already gets no second finding.
+        since = [each for each in timeline.readings if each.recorded_ms >= found[0].recorded_ms]
+        against = [each for each in since if getattr(each, name) not in ("", plate)]
+        camera = load_participant(draft.working, found[0].by)
+        is_terminal = camera is not None and TERMINAL in camera.roles and camera.authority == reading.authority
+        is_alone = {each.by for each in against} == {found[0].by} != {reading.by}
+        if is_terminal and is_alone and not any(was_signed_before(draft.signed_s, each) for each in against):
+            close_findings(draft, found, MISREAD, by_rule="equipment_fault")

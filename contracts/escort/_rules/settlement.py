@@ -13,17 +13,18 @@ from dataclasses import replace
 from comity.contracts.declaration._recognised_content import recognised_content
 from comity.contracts.escort import record as states
 from comity.contracts.escort import trip_request
-from comity.contracts.escort._account import CROSSED, account, crossed_at_ms
+from comity.contracts.escort._account import account, crossed_at_ms
 from comity.contracts.escort._rules.bookings import book_lots, is_same_journey
 from comity.contracts.escort._rules.crossing import missing_documents, uncovered_gain
-from comity.contracts.escort._rules.documents import Match, matches
+from comity.contracts.escort._rules.documents import Match, keeps_documents, matches
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.findings import record_breaches
 from comity.contracts.escort._rules.invariants import excesses
+from comity.contracts.escort._rules.items import book_items
 from comity.contracts.escort._rules.kinds import FindingKind
 from comity.contracts.escort._rules.order import lots_abroad, movements_key
 from comity.contracts.escort.record import Plan
-from comity.contracts.escort.timeline import BREACHED, DESTROYED, JOURNEY, PLANNED, UNDER_WAY, Timeline
+from comity.contracts.escort.timeline import BREACHED, JOURNEY, PLANNED, UNDER_WAY, Timeline
 from comity.contracts.kernel.plain_record import load_plain
 from comity.contracts.official_documents import kinds
 from comity.contracts.official_documents._allocation import (
@@ -38,7 +39,6 @@ from comity.contracts.official_documents.ids import kind_in
 
 # The movements of one declaration whose write-offs follow a new version of it. Earlier ones keep theirs.
 MAX_MOVEMENTS_FOLLOWED = 1_000
-_USE_DOCUMENTS = (UNDER_WAY, CROSSED, DESTROYED)
 
 
 def balances_may_have_changed(draft: MovementDraft) -> bool:
@@ -52,6 +52,7 @@ def balances_may_have_changed(draft: MovementDraft) -> bool:
 def settle(draft: MovementDraft) -> None:
     """Bring every balance in line with the lots. Nothing else changes one."""
     book_lots(draft)
+    book_items(draft)
     for lot in draft.timeline.lots:
         if lot.booked == BREACHED:  # the declaration has only their total
             _list_movement(draft, lot.ucr)
@@ -105,7 +106,7 @@ def used_g(draft: MovementDraft) -> dict[str, int]:
 def _used_g(plan: Plan, timeline: Timeline) -> Counter[str]:
     masses_g: Counter[str] = Counter()
     for entry in account(plan, timeline):
-        if entry.status in _USE_DOCUMENTS:
+        if entry.crossed or entry.status == UNDER_WAY or keeps_documents(timeline.supplement, entry.status):
             masses_g[entry.ucr] += entry.mass_g
     return masses_g
 

@@ -7,7 +7,7 @@ only acts on a payload field needs no flag of its own, because `payloads` admits
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TypeVar
 
 from comity.contracts.governance.changes import contract_version
@@ -20,6 +20,24 @@ class Rules:
 
     version: int
 
+    # The account of the goods.
+
+    # The recorded mass changes only by a confirmed gain or loss, and every statement must leave the account balanced.
+    # A removal explains a loss that was weighed first, and is not entered twice by mistake (`mass`, `load_parts`).
+    conserves_mass: bool = False
+    # Weighings, declarations and documents allow the same share of the goods, and nothing for the vehicle.
+    one_tolerance: bool = False
+    # A weighing counts with its own tare. If that tare is doubtful, the weighing waits for the answer (`tares`).
+    weighing_has_own_tare: bool = False
+    # Goods that are not the declared ones are a finding, and then a part of the account that is never exported.
+    accounts_for_undeclared_goods: bool = False
+    # A share can name its goods item, and then uses only the documents of that item (`items`).
+    shares_name_items: bool = False
+    # A certificate that names its truck covers only that truck, which then uses no other for those goods.
+    certificate_names_truck: bool = False
+    # Goods that come back for reasons of health keep their documents used until an officer frees them.
+    health_return_keeps_documents: bool = False
+
     # Crossing and balances.
 
     # One function says whether goods may cross at a given time. The start, the pass, the handover, a ruling and the
@@ -27,8 +45,10 @@ class Rules:
     one_crossing_rule: bool = False
     # Declarations and documents are computed from the account of the goods after every statement (`settlement`).
     balances_follow_account: bool = False
-    # Goods whose crossing is recorded late come before later trucks on a declaration or a document (`precedence`).
+    # Goods whose crossing is recorded late come before later trucks on a declaration or a document (`order`).
     earlier_crossing_comes_first: bool = False
+    # That gives no later truck a breach. An overdrawn document is marked for the officers instead (`overdrafts`).
+    ruling_displaces_nobody: bool = False
     # One side alone can raise the mass that has crossed. Lowering or shifting it takes a joint ruling.
     crossed_mass_stands: bool = False
 
@@ -55,6 +75,10 @@ class Rules:
     inspections_open_findings: bool = False
     # A finding can be answered after the movement is closed.
     answers_after_closing: bool = False
+    # A finding that the record cannot follow is not confirmed until another statement has mended it (`verdicts`).
+    confirming_changes_record: bool = False
+    # A second camera can outvote a misread plate (`scales`).
+    second_camera_outvotes: bool = False
 
     # Plans and amendments.
 
@@ -70,6 +94,8 @@ class Rules:
     posts_follow_corridor_file: bool = False
     # A plan answers only a trip request for the same goods, and cancelling the plan declines the request.
     request_follows_plan: bool = False
+    # A plate may have Cyrillic letters.
+    plates_in_any_alphabet: bool = False
 
     # Joint rulings.
 
@@ -79,6 +105,8 @@ class Rules:
     ruling_revises_crossing: bool = False
     # A discharged movement stays discharged after a ruling that brings no new difference or breach.
     ruling_keeps_discharge: bool = False
+    # A ruling can state the whole account, with declarations that were not on the movement (`ruled_account`).
+    ruling_states_account: bool = False
 
     # Privacy.
 
@@ -113,7 +141,23 @@ VERSION_5 = Rules(
     ruling_keeps_discharge=True,
     hides_other_parties=True,
 )
-_NEWEST_FIRST = (VERSION_5, VERSION_4)
+VERSION_6 = replace(
+    VERSION_5,
+    version=6,
+    conserves_mass=True,
+    one_tolerance=True,
+    weighing_has_own_tare=True,
+    accounts_for_undeclared_goods=True,
+    shares_name_items=True,
+    certificate_names_truck=True,
+    health_return_keeps_documents=True,
+    ruling_displaces_nobody=True,
+    confirming_changes_record=True,
+    second_camera_outvotes=True,
+    plates_in_any_alphabet=True,
+    ruling_states_account=True,
+)
+_NEWEST_FIRST = (VERSION_6, VERSION_5, VERSION_4)
 _Item = TypeVar("_Item")
 
 

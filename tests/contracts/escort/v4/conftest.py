@@ -3,9 +3,9 @@ import pytest
 from tests.contracts.escort.v4.post_support import Post
 
 
-@pytest.fixture(params=[4, 5])
+@pytest.fixture(params=[4, 5, 6])
 def escort(request):
-    """Version 5 keeps the rules of version 4, except in tests that are marked `only_version_4`."""
+    """Later versions keep the rules of version 4, except in tests that are marked for some versions only."""
     return request.param
 
 

@@ -24,6 +24,9 @@ MACHINES = "843351"  # goods without a tolerance of their own
 box = c.make_container
 # Marks a test of a rule that version 5 replaces.
 only_version_4 = pytest.mark.parametrize("escort", [4])
+# The same for a rule that version 6 replaces, in a test of version 4 and in one of version 5.
+before_version_6 = pytest.mark.parametrize("escort", [4, 5])
+only_version_5 = pytest.mark.parametrize("escort", [5])
 
 
 def grams(tonnes):

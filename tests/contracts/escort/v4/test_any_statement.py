@@ -90,6 +90,13 @@ def payload_of(dice, schema, event, post, mrn, mrns, ucrs):
     known = values(dice, post, mrn, mrns, ucrs)
     if event == "answer":
         known["findings"] = [each.number for each in timeline_of(post.movement(mrn)).open_findings()][:2] or [1]
+    if "removals_before" in (names := {field.name for field in schema.fields}):
+        known["removals_before"] = post.view(mrn)["removals"]
+        known["removed"][0]["fate"] = dice.choice(("delivered", "destroyed", "seized", "returned"))
+    if "account" in names:
+        known |= ruled_masses(dice, post.view(mrn)["balance"], ucrs)
+    if event == "discrepancy" and dice.random() < 0.5:
+        known["by_declaration"] = [{"ucr": dice.choice(ucrs), "hs": "610910", "mass_g": 4 * T}]
     payload = {}
     for field in schema.fields:
         described = field.type.json_schema
@@ -101,7 +108,28 @@ def payload_of(dice, schema, event, post, mrn, mrns, ucrs):
             known[field.name] = dice.choice(described.get("enum", (True, False)))
         if field.name in known and (field.required or field.name == "reason" or dice.random() < 0.2):
             payload[field.name] = known[field.name]
+    if "account" in names and dice.random() < 0.5:
+        older = ("goods_g", "shares", "removed")
+        payload = {name: value for name, value in payload.items() if name not in older} | {"account": known["account"]}
     return payload
+
+
+def ruled_masses(dice, balance, ucrs):
+    """Return the fields of a ruling under version 6. Its account adds up."""
+    total_g = max(3, balance["loaded_g"] + balance["gained_g"])
+    first_g, second_g = sorted(dice.sample(range(1, total_g), 2))
+    statuses = ("crossed", "crossed", "returned", "destroyed", "seized", "lost", "under_way")
+    codes = ({}, {}, {"hs": WHEAT}, {"hs": "610910"})
+    account = [
+        {"ucr": dice.choice(ucrs), "status": dice.choice(statuses), "mass_g": mass_g, **dice.choice(codes)}
+        for mass_g in (first_g, second_g - first_g, total_g - second_g)
+    ]
+    removed = [{"ucr": dice.choice(ucrs), "mass_g": 2 * T, "fate": "destroyed", "abroad": dice.random() < 0.5}]
+    return {"account": account, "loaded_g": total_g, "removed": removed}
+
+
+def booked(record):
+    return [(lot.ucr, lot.booked) for lot in timeline_of(record).lots]
 
 
 def check(post, mrns, ucrs):
@@ -110,6 +138,9 @@ def check(post, mrns, ucrs):
         declaration = post.declaration(ucr)
         lots = [lot for record in records for lot in timeline_of(record).lots if lot.ucr == ucr]
         masses = [[lot.booked_g for lot in lots if lot.booked == how] for how in ("under_way", "exported", "breached")]
+        exported = [record for record in records if (ucr, "exported") in booked(record)]
+        entries = [each for record in exported for each in account_of(record) if each.ucr == ucr and each.crossed]
+        masses[2] += [each.mass_g for each in entries if each.undeclared]
         assert (declaration.movements_open, declaration.exits) == tuple(map(len, masses[:2]))
         if count := declaration.consignment:
             assert [count.under_way_g(), count.gone_g(), count.breached[1]] == list(map(sum, masses))
@@ -122,16 +153,24 @@ def check(post, mrns, ucrs):
             assert decode_movement(record.encode()) == record
 
 
+def check_balances(post, mrns):
+    for mrn in mrns:
+        loaded_g, gained_g, *where_g, _ = post.view(mrn)["balance"].values()
+        assert loaded_g + gained_g == sum(where_g)
+        assert min(loaded_g, gained_g) >= 0
+
+
 def check_write_offs(post, mrns, certificate):
     entries = [each for mrn in mrns for each in account_of(post.movement(mrn))]
     assert all(each.mass_g > 0 for each in entries)
-    using = [each for each in entries if each.status in ("under_way", "crossed", "destroyed")]
-    assert post.used(certificate) == pytest.approx(sum(each.mass_g for each in using) / T, abs=0.001)
+    using = [each for each in entries if each.crossed or each.status in ("under_way", "destroyed", "seized")]
+    if not any(post.view(mrn)["keeps_documents"] for mrn in mrns):
+        assert post.used(certificate) == pytest.approx(sum(each.mass_g for each in using) / T, abs=0.001)
 
 
 def wander(seed, taken, escort):
     dice, schemas = random.Random(seed), CONTRACTS["escort", escort].schemas
-    began = dice.choice((3, escort))
+    began = dice.choice((3, 5, 6, 6) if escort == 6 else (3, escort))
     post = Border(began, phytosanitary="10")
     certificate = post.certificate(900)
     ucrs = [post.declare(200, [box(1), box(2)], hs=WHEAT, **CITES) for _ in range(2)]
@@ -149,15 +188,19 @@ def wander(seed, taken, escort):
             if outcome is Outcome.ACCEPTED:
                 taken.add(event)
                 check(post, mrns, ucrs)
-                if began == 5:
+                if began == 6:
+                    check_balances(post, mrns)
+                if began >= 5:
                     check_write_offs(post, mrns, certificate)
+            states_masses = not {"removed", "shares", "account", "goods_g"}.isdisjoint(payload)
+            assert outcome is not Outcome.ACCOUNT_UNBALANCED or states_masses, post.detail
             if outcome not in (Outcome.ROLE_NOT_ALLOWED, Outcome.SIDE_NOT_ALLOWED) and event not in ("rule", "resolve"):
                 break
         if dice.random() < 0.06:
             post.wait(dice.choice((HOUR, 3 * HOUR, 15 * DAY)))
     for mrn in mrns:
         assert post.view(mrn)["pending"] or post.view(mrn)["phase"] == "closed"
-        assert post.rule(mrn, "returned") == "returned"
+        assert post.rule(mrn, "returned", verdict="misread" if escort == 6 else None) == "returned"
         assert post.say("discharge", KZ, mrn, WHY) == "discharged"
     check(post, mrns, ucrs)
     post.say("document.withdraw", PLANTS, certificate, {"reason": "ends its deadline"})

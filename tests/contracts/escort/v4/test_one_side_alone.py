@@ -4,9 +4,23 @@ from __future__ import annotations
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, SILK, T1, WHY, T, bolt, only_version_4
+from tests.contracts.escort.v4.post_support import (
+    CN,
+    FAR,
+    GATE,
+    HOUR,
+    KZ,
+    SILK,
+    T1,
+    WHY,
+    T,
+    before_version_6,
+    bolt,
+    only_version_4,
+)
 
 
+@before_version_6
 def test_a_lower_tare_does_not_hide_a_loss(p):
     m = p.trip(p.declare(), "at_border")
     assert (p.say("offer", GATE, m, p.weighed(m, 35, tare_g=5 * T)), p.open(m)) == ("held", ["tare", "mass"])

@@ -14,6 +14,7 @@ from tests.contracts.escort.v4.post_support import (
     WHY,
     Post,
     T,
+    before_version_6,
     bolt,
     box,
     grams,
@@ -36,6 +37,7 @@ def test_a_loss_that_both_scales_find_is_not_cleared_as_exported(p):
     assert [each["mass_g"] for each in p.view(m)["readings"]] == [45 * T, 35 * T, 35 * T, 35 * T]
 
 
+@before_version_6
 def test_rain_on_coal_is_within_the_tolerance_of_coal_but_not_of_machines(p):
     u = p.declare(29, hs=COAL)
     assert p.cross(p.trip(u, "at_border", mass=44, seals=[]), 44.8) == "discharged"
@@ -52,6 +54,7 @@ def test_the_tolerances_are_governed(escort):
     assert p.say("offer", GATE, m, p.weighed(m, 43.4)) == "offered"
 
 
+@before_version_6
 def test_small_losses_do_not_add_up_unnoticed(p):
     m = p.trip(p.declare(), "started")
     assert p.say("read", GATE, m, {"mass_g": grams(44.8)}) == "started"
@@ -204,6 +207,7 @@ def test_the_same_litres_may_be_denser(p):
     assert (p.say("accept", FAR, m, p.weighed(m, 40.5, **litres(28_000))), p.open(m)) == ("disputed", ["quantity"])
 
 
+@before_version_6
 def test_a_seal_that_vanished_does_not_stay_intact(p):
     m = p.trip(p.declare(), "offered", seals=[bolt("OLD")])
     p.do("accept", FAR, m, {"seals": intact("OTHER"), "mass_g": 45 * T})

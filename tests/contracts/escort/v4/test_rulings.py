@@ -18,6 +18,7 @@ from tests.contracts.escort.v4.post_support import (
     T1,
     WHY,
     T,
+    before_version_6,
     bolt,
     box,
     only_version_4,
@@ -180,6 +181,7 @@ def test_a_truck_that_is_found_across_the_border_cannot_be_written_off_at_home(p
     assert (p.movement(m).custody.authority, p.clear(u)) == ("cn-gacc", "declaration_has_breach")
 
 
+@before_version_6
 def test_a_handover_signed_with_a_lost_key_is_ruled_never_to_have_happened(p):
     u, relief = p.declare(), p.enrol("cn-gacc/relief", "customs.officer")
     m = p.trip(u, "offered")

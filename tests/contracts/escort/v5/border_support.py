@@ -44,7 +44,10 @@ class Border(Post):
     Masses are in tonnes. A truck weighs 15, and 45 with its usual load.
     """
 
-    def __init__(self, escort=5, **required):
+    version = 5  # by default; `conftest.py` runs the tests of this folder under the next version too
+
+    def __init__(self, escort=None, **required):
+        escort = escort or self.version
         begun = docs.border(escort).require(**required) if required else docs.border(escort)
         c.Ledger.__init__(self, begun.state, begun.now_ms, begun.height)
         self._numbers, self._steps, self.signers = itertools.count(1), {}, []
@@ -63,6 +66,10 @@ class Border(Post):
 
     def account(self, mrn):
         return [(each["status"], each["container"], each["mass_g"] / T) for each in self.view(mrn)["account"]]
+
+    def not_lost(self, mrn):
+        """The account without the confirmed losses, which only version 6 lists."""
+        return [each for each in self.account(mrn) if each[0] != "lost"]
 
     def objections(self, mrn):
         facts = pass_facts(self.state.get, mrn, origin="x", size=1, root=bytes(32), as_of_s=self.now_ms // 1000)

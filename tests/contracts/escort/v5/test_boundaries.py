@@ -7,7 +7,21 @@ from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.ids import document_id
 from comity.contracts.official_documents.record import load_document
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, STEPPE, T1, WHY, T, bolt, box, grams
+from tests.contracts.escort.v4.post_support import (
+    CN,
+    FAR,
+    GATE,
+    HOUR,
+    KZ,
+    STEPPE,
+    T1,
+    WHY,
+    T,
+    bolt,
+    box,
+    grams,
+    only_version_5,
+)
 from tests.contracts.escort.v5.border_support import AGV, CITES, EMPTY, PLANTS, ROADS, WHEAT, Border, ask
 
 
@@ -309,6 +323,7 @@ def test_an_acceptance_does_not_answer_an_offer_that_was_made_later(p):
     assert (p.say("accept", FAR, m, p.weighed(m, 45), age_s=HOUR * 3 // 2), p.open(m)) == ("held", ["out_of_place"])
 
 
+@only_version_5
 def test_two_weighings_that_differ_from_each_other_complete_no_handover(p):
     m = p.trip(p.declare(60), "at_border")
     p.wait(HOUR)

@@ -5,7 +5,7 @@ import pytest
 from comity.contracts.escort._rules import queries
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.record import load_document
-from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, FAR, GATE, KZ, MINUTE, WHY, T, box
+from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, FAR, GATE, KZ, MINUTE, WHY, T, box, only_version_5
 from tests.contracts.escort.v5.border_support import (
     CITES,
     PLANTS,
@@ -91,6 +91,7 @@ def test_goods_that_were_weighed_abroad_are_not_counted_twice_when_they_are_put_
     assert (statuses(p, truck), p.used(certificate)) == ([("returned", 30)], 0)
 
 
+@only_version_5
 @pytest.mark.parametrize(("back", "account"), [(30, [("returned", 30)]), (20, [("crossed", 5), ("returned", 20)])])
 def test_what_came_back_is_in_the_account_once_a_removal_is_taken_back(p, back, account):
     p.certificate(30)
@@ -120,6 +121,7 @@ def test_a_ruling_changes_the_fate_of_goods_and_not_what_crossed():
     assert (statuses(p, truck), p.used(certificate)) == ([("crossed", 15), ("crossed", 5), ("crossed", 10)], 20)
 
 
+@only_version_5
 def test_ruled_removals_must_fit_the_movement():
     p, _, wheat, _, truck = mixed_load()
     at_home, mass = p.trip(own := p.declare(), "at_border"), {"goods_g": 30 * T}
@@ -160,6 +162,7 @@ def later(p, until="discharged", ucr=None):
     return p.trip(ucr or p.wheat(30), until)
 
 
+@only_version_5
 @pytest.mark.parametrize("limit", [{}, ONE_LINE])
 def test_the_last_truck_to_cross_bears_the_shortfall_of_a_late_ruling(p, limit):
     certificate = p.certificate(60, **limit)
@@ -188,6 +191,7 @@ def test_a_truck_at_home_gives_way_before_one_that_has_crossed(p, limit):
     assert p.objections(waiting)
 
 
+@only_version_5
 def test_one_ruling_on_two_crossings_displaces_two_trucks(p):
     p.certificate(60)
     (first, first_ms), (second, second_ms) = unrecorded_crossing(p), unrecorded_crossing(p)
@@ -207,6 +211,7 @@ def test_a_late_crossing_takes_a_free_document_before_a_later_trucks(p):
     assert not p.objections(second)
 
 
+@only_version_5
 def test_a_displaced_truck_takes_another_document_of_its_own(p):
     shared = p.certificate(30)
     first, crossed_ms = unrecorded_crossing(p)
@@ -216,6 +221,7 @@ def test_a_displaced_truck_takes_another_document_of_its_own(p):
     assert (p.used(shared), p.used(own), p.view(second)) == (30, 30, before)
 
 
+@only_version_5
 def test_a_displaced_truck_is_not_blamed_for_what_another_declaration_lacked_before(p):
     p.certificate(30)
     first, crossed_ms = unrecorded_crossing(p)
@@ -235,6 +241,7 @@ def test_a_truck_from_a_time_on_paper_keeps_its_place(p):
     assert p.breaches(first) == ["document"]
 
 
+@only_version_5
 @pytest.mark.parametrize("lifts", [False, True])
 def test_a_corrected_time_moves_a_breach_only_if_the_ruling_lifts_it(p, lifts):
     p.certificate(30)
@@ -281,6 +288,7 @@ def test_a_truck_that_had_started_keeps_its_part_when_its_crossing_is_ruled(p):
     assert (p.breaches(first), p.breaches(second)) == (["document"], [])
 
 
+@only_version_5
 def test_a_displaced_truck_keeps_its_other_documents():
     p = Border(phytosanitary="10 12")
     p.certificate(30)
@@ -294,6 +302,7 @@ def test_a_displaced_truck_keeps_its_other_documents():
     assert [each["subject"] for each in p.view(second)["breaches"]] == [wheat]
 
 
+@only_version_5
 def test_a_late_crossing_that_exceeds_the_whole_document_is_a_breach_too(p):
     p.certificate(40)
     wheat = p.wheat(40)
@@ -432,6 +441,7 @@ def test_goods_are_changed_only_while_all_movements_can_be_matched_again(p, monk
     assert len(matched) == 2
 
 
+@only_version_5
 def test_a_second_crossing_comes_before_a_truck_that_started_later(p):
     p.certificate(30)
     first = p.trip(p.wheat(30), "handed_over")

@@ -7,7 +7,7 @@ from comity.contracts.escort._rules.queries import crossing_obstacles, required_
 from comity.contracts.kernel.parameters import read_parameters
 from comity.contracts.kernel.working_set import WorkingSet
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, STEPPE, WHY, T, bolt
+from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, STEPPE, WHY, T, bolt, only_version_5
 from tests.contracts.escort.v5.border_support import CITES, EMPTY, PLANTS, ROADS, UNWEIGHED, WHEAT, Border, ask, under
 
 
@@ -186,6 +186,7 @@ def test_a_misread_gain_makes_no_breach_of_an_amendment_after_the_crossing(p):
     assert p.breaches(m) == []
 
 
+@only_version_5
 def test_a_gain_raises_no_finding_about_the_documents_of_the_trip():
     p = Border(inspection="all")
     m = p.trip(p.declare(60), "at_border")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import KZ, WHY, T, grams
+from tests.contracts.escort.v4.post_support import KZ, WHY, T, grams, only_version_5
 from tests.contracts.escort.v5.border_support import EMPTY, Border, a_moment, on_paper, shares, under
 
 
@@ -19,6 +19,7 @@ def excesses(p, truck):
     return [each["subject"] for each in p.view(truck)["breaches"] if each["kind"] == "excess"]
 
 
+@only_version_5
 def test_a_later_truck_at_home_gets_no_breach(p):
     ucr = p.declare(45)
     first, crossed_ms = on_paper(p, ucr), a_moment(p)
@@ -27,6 +28,7 @@ def test_a_later_truck_at_home_gets_no_breach(p):
     assert [p.breaches(each) for each in (first, abroad, at_home)] == [[], ["excess"], []]
 
 
+@only_version_5
 def test_a_truck_that_already_exceeds_the_declaration_is_left_as_it_is(p):
     ucr = p.declare(30)
     first, third, crossed_ms = on_paper(p, ucr), on_paper(p, ucr), a_moment(p)
@@ -38,6 +40,7 @@ def test_a_truck_that_already_exceeds_the_declaration_is_left_as_it_is(p):
     assert p.movement(third).encode() == before
 
 
+@only_version_5
 def test_an_excess_within_the_last_trucks_tolerance_goes_to_no_lighter_truck(p):
     ucr = p.declare(6)
     first, crossed_ms = on_paper(p, ucr), a_moment(p)
@@ -47,6 +50,7 @@ def test_an_excess_within_the_last_trucks_tolerance_goes_to_no_lighter_truck(p):
     assert [p.breaches(each) for each in (first, light, heavy)] == [[], [], []]
 
 
+@only_version_5
 def test_the_tolerance_of_a_truck_with_an_excess_shields_no_other_truck(p):
     ucr = p.declare(4)
     first, crossed_ms = on_paper(p, ucr), a_moment(p)
@@ -58,6 +62,7 @@ def test_the_tolerance_of_a_truck_with_an_excess_shields_no_other_truck(p):
     assert [excesses(p, each) for each in (first, light, heavy)] == [[], [ucr], [ucr]]
 
 
+@only_version_5
 def test_goods_that_did_not_cross_take_no_part_of_a_later_trucks_tolerance(p):
     ucr, other = p.declare(4), p.declare(18)
     first, crossed_ms = on_paper(p, ucr), a_moment(p)
@@ -75,6 +80,7 @@ def test_a_later_truck_yields_only_its_part_of_the_contested_declaration(p):
     assert excesses(p, first) == [ucr]
 
 
+@only_version_5
 def test_a_later_truck_exceeds_only_the_contested_declaration(p):
     ucr, other = p.declare(20), p.declare(10)
     first, on_other, first_ms = on_paper(p, ucr), on_paper(p, other), a_moment(p)
@@ -128,6 +134,7 @@ def test_a_truck_that_had_started_under_version_3_keeps_its_part():
     assert [p.breaches(first), p.breaches(started)] == [["excess"], []]
 
 
+@only_version_5
 def test_a_start_that_was_undone_keeps_no_part(p):
     ucr = p.declare(30)
     first, second = on_paper(p, ucr), p.trip(ucr, "started")

@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.contracts.escort.v4.post_support import only_version_5
 from tests.contracts.escort.v5.checks_support import (
     check_totals,
     check_truck,
@@ -23,25 +24,26 @@ def play(escort, seed, steps=45):
     return day
 
 
-def assert_true(seeds, steps=45):
+def assert_true(escort, seeds, steps=45):
     for seed in seeds:
-        day = play(5, seed, steps)
+        day = play(escort, seed, steps)
         assert not day.broken, "\n".join(day.log)
 
 
-def test_the_record_stays_true_on_a_few_days():
-    assert_true(range(6))
+def test_the_record_stays_true_on_a_few_days(escort):
+    assert_true(escort, range(6))
 
 
-def test_the_record_stays_true_on_many_days():
-    assert_true(range(6, 240))
+def test_the_record_stays_true_on_many_days(escort):
+    assert_true(escort, range(6, 240))
 
 
 @pytest.mark.soak
-def test_the_record_stays_true_on_many_days_that_are_long():
-    assert_true(range(240, 3000), steps=70)
+def test_the_record_stays_true_on_many_days_that_are_long(escort):
+    assert_true(escort, range(240, 3000), steps=70)
 
 
+@only_version_5
 def test_version_4_breaks_the_same_checks_on_random_days():
     wanted, found = {"lawful", "pass", "no lost acceptance", "write-offs"}, set()
     for seed in range(240):

@@ -25,6 +25,7 @@ from tests.contracts.escort.v4.post_support import (
     bolt,
     box,
     grams,
+    only_version_5,
 )
 from tests.contracts.escort.v5.border_support import AGV, EMPTY, PLANTS, UNWEIGHED, Border, under
 
@@ -74,6 +75,7 @@ def test_goods_cannot_be_removed_before_the_start(p):
     assert p.say("amend", KZ, p.trip(u, "sealed"), removal(u, 4)) == "goods_not_aboard"
 
 
+@only_version_5
 def test_a_movement_keeps_a_limited_number_of_removals(p):
     u = p.declare(MAX_REMOVALS + 10)
     m, eight = p.trip(u, "started", mass=MAX_REMOVALS + 25), {"removed": removal(u, 1)["removed"] * 8, **WHY}

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, MINUTE, WHY, T, bolt
+from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, MINUTE, WHY, T, bolt, only_version_5
 from tests.contracts.escort.v5.border_support import EMPTY, PLANTS, Border, a_moment, on_paper
 
 # Handovers.
@@ -70,7 +70,7 @@ def test_a_confirmed_loss_counts_unless_a_later_weighing_has_replaced_it(age_s, 
     truck, second = loss_found(p)
     p.do("read", second, truck, {"mass_g": 45 * T}, age_s=age_s)
     p.answer(KZ, truck)
-    assert p.account(truck) == [("under_way", None, tonnes)]
+    assert p.not_lost(truck) == [("under_way", None, tonnes)]
 
 
 def test_a_confirmed_count_is_not_replaced_by_an_older_one():
@@ -101,7 +101,7 @@ def test_a_confirmed_weighing_does_not_replace_one_that_is_clearly_newer(age_s, 
     p.do("offer", GATE, truck, p.weighed(truck, 45))
     p.do("read", GATE, truck, {"mass_g": 40 * T}, age_s=age_s)
     p.answer(KZ, truck)
-    assert p.account(truck) == [("under_way", None, tonnes)]
+    assert p.not_lost(truck) == [("under_way", None, tonnes)]
 
 
 def test_a_confirmed_weighing_counts_if_only_a_late_or_differing_one_is_newer():
@@ -112,7 +112,7 @@ def test_a_confirmed_weighing_counts_if_only_a_late_or_differing_one_is_newer():
     p.do("read", GATE, truck, {"mass_g": 35 * T})
     p.do("read", GATE, truck, {"mass_g": 40 * T}, age_s=30 * MINUTE)
     p.do("answer", KZ, truck, {"findings": [2], "verdict": "confirmed", **WHY})
-    assert p.account(truck) == [("under_way", None, 25)]
+    assert p.not_lost(truck) == [("under_way", None, 25)]
 
 
 def test_a_confirmed_weighing_from_before_a_removal_does_not_put_the_goods_back():
@@ -133,7 +133,7 @@ def test_the_newer_of_two_confirmed_weighings_counts_in_any_order(answers):
     p.do("read", GATE, truck, {"mass_g": 42 * T}, age_s=8 * MINUTE)
     for numbers in answers:
         p.do("answer", KZ, truck, {"findings": numbers, "verdict": "confirmed", **WHY})
-    assert p.account(truck) == [("under_way", None, 25)]
+    assert p.not_lost(truck) == [("under_way", None, 25)]
 
 
 def test_the_departure_sides_newer_weighing_does_not_replace_the_receiving_sides():
@@ -143,7 +143,7 @@ def test_the_departure_sides_newer_weighing_does_not_replace_the_receiving_sides
     p.do("offer", GATE, truck, p.weighed(truck, 45))
     p.do("read", FAR, truck, {"mass_g": 40 * T}, age_s=10 * MINUTE)
     p.answer(CN, truck)
-    assert p.account(truck) == [("under_way", None, 25)]
+    assert p.not_lost(truck) == [("under_way", None, 25)]
 
 
 @pytest.mark.parametrize(("reloads", "age_s", "goods_g"), [(True, 0, 20 * T), (True, 30, None), (False, 30, 20 * T)])
@@ -194,7 +194,7 @@ def test_an_amendment_that_removes_nothing_does_not_replace_a_weighing():
     p.do("amend", KZ, truck, {"vehicle": "KZ/222BBB02", **WHY})
     p.do("read", GATE, truck, {"mass_g": 40 * T}, age_s=10 * MINUTE)
     p.answer(KZ, truck)
-    assert p.account(truck) == [("under_way", None, 25)]
+    assert p.not_lost(truck) == [("under_way", None, 25)]
 
 
 def test_a_newer_weighing_does_not_mend_a_broken_seal():
@@ -229,7 +229,7 @@ def test_an_older_finding_does_not_let_a_weighing_replace_a_newer_one(first, tog
         p.do("read", GATE, truck, reading)
     for numbers in [[1, 3], [2]] if together else [[1], [3], [2]]:
         p.do("answer", KZ, truck, {"findings": numbers, "verdict": "confirmed", **WHY})
-    assert p.account(truck) == [("under_way", None, 20)]
+    assert p.not_lost(truck) == [("under_way", None, 20)]
 
 
 def test_only_a_weighing_is_dated_before_the_last_milestone():
@@ -271,6 +271,7 @@ def test_a_confirmed_weighing_of_an_earlier_load_is_not_the_mass_of_a_load_witho
 LOAD = {"goods_g": 30 * T}
 
 
+@only_version_5
 @pytest.mark.parametrize("until", ["handed_over", "discharged"])
 @pytest.mark.parametrize("is_certified", [False, True])
 def test_the_truck_that_crossed_later_exceeds_the_declaration(is_certified, until):
@@ -289,6 +290,7 @@ def test_the_truck_that_crossed_later_exceeds_the_declaration(is_certified, unti
     assert p.exported(ucr) == 30
 
 
+@only_version_5
 def test_only_the_last_trucks_exceed_a_declaration_and_the_others_unload_as_usual():
     p = Border()
     ucr = p.declare(60)
@@ -311,6 +313,7 @@ def test_a_truck_that_had_started_keeps_its_part_of_the_declaration():
     assert [p.breaches(first), p.breaches(second)] == [["excess"], []]
 
 
+@only_version_5
 @pytest.mark.parametrize("lifts", [False, True])
 def test_a_corrected_time_moves_an_excess_only_if_the_ruling_lifts_it(lifts):
     p = Border()
@@ -326,6 +329,7 @@ def stayed(ucr, tonnes=10):
     return {"goods_g": 30 * T, "removed": [{"ucr": ucr, "mass_g": tonnes * T, "fate": "delivered", "abroad": True}]}
 
 
+@only_version_5
 @pytest.mark.parametrize(("declared", "breaches", "exported"), [(30, ["excess"], 10), (40, [], 40)])
 def test_goods_that_stayed_abroad_come_before_a_later_truck(declared, breaches, exported):
     p = Border()
@@ -347,6 +351,7 @@ def test_goods_that_stayed_abroad_exceed_what_an_earlier_truck_has_left():
         p.rule(second, "returned", lift_breaches=True)
 
 
+@only_version_5
 def test_a_truck_that_came_back_gives_way_with_what_stayed_abroad():
     p = Border()
     ucr = p.declare(40)
@@ -380,6 +385,7 @@ def paper_trucks(short_of):
     return p, *(on_paper(p, each) for each in ucrs), a_moment(p), a_moment(p)
 
 
+@only_version_5
 @pytest.mark.parametrize("short_of", ["document", "excess"])
 def test_paper_trucks_keep_their_order_if_the_later_one_is_ruled_first(short_of):
     p, first, second, first_ms, second_ms = paper_trucks(short_of)

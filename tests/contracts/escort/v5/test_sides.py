@@ -20,6 +20,7 @@ from tests.contracts.escort.v4.post_support import (
     bolt,
     box,
     grams,
+    only_version_5,
 )
 from tests.contracts.escort.v5.border_support import (
     AGV,
@@ -225,6 +226,7 @@ def test_only_a_note_by_its_own_authority_clears_the_task_on_a_scale(p, second):
     assert [task.event for task in p.tasks("registry", p.participant(FAR))] == ["note"]
 
 
+@only_version_5
 def test_a_misread_mass_leaves_the_stated_tare_of_the_same_report_open(p):
     m = p.trip(p.declare(), "at_border")
     p.do("read", GATE, m, {"mass_g": 40 * T, "tare_g": 10 * T})

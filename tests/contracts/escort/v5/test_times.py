@@ -146,7 +146,7 @@ def test_a_gate_that_saw_nothing_wrong_has_let_the_truck_through_whatever_held_i
         p.do("accept", FAR, m, p.weighed(m, tonnes), age_s=10 * MINUTE)
     p.do("turn_back", KZ, m, WHY)
     p.say("discharge", KZ, m, WHY)
-    assert [each[0] for each in p.account(m)] == [status]
+    assert [each[0] for each in p.not_lost(m)] == [status]
 
 
 def test_a_ruling_must_deny_a_later_weighing_by_the_departure_side(p):

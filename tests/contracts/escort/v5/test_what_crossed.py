@@ -2,7 +2,19 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, DAY, FAR, GATE, KZ, MINUTE, WHY, T, box
+from tests.contracts.escort.v4.post_support import (
+    CN,
+    CN_SYSTEM,
+    DAY,
+    FAR,
+    GATE,
+    KZ,
+    MINUTE,
+    WHY,
+    T,
+    box,
+    only_version_5,
+)
 from tests.contracts.escort.v5.border_support import PLANTS, UNWEIGHED, Border, mixed_load, shares, unweighed
 
 NEEDS_RULING = "movement_transition_not_allowed"
@@ -18,6 +30,7 @@ def test_only_a_ruling_shifts_goods_between_declarations():
     assert (p.used(certificate), p.account(truck)) == (1, [("crossed", None, 1), ("crossed", None, 29)])
 
 
+@only_version_5
 def test_ruled_shares_must_be_of_goods_that_crossed():
     p, _, wheat, _, truck = mixed_load()
     own = shares({wheat: 1})
@@ -30,6 +43,7 @@ def test_ruled_shares_must_be_of_goods_that_crossed():
         assert p.try_to_rule(truck, result, **terms) == "goods_not_aboard"
 
 
+@only_version_5
 def test_only_a_ruling_finds_that_goods_never_crossed():
     p, certificate, wheat, _, truck = mixed_load()
     p.do("unload", CN_SYSTEM, truck, p.weighed(truck, 45, as_declared=False, note="no wheat"))
@@ -60,6 +74,7 @@ def test_the_departure_side_cannot_lower_what_stayed_abroad():
     assert p.used(certificate) == 20
 
 
+@only_version_5
 @pytest.mark.parametrize("limit", [{}, {"mass_g": 90 * T, "goods": [{"hs": "1001", "mass_g": 30 * T}]}])
 def test_a_crossing_comes_before_a_truck_that_started_later(limit):
     p = Border(phytosanitary="10")
@@ -156,6 +171,7 @@ def accepted_unweighed(tonnes=30):
     return p, certificate, wheat, truck
 
 
+@only_version_5
 def test_a_confirmed_seal_leaves_the_count_to_the_first_weighing():
     p, certificate, _, truck = accepted_unweighed()
     p.do("read", FAR, truck, {"seals": []})
@@ -171,6 +187,7 @@ def test_a_ruling_that_confirms_the_first_weighing_lowers_the_count():
     assert p.used(certificate) == 20
 
 
+@only_version_5
 def test_a_side_that_accepted_without_weighing_cannot_find_the_goods_missing():
     p, _, wheat, truck = accepted_unweighed()
     p.do("unload", CN_SYSTEM, truck, {**unweighed(p, truck), "as_declared": False, "note": "no wheat"})
@@ -213,7 +230,7 @@ def test_the_shares_of_one_movement_on_a_list_do_not_divide_another():
     other = p.trip([p.declare(20), p.declare(10)], "at_border")
     listed = [{"mrn": other, "happened_ms": p.now_ms, "goods_g": 27 * T}]
     p.rule(truck, "delivered", shares=shares({wheat: 20}), also=listed)
-    assert p.account(other) == [("crossed", None, 18), ("crossed", None, 9)]
+    assert p.not_lost(other) == [("crossed", None, 18), ("crossed", None, 9)]
 
 
 def test_a_ruling_reopens_a_discharged_movement_whose_goods_are_elsewhere():

@@ -1,0 +1,93 @@
+"""Which tare counts for a weighing. After the start, another tare for the same vehicle could hide a loss.
+
+Under `Rules.weighing_has_own_tare`, a tare that differs by no more than fuel does counts for its own weighing, and the
+one on record stays. A greater difference is a finding, and its weighing is compared once that is answered.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from comity.contracts.escort._rules.draft import MovementDraft
+from comity.contracts.escort._rules.findings import STATED_TARE, open_finding
+from comity.contracts.escort._rules.kinds import FindingKind
+from comity.contracts.escort._rules.quantities import tare_of
+from comity.contracts.escort.timeline import CONFIRMED, GRAMS, PLANNED, Finding
+
+# Fields of an amendment.
+_EQUIPMENT = frozenset(("vehicle", "trailer", "containers"))
+_CHANGES_GROSS = _EQUIPMENT | {"declarations", "goods_g", "removed_g"}
+
+
+def has_own_tare(draft: MovementDraft) -> bool:
+    return draft.rules.weighing_has_own_tare and not draft.extension.empty
+
+
+def take_tare(draft: MovementDraft, tare_g: int) -> None:
+    """Take a stated tare, or open a finding about it."""
+    known_g = draft.extension.tare_g
+    if known_g is None or draft.timeline.phase == PLANNED or _explains_new_tare(draft):
+        draft.amend_extension(tare_g=tare_g)
+    elif not _is_same_tare(draft, tare_g, known_g):
+        open_finding(draft, FindingKind.TARE, STATED_TARE, expected=known_g, seen=tare_g)
+
+
+def _is_same_tare(draft: MovementDraft, tare_g: int, known_g: int) -> bool:
+    is_fuel = has_own_tare(draft) and abs(tare_g - known_g) <= draft.parameters.empty_tolerance_g
+    return (is_fuel and draft.event != "amend") or draft.parameters.mass_within_tolerance(tare_g, known_g)
+
+
+def _explains_new_tare(draft: MovementDraft) -> bool:
+    """Return whether the statement has put the goods on other equipment."""
+    record, trailer = draft.record, draft.before.trailer
+    exchanged = (record.vehicle, record.plan.containers) != (draft.vehicle, draft.plan.containers)
+    if draft.rules.new_tare_needs_weighing:
+        # A trailer that is named for the first time was there before.
+        return "mass_g" in draft.payload and (exchanged or trailer not in ("", draft.timeline.trailer))
+    return exchanged or trailer != draft.timeline.trailer
+
+
+def tare_of_weighing(draft: MovementDraft, mass_g: int) -> int | None:
+    """Return what to subtract from the statement's weighing, or None while its tare is in doubt."""
+    known_g = tare_of(draft, mass_g)
+    if not has_own_tare(draft):
+        return known_g
+    own_g: int = draft.payload.get("tare_g", known_g)
+    return own_g if _is_same_tare(draft, own_g, known_g) else None
+
+
+class Weighing(NamedTuple):
+    gross_g: int
+    findings_before: int  # findings up to this number are about older weighings
+
+
+def weighing_behind(draft: MovementDraft, tare: Finding) -> Weighing | None:
+    """Return the weighing to which a doubted tare belongs, or None if the present load was never weighed with it.
+
+    A tare that came without a weighing, or has been overtaken by one, belongs to the mass on record.
+    """
+    timeline, record, measure = draft.timeline, draft.record, draft.timeline.measure(GRAMS)
+    now = (draft.vehicle, draft.plan.containers, timeline.trailer)
+    if "mass_g" in draft.payload or now != (record.vehicle, record.plan.containers, draft.before.trailer):
+        return None  # this statement weighs for itself, or changes the equipment
+    last = next((each for each in reversed(timeline.readings) if each.mass_g), None)
+    if last is None:
+        return None
+    since = [
+        change[0] for each in timeline.amendments if each.recorded_ms > last.recorded_ms for change in each.changes
+    ]
+    if last.tare_g == tare.seen and last.recorded_ms >= tare.recorded_ms:
+        return Weighing(last.mass_g or 0, timeline.finding_count) if _CHANGES_GROSS.isdisjoint(since) else None
+    if measure is None or not _EQUIPMENT.isdisjoint(since):
+        return None
+    return Weighing(draft.on_vehicle_g() + int(tare.expected or 0), measure.findings_before)
+
+
+def weighed_g(draft: MovementDraft, finding: Finding) -> int:
+    """Return the mass of the goods that a finding has seen, by the tare that has been confirmed since, if any."""
+    timeline, seen_g = draft.timeline, int(finding.seen or 0)
+    tares = (each for each in timeline.findings if (each.subject, each.verdict) == (STATED_TARE, CONFIRMED))
+    if not has_own_tare(draft) or not any((each.answered_ms or 0) > finding.recorded_ms for each in tares):
+        return seen_g
+    gross = (each.mass_g for each in timeline.readings if each.statement == finding.statement and each.mass_g)
+    return next((gross_g - (draft.extension.tare_g or 0) for gross_g in gross), seen_g)

@@ -1,0 +1,47 @@
+"""Random days with drifting scales, changing tares, several items and certificates, and entries made twice."""
+
+import pytest
+
+from tests.contracts.escort.v6.day_support import Day
+
+
+def play(escort, seed, steps=30):
+    """Return the day, which stops at the first step that breaks a check."""
+    day = Day(escort, seed)
+    for _ in range(steps):
+        day.act()
+        day.check()
+        if day.broken:
+            break
+    return day
+
+
+def assert_true(seeds):
+    for seed in seeds:
+        day = play(6, seed)
+        assert not day.broken, "\n".join(day.log)
+
+
+def test_the_account_stays_true_on_a_few_days():
+    assert_true(range(5))
+
+
+def test_the_account_stays_true_on_many_days():
+    assert_true(range(5, 120))
+
+
+@pytest.mark.soak
+def test_the_account_stays_true_on_very_many_days():
+    assert_true(range(120, 3000))
+
+
+def test_version_5_breaks_the_checks_on_random_days():
+    # A day stops at its first broken check, and most begin with the wrong certificates. So these days go on.
+    found = set()
+    for seed in range(12):
+        day = Day(5, seed)
+        for _ in range(12):
+            day.act()
+            day.check()
+        found |= day.broken
+    assert found >= {"account", "certificates", "exports", "no needless finding", "pests stay at home", "plate"}
