@@ -737,7 +737,11 @@ export const SUPPLEMENT_DEFAULTS = {
   "request": "",
   "stowage": [],
   "removed": [],
-  "list_rulings": []
+  "list_rulings": [],
+  "gained_g": 0,
+  "items": [],
+  "undeclared": [],
+  "keeps_documents": 0
 };
 
 export const REMOVAL = [
@@ -745,7 +749,8 @@ export const REMOVAL = [
   "container",
   "mass_g",
   "fate",
-  "abroad"
+  "abroad",
+  "undeclared"
 ];
 
 export const JOURNEY = [

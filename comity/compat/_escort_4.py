@@ -10,7 +10,7 @@ from comity.contracts.escort._rules import draft
 from comity.contracts.escort._rules.definition import ESCORT_4
 from comity.contracts.escort._rules.draft import RecordContext, Violation
 from comity.contracts.escort._rules.guards import reason_is_given
-from comity.contracts.escort._rules.readings import _explains_new_tare
+from comity.contracts.escort._rules.tares import _explains_new_tare
 from comity.contracts.escort._rules.versions import VERSION_4
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import OFFERED, Finding, Reading

@@ -4,6 +4,9 @@ from typing import Final
 
 # Current module -> released name -> `module:name` that has it now.
 IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
+    "api.bridge._lane.readings": {
+        "parse_vehicle": "contracts.kernel.identifiers:parse_vehicle",
+    },
     "api.bridge.alerts": {
         "ClientError": "api.client.exchange:ClientError",
         "KeyUnavailable": "ledger.keys.token:KeyUnavailable",
@@ -201,6 +204,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "contracts.proofs.certificate_facts": {
         "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",
+    },
+    "contracts.proofs.crossing_pass": {
+        "parse_vehicle": "contracts.kernel.identifiers:parse_vehicle",
     },
     "contracts.proofs.proof_verifiers": {
         "Pin": "ledger.tlog.policy:Pin",

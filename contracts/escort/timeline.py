@@ -423,7 +423,7 @@ def encode_supplement(supplement: Supplement) -> bytes | None:
     if supplement == NO_SUPPLEMENT:
         return None
     first, removed, list_rulings = supplement[:4], supplement.removed, supplement.list_rulings
-    added = []
+    added: list[Any] = []
     if supplement.needs_version_6():
         parts = ([*map(tuple, supplement.items)], [*map(tuple, supplement.undeclared)])
         added = [(supplement.gained_g, *parts, supplement.keeps_documents, [each.undeclared for each in removed])]

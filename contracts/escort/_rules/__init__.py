@@ -1,7 +1,7 @@
 """The rules of `escort` from version 4 on: they record what was seen, and never certify something false.
 
 There is one rule set. A version is a list of flags (`versions`), and each rule asks for its flag where it applies.
-`superseded` has the rules that only versions 4 and 5 run. Versions 1 to 3 have folders of their own.
+Only versions 4 and 5 run the modules `superseded_*`, so that their blocks replay. Versions 1 to 3 have own folders.
 
 To follow a statement, begin at its row in `events`. The row names its senders, its guards and its change. The change is
 made on a working copy (`draft`), which a guard can examine (`result_checks`) before `commit` turns it into the record.

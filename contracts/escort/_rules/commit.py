@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from comity.contracts.escort import record as states
 from comity.contracts.escort._account import account
 from comity.contracts.escort._base.fields import MAX_FINDINGS
+from comity.contracts.escort._rules import superseded_version_4 as version_4
 from comity.contracts.escort._rules.claims import update_claims
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.kinds import StepKind
@@ -18,7 +19,6 @@ from comity.contracts.escort._rules.quantities import agrees
 from comity.contracts.escort._rules.scales import count_outvoted
 from comity.contracts.escort._rules.seals import seals_in_force
 from comity.contracts.escort._rules.settlement import balances_may_have_changed, judge_goods_abroad, settle
-from comity.contracts.escort._rules.superseded import version_4
 from comity.contracts.escort.record import Custody, Movement, movement_key
 from comity.contracts.escort.record_extension import EMPTY_EXTENSION
 from comity.contracts.escort.timeline import (

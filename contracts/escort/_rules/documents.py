@@ -17,7 +17,7 @@ from comity.contracts.escort._account import crossed_at_ms
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.items import by_item, by_line
 from comity.contracts.escort._rules.order import held_by_later_trucks
-from comity.contracts.escort._rules.superseded.precedence import without_what_was_yielded
+from comity.contracts.escort._rules.superseded_precedence import without_what_was_yielded
 from comity.contracts.escort.required_documents import _load_changed_ms
 from comity.contracts.escort.timeline import ABOARD, DELIVERED, DESTROYED, RETURNED, SEIZED, Supplement
 from comity.contracts.governance._requirement_history import requirements_at

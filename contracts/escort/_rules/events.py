@@ -32,6 +32,10 @@ from comity.contracts.escort._rules import (
     rulings,
     stops,
 )
+from comity.contracts.escort._rules import superseded_ruled_masses as ruled_masses
+from comity.contracts.escort._rules import (
+    superseded_version_4 as version_4,
+)
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.guards import has_occasion, reason_is_given
 from comity.contracts.escort._rules.result_checks import (
@@ -42,7 +46,6 @@ from comity.contracts.escort._rules.result_checks import (
     record_follows_what_is_confirmed,
     what_crossed_stands,
 )
-from comity.contracts.escort._rules.superseded import ruled_masses, version_4
 from comity.contracts.escort._rules.versions import Rules, only_if
 from comity.contracts.escort.required_documents import documents_allow_start
 from comity.contracts.escort.timeline import CLOSED, DEPARTING, ENDED, JOURNEY, OFFERED, PLANNED, RECEIVED, RETURNING

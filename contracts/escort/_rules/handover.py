@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from comity.contracts.escort import record as states
+from comity.contracts.escort._rules import superseded_version_4 as version_4
 from comity.contracts.escort._rules.answers import close_findings
 from comity.contracts.escort._rules.crossing import (
     OPEN_FINDING,
@@ -30,7 +31,6 @@ from comity.contracts.escort._rules.readings import (
     record_non_custodian_reading,
     record_reading,
 )
-from comity.contracts.escort._rules.superseded import version_4
 from comity.contracts.escort._rules.versions import Rules
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.timeline import (

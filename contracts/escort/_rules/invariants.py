@@ -15,7 +15,7 @@ from comity.contracts.escort._rules.claims import other_holder, unsecured_claims
 from comity.contracts.escort._rules.draft import MovementDraft, Violation
 from comity.contracts.escort._rules.items import exceeded_item
 from comity.contracts.escort._rules.kinds import FindingKind
-from comity.contracts.escort._rules.superseded.precedence import yielded_g
+from comity.contracts.escort._rules.superseded_precedence import yielded_g
 from comity.contracts.escort.record import load_movement
 from comity.contracts.escort.timeline import DEPARTING, FREE, GRAMS, JOURNEY, OFFERED, PLANNED, Lot
 from comity.contracts.kernel.outcome import Outcome

@@ -12,9 +12,9 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 
 from comity.contracts.escort._account import apportion, crossed_at_ms, total_g
+from comity.contracts.escort._rules import superseded_counts as counts
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.quantities import divide, tolerance_g
-from comity.contracts.escort._rules.superseded import counts
 from comity.contracts.escort.timeline import CLOSED, GRAMS, LOST, PLANNED, RETURNING, Measure, Removal
 
 
@@ -73,7 +73,7 @@ def set_mass(draft: MovementDraft, goods_g: int) -> None:
     """Make this the mass on the vehicle.
 
     A difference first takes back an opposite one, which was then a wrong weighing. The rest is a gain or a loss, unless
-    the officer's reason says that the loading was misreported.
+    it corrects the loading: the officer's reason says so, or a ruling differs by no more than the tolerance.
     """
     timeline, difference_g = draft.timeline, max(0, goods_g) - draft.on_vehicle_g()
     if not draft.aboard():
@@ -84,7 +84,8 @@ def set_mass(draft: MovementDraft, goods_g: int) -> None:
         difference_g -= find_again(draft, difference_g, abroad=False)
     elif not abroad:
         difference_g += take_back_gain(draft, -difference_g)
-    if timeline.phase == PLANNED or (draft.reason[0] == "data_error" and not timeline.count_is_final):
+    is_slight = draft.is_ruling and abs(difference_g) <= tolerance_g(draft, draft.on_vehicle_g())
+    if timeline.phase == PLANNED or (not timeline.count_is_final and (is_slight or draft.reason[0] == "data_error")):
         with restating_the_load(draft):
             _add_to_lots(draft, _in_proportion(draft, difference_g))
     elif difference_g > 0:

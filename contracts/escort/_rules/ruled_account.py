@@ -81,6 +81,13 @@ def rule_account(draft: MovementDraft, result: str, entry: Terms) -> None:
     measure_the_lots(draft)
 
 
+def ruled_goods_g(draft: MovementDraft, entry: Terms) -> int | None:
+    """Return the `goods_g` that a ruling states, or that its account amounts to."""
+    if "account" not in entry:
+        return entry.get("goods_g")
+    return sum(lot.mass_g for lot in draft.carried()) if draft.has_crossed else draft.on_vehicle_g()
+
+
 def _state_account(draft: MovementDraft, on_vehicle: str, entry: Terms) -> None:
     timeline, entries = draft.timeline, entry["account"]
     expected_g = entry.get("loaded_g", None if timeline.measure(GRAMS) is None else total_g(timeline))
@@ -271,13 +278,13 @@ def _restate_shares(draft: MovementDraft, shares: Sequence[Terms]) -> None:
     _put_on_plan(draft)
     if timeline.measure(GRAMS) is None:
         return
-    # Only the mass of the missing lots was never loaded, so the rest of the difference is taken back from the loading.
+    # The missing lots were never loaded. Any other difference beyond the tolerance does not correct the loading.
     gained_g = stated_g.total() - old_g.total()
     lost_g = -gained_g - sum(mass_g for ucr, mass_g in old_g.items() if ucr not in stated_g)
-    if gained_g > 0:
+    if gained_g > tolerance_g(draft, old_g.total()):
         draft.loaded_change_g -= gained_g
         draft.amend_supplement(gained_g=timeline.supplement.gained_g + gained_g)
-    elif lost_g > 0:
+    elif lost_g > tolerance_g(draft, old_g.total()):
         less_g = {ucr: mass_g for ucr, mass_g in (old_g - stated_g).items() if ucr in stated_g}
         parts_g = apportion(lost_g, [*less_g.values()])
         losses = [Removal(ucr, "", mass_g, LOST, 0) for ucr, mass_g in zip(less_g, parts_g, strict=True)]

@@ -12,6 +12,8 @@ from typing import cast
 
 from comity.contracts.escort import record as states
 from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort._rules import superseded_counts as counts
+from comity.contracts.escort._rules import superseded_version_4 as version_4
 from comity.contracts.escort._rules.answers import close_findings, confirm_own_findings
 from comity.contracts.escort._rules.commit import commit, number_the_load
 from comity.contracts.escort._rules.crossing import OPEN_FINDING, obstacles, uncovered_gain, undeclared_goods
@@ -26,10 +28,9 @@ from comity.contracts.escort._rules.mass import take_amount, take_over_account
 from comity.contracts.escort._rules.order import crossing_ms, dates_the_crossing
 from comity.contracts.escort._rules.payloads import RULED_TIMES
 from comity.contracts.escort._rules.quantities import agrees
-from comity.contracts.escort._rules.ruled_account import rule_account
+from comity.contracts.escort._rules.ruled_account import rule_account, ruled_goods_g
 from comity.contracts.escort._rules.seals import restate_seals, seals_in_force
-from comity.contracts.escort._rules.superseded import counts, version_4
-from comity.contracts.escort._rules.superseded.displacement import (
+from comity.contracts.escort._rules.superseded_displacement import (
     contested_declarations,
     contested_documents,
     pass_on_excess,
@@ -397,7 +398,7 @@ def _record_ruling(
         draft.amend_supplement(list_rulings=(*earlier, *(each.statement for each in signatures)))
     ruling = Ruling(
         result=result,
-        goods_g=entry.get("goods_g"),
+        goods_g=ruled_goods_g(draft, entry),
         paper_sha256=draft.payload.get("paper_sha256"),
         signed_on="" if hides_list else signed_on,
         signatures=tuple(

@@ -20,7 +20,7 @@ class Verdict(NamedTuple):
 
     follows: str = ""
     needs: str = ""
-    misread: str = "nothing changes"
+    misread: str = "no change"
 
 
 _MASS = "the mass follows, as a gain or a loss"
@@ -30,7 +30,7 @@ _STAYS = Verdict("it stays on the record and in the certificate")
 _RULE = "`rule`"
 VERDICTS = {
     FindingKind.MASS: Verdict(_MASS, misread=_WEIGHING),
-    FindingKind.EXCESS: Verdict(_MASS, "`amend` with less goods, or `declaration.correct`", _WEIGHING),
+    FindingKind.EXCESS: Verdict(f"{_MASS}, if it was weighed", "`amend` or `declaration.correct` to cross", _WEIGHING),
     FindingKind.TARE: Verdict(
         "the tare follows, and the mass with it", misread="its weighing counts with the old tare"
     ),
@@ -50,7 +50,7 @@ VERDICTS = {
     FindingKind.UNWEIGHED: Verdict(needs="`read` with `mass_g`"),
     FindingKind.NOT_RELEASED: Verdict(needs="`declaration.release`"),
     FindingKind.UNRECOGNISED: Verdict(needs="`declaration.recognise`"),
-    FindingKind.DOCUMENT: Verdict("after the handover, it is a breach", "`document.issue` or `document.present`"),
+    FindingKind.DOCUMENT: Verdict("after the handover, a breach", "`document.issue` or `document.present` to cross"),
     FindingKind.GOODS_MISSING: Verdict(needs=_RULE),
     FindingKind.UNDECLARED: Verdict(needs=_RULE),
     FindingKind.OUT_OF_PLACE: Verdict(needs=_RULE),

@@ -29,11 +29,14 @@ RULES = (
     "escort/_account.py",
     "declaration/_v4/*.py",
     "document/_v2.py",
+    "document/_v3.py",
     "document/_recall.py",
+    "official_documents/_overdrafts.py",
     "official_documents/_allocation.py",
     "official_documents/_line_limits.py",
 )
-TESTS = ("escort/v5", "escort/v4", "declaration/test_named_decisions.py", "official_documents")
+SUPERSEDED = "superseded_"  # the newest version does not run these modules
+TESTS = ("escort/v6", "escort/v5", "escort/v4", "declaration/test_named_decisions.py", "official_documents")
 LEFT_OUT = "not random_days and not many_days and not any_statement and not physical_model and not version_4"
 EXPLAINED = Path(__file__).with_name("explained_mutants.toml")
 TIMEOUT_S = 10  # of processor time for one test, so that a busy machine kills no mutant
@@ -99,7 +102,7 @@ class Mutants:
         return compile(ast.fix_missing_locations(Switches().visit(tree)), str(path), "exec", dont_inherit=True)
 
     def install(self):
-        paths = (path for rule in RULES for path in sorted(CONTRACTS.glob(rule)))
+        paths = (path for rule in RULES for path in sorted(CONTRACTS.glob(rule)) if SUPERSEDED not in path.name)
         code = {path: self.with_switches(path) for path in paths}
         get_code, builtins._switch = SourceFileLoader.get_code, self.switch
         SourceFileLoader.get_code = lambda loader, name: code.get(Path(loader.path).resolve()) or get_code(loader, name)
@@ -127,7 +130,7 @@ class Mutants:
         """Run each test once. Return those in which each condition decides anything, cheapest first."""
         costs, tests_of = {}, defaultdict(list)
         for item in items:
-            if getattr(item, "callspec", None) is None or item.callspec.params.get("escort", 5) == 5:
+            if getattr(item, "callspec", None) is None or item.callspec.params.get("escort", 6) == 6:
                 self.decisive, begun = set(), time.process_time()
                 self.run(item)
                 costs[item] = time.process_time() - begun

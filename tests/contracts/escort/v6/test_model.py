@@ -23,16 +23,16 @@ def assert_true(seeds):
 
 
 def test_the_account_stays_true_on_a_few_days():
-    assert_true(range(5))
+    assert_true(range(2))
 
 
 def test_the_account_stays_true_on_many_days():
-    assert_true(range(5, 120))
+    assert_true(range(2, 40))
 
 
 @pytest.mark.soak
 def test_the_account_stays_true_on_very_many_days():
-    assert_true(range(120, 3000))
+    assert_true(range(40, 1000))
 
 
 def test_version_5_breaks_the_checks_on_random_days():

@@ -31,7 +31,7 @@ from comity.contracts.escort._rules.order import (
     movements_of,
 )
 from comity.contracts.escort._rules.settlement import is_under_way, used_g, write_off
-from comity.contracts.escort._rules.superseded.precedence import abroad_g, exceeds
+from comity.contracts.escort._rules.superseded_precedence import abroad_g, exceeds
 from comity.contracts.escort._rules.versions import Rules
 from comity.contracts.escort.record import movement_key
 from comity.contracts.kernel.machine import Context
