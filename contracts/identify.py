@@ -16,10 +16,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, fields, replace
 from typing import Any, TypeAlias
 
 from comity.contracts.kernel import identifiers
+from comity.contracts.kernel._plates import parse_any_vehicle
 from comity.ledger.parsing.codes import LOOK_ALIKES, RUSSIAN_KEYS, is_spreadsheet_number, normalise_code
 
 MAX_TEXT_CHARS = 128
@@ -80,9 +81,7 @@ KINDS: dict[str, IdentifierKind] = {
             "18 digits: office 4, year 4, 1 import or 0 export, serial 9",
             True,
         ),
-        IdentifierKind(
-            "vehicle", identifiers.parse_vehicle, "vehicle", "CC/PLATE, or fleet/ID of an unmanned one", True
-        ),
+        IdentifierKind("vehicle", parse_any_vehicle, "vehicle", "CC/PLATE, or fleet/ID of an unmanned one", True),
         IdentifierKind(
             "place", identifiers.parse_place, "place", "UN/LOCODE, or CC/NAME@latitude,longitude in micro-degrees"
         ),
@@ -107,6 +106,8 @@ KINDS: dict[str, IdentifierKind] = {
 
 
 _BY_PARSER = {kind.parse: kind for kind in KINDS.values()}
+# Before `escort` 6, and in a trip request, a plate has no Cyrillic letters.
+_BY_PARSER[identifiers.parse_vehicle] = replace(KINDS["vehicle"], parse=identifiers.parse_vehicle)
 
 
 @dataclass(frozen=True, slots=True)
@@ -188,7 +189,7 @@ def in_latin_letters(kind: IdentifierKind, text: str) -> str | None:
     """Return the identifier that was typed in Cyrillic lookalike letters or on a Russian keyboard layout, or None."""
     for letters in (LOOK_ALIKES, RUSSIAN_KEYS):
         latin = text.translate(letters)
-        if latin != text and latin.isascii():
+        if latin != text and (latin.isascii() or (kind.name == "vehicle" and letters is LOOK_ALIKES)):
             corrected = latin if _parses(kind, latin) else canonical(kind, latin)
             if corrected is not None:
                 return corrected

@@ -6,13 +6,16 @@ from collections.abc import Iterator
 from typing import Any
 
 from comity.api.certificates.translations import labelled, mass, translate, utc, word
-from comity.contracts.escort._account import CROSSED, Entry, account_of
+from comity.contracts.escort._account import CROSSED, Balance, Entry, account_of, balance_of
 from comity.contracts.escort.timeline import BY_RULE, GRAMS, Amendment, Breach, Finding, Reading, Ruling, Timeline
 from comity.contracts.kernel.notes import Note
 from comity.contracts.proofs._recorded_history import RecordedHistory, SupportingDocument
 
 # Shorter delays between an event and its entry are transmission time, and are not printed.
 _NOTABLE_DELAY_MS = 60_000
+
+# The terms of the equation that are no status of the account have words of their own.
+_TERMS = dict.fromkeys(("gained_g", "on_board_g"), "timeline.balance")
 
 Row = tuple[str, str]
 
@@ -26,7 +29,8 @@ def timeline_sections(story: RecordedHistory, language: str) -> list[tuple[str, 
     timeline = story.timeline
     sections: dict[str, list[Row]] = {
         "breaches": [_dated(each, _breach(each, language), language) for each in timeline.breaches],
-        "account": [(each.ucr, _joined(_goods(each, language))) for each in account_of(story.record)],
+        "account": [(each.ucr, _joined(_goods(each, language))) for each in account_of(story.record)]
+        + _equation(balance_of(story.record), language),
         "rulings": [_dated(each, _ruling(each, timeline, language), language) for each in timeline.rulings],
         "findings": [_dated(each, _finding(each, language), language) for each in timeline.findings],
         "readings": [_dated(each, _reading(each, language), language) for each in timeline.readings],
@@ -70,6 +74,21 @@ def _goods(entry: Entry, language: str) -> Iterator[str]:
         yield translate(language, "timeline.after_crossing")
     if entry.breach:
         yield translate(language, "timeline.in_breach")
+    if entry.undeclared:
+        yield translate(language, "timeline.undeclared", hs=entry.undeclared)
+
+
+def _equation(balance: Balance, language: str) -> list[Row]:
+    """Return the row of the equation, with the terms that are not 0. A movement without goods has none."""
+    terms = [
+        f"{mass(mass_g, language)} {word(language, _TERMS.get(name, 'timeline.account'), name.removesuffix('_g'))}"
+        for name, mass_g in balance._asdict().items()
+        if name != "basis" and mass_g
+    ]
+    sources = bool(balance.loaded_g) + bool(balance.gained_g)
+    basis = "" if balance.basis == "weighed" else word(language, "timeline.balance", balance.basis)
+    text = _joined(iter((f"{' + '.join(terms[:sources])} = {' + '.join(terms[sources:])}", basis)))
+    return [(translate(language, "timeline.balance"), text)] if terms else []
 
 
 def _ruling(ruling: Ruling, timeline: Timeline, language: str) -> Iterator[str]:

@@ -7,7 +7,7 @@ from typing import Any
 from comity.api.tables._rows import Rows, Source, joined, time_or_none
 from comity.api.tables._schema import ACCOUNT_COLUMNS, Row, time_text
 from comity.contracts._completed_rulings import completed_ruling, reasons_of, signers_of
-from comity.contracts.escort._account import CROSSED, RETURNED, account_of, last_handover
+from comity.contracts.escort._account import CROSSED, RETURNED, account_of, balance_of, last_handover
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import BREACH, Finding, Reading, Ruling, Timeline
@@ -51,6 +51,7 @@ def of_movement(record: Movement, source: Source) -> Rows:
             **source.columns(),
         },
     )
+    yield "balances", {"mrn": plan.mrn, **balance_of(record)._asdict(), "planned_at": planned_at, **source.columns()}
     accounts = _account_columns(record)
     for lot in timeline.lots:
         load: Row = {"mrn": plan.mrn, "ucr": lot.ucr, "mass_g": lot.mass_g, "counted": lot.booked, "place": lot.place}

@@ -12,7 +12,7 @@ from typing import NamedTuple
 LAYOUT = 4
 # A file of this layout lacks only the rows of `ADDED_TABLES`, which the next update takes from the log.
 PREVIOUS_LAYOUT = 3
-ADDED_TABLES = ("rulings", "controls")
+ADDED_TABLES = ("rulings", "controls", "balances")
 # The columns of `loads` that have the account of the goods.
 ACCOUNT_COLUMNS = ("under_way_g", "crossed_g", "breach_g", "returned_g", "destroyed_g", "missing_g")
 
@@ -139,6 +139,13 @@ TABLES = {
             "mrn ucr",
             "planned_at",
             f"mass_g counted place planned_at {' '.join(ACCOUNT_COLUMNS)}",
+        ),
+        _table(
+            "balances",
+            "the equation of a movement's account",
+            "mrn",
+            "planned_at",
+            "loaded_g gained_g on_board_g crossed_g returned_g destroyed_g seized_g lost_g basis planned_at",
         ),
         _table(
             "readings",

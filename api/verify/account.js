@@ -14,32 +14,53 @@ export const accountOf = (timeline) =>
         ...part,
         ucr: lot.ucr,
         container: part.container || null,
-        breach: part.crossed && Boolean(lot.breached),
+        breach: part.crossed && Boolean(lot.breached || part.undeclared),
+        undeclared: part.undeclared || null,
       })),
   );
 
+// Return the equation of the account: the first two masses add up to the other six.
+export function balanceOf(timeline) {
+  const entries = accountOf(timeline).filter(({ status }) => status !== "missing");
+  const sum = (rows) => rows.reduce((total, { mass_g }) => total + mass_g, 0);
+  const of = (...statuses) => sum(entries.filter(({ status }) => statuses.includes(status)));
+  const { gained_g } = timeline.supplement;
+  const basis = timeline.tare_g === null && timeline.assumed_tare_g ? "assumed_tare" : "weighed";
+  return {
+    loaded_g: sum(entries) - gained_g,
+    gained_g,
+    on_board_g: of("planned", "loaded", "under_way"),
+    ...Object.fromEntries(
+      ["crossed", "returned", "destroyed", "seized", "lost"].map((each) => [`${each}_g`, of(each)]),
+    ),
+    basis: timeline.measures.some(({ unit }) => unit === "g") ? basis : "not_weighed",
+  };
+}
+
 function* partsOf(timeline, lot) {
   let removed_g = 0;
-  for (const { ucr, container, mass_g, fate, abroad } of timeline.supplement.removed) {
+  for (const { ucr, container, mass_g, fate, abroad, undeclared } of timeline.supplement.removed) {
     if (ucr !== lot.ucr) continue;
-    yield { container, status: fate === "destroyed" ? fate : "crossed", mass_g, crossed: Boolean(abroad) };
+    yield { container, status: fate === "delivered" ? "crossed" : fate, mass_g, crossed: Boolean(abroad), undeclared };
     if (abroad) removed_g += mass_g;
   }
   let rest_g = lot.mass_g - removed_g;
-  if (lot.place !== "aboard") {
-    yield { container: "", status: STATUS_OF_PLACE[lot.place], mass_g: rest_g, crossed: lot.place === "delivered" };
-    return;
-  }
-  const isAbroad = timeline.custody.at(-1).authority === timeline.destination;
+  const isAboard = lot.place === "aboard";
+  const crossed = isAboard ? timeline.custody.at(-1).authority === timeline.destination : lot.place === "delivered";
+  const status = isAboard ? statusAboard(timeline, lot, crossed) : STATUS_OF_PLACE[lot.place];
   // What the declaration counts as gone did not come back.
-  if (!isAbroad && lot.booked !== "under_way") {
+  if (isAboard && !crossed && lot.booked !== "under_way") {
     const stayed_g = Math.max(0, lot.booked_g - removed_g);
     yield { container: "", status: "crossed", mass_g: stayed_g, crossed: true };
     rest_g -= stayed_g;
   }
-  const status = statusAboard(timeline, lot, isAbroad);
-  for (const [container, mass_g] of byContainer(timeline, lot.ucr, rest_g))
-    yield { container, status, mass_g, crossed: isAbroad };
+  for (const part of timeline.supplement.undeclared.filter(({ ucr }) => ucr === lot.ucr)) {
+    const mass_g = Math.min(part.mass_g, rest_g);
+    yield { container: "", status, mass_g, crossed, undeclared: part.hs };
+    rest_g -= mass_g;
+  }
+  for (const [container, mass_g] of isAboard ? byContainer(timeline, lot.ucr, rest_g) : [["", rest_g]])
+    yield { container, status, mass_g, crossed };
 }
 
 function statusAboard({ steps, phase, milestone }, lot, isAbroad) {

@@ -5,7 +5,7 @@
 // needs. Each report states what the file cannot prove. This page and the command accept the same
 // files; tests compare the two.
 
-import { accountOf } from "./account.js";
+import { accountOf, balanceOf } from "./account.js";
 import { assessCertificate, assessPass, assessStatement, assessStatus, NOT_AUTHENTIC } from "./assessment.js";
 import { concat, decode, equal, hex, Malformed, spellBytes, spellText } from "./cbor.js";
 import { Said, said, term } from "./languages.js";
@@ -179,8 +179,7 @@ export function kindOf(data) {
   if (
     startsWith(data, tagged(6, "comity.crossing.v1")) ||
     startsWith(data, tagged(7, "comity.crossing.v2")) ||
-    startsWith(data, tagged(8, "comity.crossing.v3")) ||
-    startsWith(data, tagged(8, "comity.crossing.v4"))
+    [3, 4, 5].some((number) => startsWith(data, tagged(8, `comity.crossing.v${number}`)))
   )
     return "crossing";
   if (startsWith(data, tagged(2, "comity.journey.v1"))) return "journey";
@@ -894,7 +893,12 @@ function parseAbridgement(value, statements) {
 
 export async function parseCrossing(data) {
   const parts = decode(data, MAX_BYTES.crossing);
-  const lengths = { "comity.crossing.v2": 7, "comity.crossing.v3": 8, "comity.crossing.v4": 8 };
+  const lengths = {
+    "comity.crossing.v2": 7,
+    "comity.crossing.v3": 8,
+    "comity.crossing.v4": 8,
+    "comity.crossing.v5": 8,
+  };
   if (!Array.isArray(parts) || parts.length !== (lengths[parts[0]] ?? 6))
     throw new Malformed("certificate has another number of parts than its format");
   const [, mrn, note, hashes, pairs, record] = parts;
@@ -1000,6 +1004,7 @@ async function storyOfRecord(checks, certificate, checkpoint, times, report) {
       .sort((one, other) => one.recorded_ms - other.recorded_ms)
       .map(({ recorded_ms, ...each }) => ({ ...each, at: at(recorded_ms) }));
     report.account = accountOf(timeline);
+    report.balance = balanceOf(timeline);
     return [null, said("story", { state, custody, liable })];
   });
   report.documents = supportingDocuments(certificate.mrn, states);

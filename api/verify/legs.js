@@ -130,7 +130,11 @@ function lostSinceCount({ lots, measures, supplement }) {
     .map(({ ucr, mass_g }) => [ucr, mass_g - sum(removed(ucr).map((each) => each.mass_g))]);
   const counted_g = sum(aboard.map(([, mass_g]) => mass_g));
   const measure = measures.find(({ unit }) => unit === "g");
-  if (!measure || counted_g <= Math.max(0, measure.latest)) return new Map();
+  if (!measure || counted_g <= Math.max(0, measure.latest)) {
+    // From `escort` 6, the account has those losses.
+    const losses = supplement.removed.filter(({ fate, abroad }) => fate === "lost" && abroad);
+    return new Map(losses.map(({ ucr, mass_g }) => [ucr, mass_g]));
+  }
   return new Map(aboard.map(([ucr, mass_g]) => [ucr, share(mass_g, counted_g - measure.latest, counted_g)]));
 }
 
@@ -139,7 +143,8 @@ function transportOf(mrn, value, timeline) {
   const [masses_g, crossed_g] = [new Map(), new Map()];
   for (const { ucr, status, mass_g, crossed } of accountOf(timeline)) {
     if (status === "returned") continue;
-    const left_g = ["destroyed", "missing"].includes(status) ? 0 : mass_g;
+    const isGone = ["destroyed", "seized", "missing"].includes(status) || (status === "lost" && !crossed);
+    const left_g = isGone ? 0 : mass_g;
     masses_g.set(ucr, (masses_g.get(ucr) ?? 0) + left_g);
     if (crossed && left_g) crossed_g.set(ucr, (crossed_g.get(ucr) ?? 0) + left_g);
   }

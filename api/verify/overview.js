@@ -12,9 +12,11 @@ const MAX_DESCRIPTION_CHARS = 80;
 export function overviewOf(genesis, movement, declarations) {
   const masses_g = new Map();
   // Before `escort` 4, the record has no account of the goods.
-  for (const { ucr, status, mass_g } of movement.timeline ? accountOf(movement.timeline) : [])
-    if (status !== "returned")
-      masses_g.set(ucr, (masses_g.get(ucr) ?? 0) + (["destroyed", "missing"].includes(status) ? 0 : mass_g));
+  for (const { ucr, status, mass_g, undeclared } of movement.timeline ? accountOf(movement.timeline) : [])
+    if (status !== "returned") {
+      const isGone = undeclared || ["destroyed", "seized", "lost", "missing"].includes(status);
+      masses_g.set(ucr, (masses_g.get(ucr) ?? 0) + (isGone ? 0 : mass_g));
+    }
   const crossed_ms = movement.timeline ? crossedAt(movement.timeline) : movement.handed_over_ms;
   const corridor = corridorOf(genesis.parameters);
   return {

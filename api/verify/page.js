@@ -9,7 +9,7 @@ import { askGateway, NoAnswer, recordsOf } from "./freshness.js";
 import { MAX_JOURNEY_BYTES, verifyJourney } from "./journey.js";
 import { known, LANGUAGES, Said, said, say, words } from "./languages.js";
 import { canVerify, fromBase64, toBase64 } from "./notes.js";
-import { describeGoods } from "./timeline.js";
+import { describeBalance, describeGoods } from "./timeline.js";
 import { sha256 } from "./trees.js";
 import { continues, parseAnyPolicy } from "./trust.js";
 
@@ -298,7 +298,7 @@ function written(shown, name, found, matches) {
     shown.append(
       list(
         t("timeline.account"),
-        found.account.map((each) => describeGoods(each).in(language)),
+        [...found.account.map((each) => describeGoods(each).in(language)), describeBalance(found.balance, language)],
         true,
       ),
     );

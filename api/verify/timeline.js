@@ -42,6 +42,20 @@ export function readMovement(value) {
   };
 }
 
+// What `escort` 6 adds is one array at the end of the list of rulings, where earlier lanes do not look.
+function readSupplement([load_number, load_changed_ms, request, stowage, removed, rulings]) {
+  const [gained_g = 0, items = [], undeclared = [], keeps_documents = 0, codes = []] =
+    rulings.find(Array.isArray) ?? [];
+  const parts = (rows) => rows.map((each) => named(["ucr", "hs", "mass_g"], each));
+  return {
+    ...{ load_number, load_changed_ms, request, stowage, gained_g, keeps_documents },
+    removed: removed.map((each, at) => named(REMOVAL, [...each, codes[at] ?? ""])),
+    list_rulings: rulings.filter((each) => !Array.isArray(each)).map(hex),
+    items: parts(items),
+    undeclared: parts(undeclared),
+  };
+}
+
 // Return the timeline of a movement with its entries by name, or null if the record has none.
 export function readTimeline(value) {
   const [, plan, custody, , , , incidents, , , extension, values] = decode(value, MAX_RECORD_BYTES);
@@ -50,14 +64,8 @@ export function readTimeline(value) {
   for (const [name, fields] of Object.entries(TIMELINE_ENTRIES))
     timeline[name] = timeline[name].map((each) => named(fields, each));
   // The supplement of `escort` 5 is a byte string beside the extension, or null while it has its defaults.
-  const supplement = extension[1]
-    ? named(Object.keys(SUPPLEMENT_DEFAULTS), decode(extension[1], MAX_RECORD_BYTES))
-    : SUPPLEMENT_DEFAULTS;
-  timeline.supplement = {
-    ...supplement,
-    removed: supplement.removed.map((each) => named(REMOVAL, each)),
-    list_rulings: supplement.list_rulings.map(hex),
-  };
+  timeline.supplement = extension[1] ? readSupplement(decode(extension[1], MAX_RECORD_BYTES)) : SUPPLEMENT_DEFAULTS;
+  timeline.tare_g = extensionOf(extension).tare_g ?? null;
   timeline.departure = plan[1];
   timeline.destination = plan[2];
   timeline.containers = plan[6];
@@ -160,10 +168,27 @@ export function eventsOfRecord(timeline, withheld, time) {
 }
 
 // Describe one entry of the account of the goods.
-export function describeGoods({ ucr, container, status, mass_g, crossed, breach }) {
-  const remarks = [crossed && status !== "crossed" && text("after_crossing"), breach && text("in_breach")];
+export function describeGoods({ ucr, container, status, mass_g, crossed, breach, undeclared }) {
+  const remarks = [
+    crossed && status !== "crossed" && text("after_crossing"),
+    breach && text("in_breach"),
+    undeclared && text("undeclared", { hs: undeclared }),
+  ];
   const each = [ucr, container, kilograms(mass_g), word("timeline.account", status), ...remarks];
   return text("one", { each: each.filter(Boolean) });
+}
+
+// Describe the equation of the account in one language, with the terms that are not 0.
+export function describeBalance({ basis, ...masses_g }, language) {
+  const words = (name) => word(["gained", "on_board"].includes(name) ? "timeline.balance" : "timeline.account", name);
+  const side = (names) =>
+    names
+      .filter((name) => masses_g[`${name}_g`])
+      .map((name) => `${kilograms(masses_g[`${name}_g`]).in(language)} ${words(name).in(language)}`)
+      .join(" + ");
+  const where = side(["on_board", "crossed", "returned", "destroyed", "seized", "lost"]);
+  const equation = `${side(["loaded", "gained"])} = ${where}`;
+  return basis === "weighed" ? equation : `${equation}; ${word("timeline.balance", basis).in(language)}`;
 }
 
 // Describe what the record says of a statement: its title, when it really happened, and what it found or decided.

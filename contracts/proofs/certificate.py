@@ -19,7 +19,7 @@ From `escort` 4 the history is in the movement's record, so the record is requir
     states      = [[key, value or null, state proof], ...]    sorted; the records of its declarations and documents
 
 "comity.crossing.v4" has the same elements. It is the tag of a certificate whose seals release 0.3.0 would misreport,
-so that this release refuses it.
+so that this release refuses it. "comity.crossing.v5" does the same for an account that release 0.4.0 would misreport.
 
 All entries are proven in the tree of one checkpoint, which both authorities cosigned. The block records show when each
 statement was written to the ledger. The cosignatures show when each side signed all of it.
@@ -43,6 +43,7 @@ from comity.contracts.catalogue import kind_parts
 from comity.contracts.escort.record import decode_movement
 from comity.contracts.escort.timeline import NO_SUPPLEMENT
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn
+from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.contracts.proofs.crossing_history import DECLARATION, ESCORT, is_certificate_kind
 from comity.ledger.cbor import decode, encode
 from comity.ledger.errors import LedgerError, Malformed, Misuse
@@ -63,6 +64,8 @@ TIMELINE_TAG = "comity.crossing.v3"
 TIMELINE_START = b"\x88" + encode(TIMELINE_TAG)
 _V4_TAG = "comity.crossing.v4"
 _V4_START = b"\x88" + encode(_V4_TAG)
+_V5_TAG = "comity.crossing.v5"
+_V5_START = b"\x88" + encode(_V5_TAG)
 MEDIA_TYPE = "application/vnd.comity.crossing+cbor"
 SUFFIX = ".crossing"
 MAX_CERTIFICATE_BYTES = 4 * 1024 * 1024
@@ -106,6 +109,7 @@ class Certificate:
     abridgement: Abridgement | None = None
     states: tuple[ProvenState, ...] | None = None  # None before format 3
     is_format_4: bool = False
+    is_format_5: bool = False
 
     @property
     def genesis(self) -> Genesis:
@@ -132,7 +136,8 @@ class Certificate:
         abridged = self.abridgement
         omissions = None if abridged is None else (abridged.omitted, abridged.listed, abridged.is_partial)
         if self.states is not None:
-            return encode((_V4_TAG if self.is_format_4 else TIMELINE_TAG, *fields, omissions, self.states))
+            tag = _V5_TAG if self.is_format_5 else _V4_TAG if self.is_format_4 else TIMELINE_TAG
+            return encode((tag, *fields, omissions, self.states))
         return encode((TAG, *fields) if omissions is None else (ABRIDGED_TAG, *fields, omissions))
 
 
@@ -163,7 +168,20 @@ def make_certificate(
         parsed = parse_certificate(raw)
     except Malformed as error:
         raise Misuse(f"cannot build a valid certificate: {error}") from error
+    if _needs_format_5(parsed):
+        return replace(parsed, is_format_5=True).encode()
     return replace(parsed, is_format_4=True).encode() if _needs_format_4(parsed) else raw
+
+
+def _needs_format_5(certificate: Certificate) -> bool:
+    """Return whether the account has what `escort` 6 added. Release 0.4.0 would show lost goods as crossed."""
+    if certificate.states is None or certificate.record is None:
+        return False
+    try:
+        timeline = decode_movement(certificate.record[0]).timeline
+    except UnreadableRecord:  # the verifier reports that
+        return False
+    return timeline is not None and timeline.supplement.needs_version_6()
 
 
 def _needs_format_4(certificate: Certificate) -> bool:
@@ -193,7 +211,7 @@ def _needs_format_4(certificate: Certificate) -> bool:
 def parse_certificate(raw: bytes) -> Certificate:
     """Parse a crossing certificate, without verifying it. Raises Malformed unless it is canonical."""
     value = decode(raw, max_bytes=MAX_CERTIFICATE_BYTES)
-    if not isinstance(value, list) or not raw.startswith((START, ABRIDGED_START, TIMELINE_START, _V4_START)):
+    if not isinstance(value, list) or not raw.startswith((START, ABRIDGED_START, TIMELINE_START, _V4_START, _V5_START)):
         raise Malformed(_CODE, f"expected [{TAG}, mrn, checkpoint, hashes, entries, record]")
     _, mrn, note, hashes, entries, record, *abridgement = value
     if not isinstance(mrn, str):
@@ -208,7 +226,7 @@ def parse_certificate(raw: bytes) -> Certificate:
         raise Malformed(_CODE, f"expected the hashes as bytes, {HASH_BYTES} each")
     raw_entries = _raw_entries(entries)
     parsed = _parsed(raw_entries)
-    if raw.startswith((TIMELINE_START, _V4_START)):
+    if raw.startswith((TIMELINE_START, _V4_START, _V5_START)):
         omissions = None if abridgement[0] is None else _abridgement(abridgement[0], parsed)
         if record is None or (omissions is not None and (omissions.listed or omissions.is_partial)):
             raise Malformed(_CODE, "a certificate with states must have the movement's record, and no replay")
@@ -226,6 +244,7 @@ def parse_certificate(raw: bytes) -> Certificate:
         omissions,
         states,
         raw.startswith(_V4_START),
+        raw.startswith(_V5_START),
     )
 
 

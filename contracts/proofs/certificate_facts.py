@@ -32,6 +32,7 @@ _OF_THE_TIMELINE = {
             "trailer",
             "lots",
             "account",
+            "balance",
             "steps",
             "readings",
             "amendments",

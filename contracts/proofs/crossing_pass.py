@@ -23,6 +23,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from comity.contracts.kernel._plates import parse_any_vehicle
 from comity.contracts.kernel.identifiers import (
     IdentifierError,
     parse_container,
@@ -30,7 +31,6 @@ from comity.contracts.kernel.identifiers import (
     parse_participant_id,
     parse_seal,
     parse_ucr,
-    parse_vehicle,
 )
 from comity.ledger import cbor
 from comity.ledger.algorithms import EDDSA, KID_BYTES
@@ -299,7 +299,7 @@ def parse_facts(payload: bytes) -> PassFacts:
         truck_keys=tuple(
             _octets(each, KID_BYTES, "truck_keys") for each in _array(values, "truck_keys", MAX_TRUCK_KEYS)
         ),
-        vehicle=_identifier(parse_vehicle, values, "vehicle"),
+        vehicle=_identifier(parse_any_vehicle, values, "vehicle"),
         containers=_identifiers(parse_container, values, "containers", MAX_CONTAINERS),
         seals=_identifiers(parse_seal, values, "seals", MAX_SEALS),
         declarations=declarations,

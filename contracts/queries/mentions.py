@@ -16,6 +16,7 @@ from typing import Any
 
 from comity.contracts.attachment_references import attachment_references
 from comity.contracts.catalogue import CONTRACTS
+from comity.contracts.kernel._plates import parse_any_vehicle
 from comity.contracts.kernel.identifiers import (
     parse_container,
     parse_declaration_number,
@@ -39,6 +40,7 @@ MENTIONED: dict[Callable[[str], object], str] = {
     parse_container: "container",
     parse_seal: "seal",
     parse_vehicle: "vehicle",
+    parse_any_vehicle: "vehicle",
     parse_participant_id: "participant",
 }
 # An attachment of any kind, by hash. Anyone can sign a hash, so it belongs to the subject that named it first.

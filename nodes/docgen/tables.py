@@ -9,6 +9,7 @@ from comity.api.formats.wco.mapping import ROWS, UNNAMED
 from comity.api.formats.wco.notifications import DOCUMENTARY_CONTROL
 from comity.api.formats.wco.notifications import ROWS as NOTIFICATIONS
 from comity.api.tables._schema import SOURCE_COLUMNS, TABLES
+from comity.contracts.escort._rules.verdicts import VERDICTS, Verdict
 
 
 def elements() -> Iterator[str]:
@@ -48,9 +49,20 @@ def analyst_tables() -> Iterator[str]:
         yield f"| `{table.name}` | {table.row_is} | {', '.join(table.key)} | {table.time} | {others} |"
 
 
+def verdicts() -> Iterator[str]:
+    yield from ("| finding | `confirmed` | `misread` |", "| --- | --- | --- |")
+    kinds: dict[Verdict, list[str]] = {}
+    for kind, verdict in VERDICTS.items():
+        kinds.setdefault(verdict, []).append(f"`{kind}`")
+    for verdict, names in kinds.items():
+        confirmed = "; ".join(filter(None, (verdict.follows, verdict.needs and f"needs {verdict.needs}")))
+        yield f"| {', '.join(names)} | {confirmed} | {verdict.misread} |"
+
+
 PAGES: dict[str, dict[str, Callable[[], Iterator[str]]]] = {
     "docs/wco.md": {"elements": elements, "notifications": notifications},
     "docs/tables.md": {"tables": analyst_tables},
+    "docs/movements.md": {"verdicts": verdicts},
     "docs/epcis.md": {"events": events},
 }
 

@@ -7,16 +7,19 @@ globalThis.crypto ??= webcrypto;
 const { verify } = await import("../../api/verify/checks.js");
 const { answers, lead } = await import("../../api/verify/assessment_text.js");
 const { LANGUAGES } = await import("../../api/verify/languages.js");
-const { describeGoods } = await import("../../api/verify/timeline.js");
+const { describeBalance, describeGoods } = await import("../../api/verify/timeline.js");
 const bytes = (text) => (text === null ? null : Uint8Array.from(Buffer.from(text, "base64")));
 const cases = JSON.parse(await readFile(process.argv[2], "utf8"));
 const reports = [];
 for (const { policy, file, statement, now } of cases) {
-  const { holds, checks, kind, summary, notChecked, told, account, documents, assessment } = await verify(bytes(file), {
-    policy: bytes(policy),
-    statement: bytes(statement),
-    now,
-  });
+  const { holds, checks, kind, summary, notChecked, told, account, balance, documents, assessment } = await verify(
+    bytes(file),
+    {
+      policy: bytes(policy),
+      statement: bytes(statement),
+      now,
+    },
+  );
   const spoken = [
     summary,
     ...notChecked,
@@ -37,6 +40,8 @@ for (const { policy, file, statement, now } of cases) {
     summary,
     notChecked,
     account,
+    balance,
+    equation: account?.length ? describeBalance(balance, "en") : null,
     documents: documents?.flat().map((each) => each.in("en")),
     told: told.map(({ index, by }) => [index, by]),
     checks: checks.map(({ name, verdict, detail }) => [name, verdict, detail]),

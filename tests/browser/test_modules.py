@@ -22,6 +22,7 @@ from tests.contracts import corridor as c
 from tests.contracts import floods
 from tests.contracts.crossings import DECLARED, POLICY, RealLedger
 from tests.contracts.escort.v5.certificate_support import certificates
+from tests.contracts.escort.v6.certificate_support import certificates as certificates_6
 from tests.contracts.proofs.assessment_support import SEED, crossings, cuts
 from tests.contracts.timelines_support import eventful_day, forged_certificates
 from tests.waiting import PATIENCE_S
@@ -71,7 +72,7 @@ def assert_same_facts(case: Case, report: dict[str, Any]) -> None:
     expected = case.expected()
     assert report["holds"], report["checks"]
     assert report["notChecked"] == list(expected.not_checked)
-    assert report["account"] == expected.facts["account"]
+    assert (report["account"], report["balance"]) == (expected.facts["account"], expected.facts["balance"])
     unsigned = [each for each in expected.facts["findings"] if each["statement"] is None]
     told = [[each["entry"], each["by"]] for each in expected.facts["told"]]
     assert [each for each in report["told"] if each in told] == told
@@ -82,7 +83,7 @@ def assert_same_facts(case: Case, report: dict[str, Any]) -> None:
     assert [line for said in report["said"].values() for line in said if untranslated.search(line)] == []
 
 
-@pytest.mark.parametrize("escort", [4, 5])
+@pytest.mark.parametrize("escort", [4, 5, 6])
 def test_the_page_reads_a_recorded_history_as_the_command_line_does(node: str, tmp_path: Path, escort: int) -> None:
     post, day = eventful_day(escort)
     post.book.export(tmp_path / "archive")
@@ -98,6 +99,20 @@ def test_the_page_reads_a_recorded_history_as_the_command_line_does(node: str, t
         assert_same_facts(case, report)
         assert any(text in line for line in report["said"]["en"]), report["said"]["en"]
     assert not any(report["holds"] for report in reports[len(files) :])
+
+
+def test_the_page_has_the_account_and_the_equation_of_escort_6(node: str, tmp_path: Path) -> None:
+    cases = {name: Case("a.crossing", raw) for name, raw in certificates_6().items()}
+    reports = dict(zip(cases, run(node, tuple(cases.values()), tmp_path), strict=True))
+    for name, case in cases.items():
+        assert_same_facts(case, reports[name])
+        assert reports[name]["assessment"] == json.loads(json.dumps(assessment_json(case.expected().assessment))), name
+    assert reports["dwindling"]["equation"] == (
+        "30000 kg loaded + 2000 kg confirmed gain = 26000 kg crossed + 5000 kg seized"
+        " + 1000 kg lost without explanation"
+    )
+    assert reports["assumed"]["equation"].endswith("rests on an assumed tare")
+    assert any("undeclared goods, code 610910" in line for line in reports["undeclared"]["said"]["en"])
 
 
 def test_the_page_says_what_escort_5_adds_to_a_certificate(node: str, tmp_path: Path) -> None:

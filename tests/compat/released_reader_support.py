@@ -1,4 +1,4 @@
-"""The verifier and the lane of release 0.3.0, in a process of their own."""
+"""The verifier and the lane of an earlier release, in a process of their own."""
 
 import asyncio
 import pickle

@@ -1,4 +1,6 @@
-"""Lanes and verifiers of release 0.3.0 on a ledger with `escort` 5, `declaration` 4 and `document` 2."""
+"""Lanes and verifiers of release 0.3.0 on a ledger with `escort` 5, `declaration` 4 and `document` 2, and those of
+0.4.0 on one with `escort` 6.
+"""
 
 import pytest
 
@@ -11,6 +13,7 @@ from tests.contracts import crossings
 from tests.contracts.escort.v4.post_support import CN, KZ, WHY, T, bolt
 from tests.contracts.escort.v5.border_support import CITES, PLANTS, WHEAT, Border, crossing_certificate
 from tests.contracts.escort.v5.certificate_support import certificates
+from tests.contracts.escort.v6.certificate_support import certificates as certificates_6
 from tests.contracts.proving import AT_S, POLICY, Proven, signed
 from tests.contracts.timelines_support import ChainedPost, eventful_day
 from tests.nodes.releases_support import sources
@@ -22,6 +25,13 @@ LIGHT_G = c.MASS - 5 * T
 @pytest.fixture(scope="module")
 def released(tmp_path_factory):
     with released_reader(sources("215a4bf7", tmp_path_factory.mktemp("program"), "comity", "tests")) as call:
+        yield call
+
+
+@pytest.fixture(scope="module")
+def latest(tmp_path_factory):
+    """Release 0.4.0."""
+    with released_reader(sources("d7419673", tmp_path_factory.mktemp("program"), "comity", "tests")) as call:
         yield call
 
 
@@ -102,3 +112,20 @@ def test_a_seal_that_was_restated_under_escort_4_is_still_verified(released):
     mrn = post.trip(post.declare(), "handed_over", seals=[bolt("KZ1")])
     post.do("amend", CN, mrn, {"seals": [bolt("KZ1"), bolt("CN1")], **WHY})
     assert compared(released, crossing_certificate(post, mrn), crossings.POLICY) == set()
+
+
+@pytest.mark.parametrize("release", ["released", "latest"])
+@pytest.mark.parametrize("event", LANES)
+def test_a_lane_opens_on_a_record_with_all_that_escort_6_stores(request, release, tmp_path, event):
+    ledger = waiting_for(event).under("escort", 6).under("document", 3)
+    seized = [{"ucr": c.UCR, "mass_g": 2 * T, "fate": "seized"}]
+    ledger.must("escort.amend", KZ, c.MRN, {"removed": seized, "mass_g": c.MASS - T, **WHY})
+    assert ledger.movement(c.MRN).timeline.supplement.gained_g == T
+    if event == "accept":
+        ledger.must("escort.offer", GATE, c.MRN, {"seals": c.readings(*ledger.movement(c.MRN).seals_in_force())})
+    assert openings(request.getfixturevalue(release), tmp_path, ledger, event, c.MASS - T) == 1
+
+
+def test_certificates_of_escort_6_say_the_same_or_are_refused(latest):
+    found = {name: compared(latest, data, crossings.POLICY) for name, data in certificates_6().items()}
+    assert found == {name: None if name in ("dwindling", "undeclared") else set() for name in found}

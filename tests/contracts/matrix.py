@@ -518,6 +518,7 @@ TABLES = {
     ("registry", 4): _registry(REGISTRY_4_FACTS, REGISTRY_4, "enrol register"),
     ("document", 1): _document(),
     ("document", 2): _document(),
+    ("document", 3): _document(),
     ("declaration", 1): _declaration(DECLARATION, DECLARATION_FACTS),
     ("declaration", 2): _declaration(declaration_2.TAKEN, declaration_2.FACTS),
     ("declaration", 3): _declaration(declaration_3.TAKEN, declaration_3.FACTS),
@@ -527,6 +528,7 @@ TABLES = {
     ("escort", 3): _escort(ESCORT_3, ESCORT_3_FACTS),
     ("escort", 4): _escort(escort_4.TAKEN, escort_4.FACTS),
     ("escort", 5): _escort(escort_4.TAKEN_5, escort_4.FACTS_5),
+    ("escort", 6): _escort(escort_4.TAKEN_6, escort_4.FACTS_5),
     # The versions differ in what can be governed, not in who may say what.
     ("governance", 1): _governance(),
     ("governance", 2): _governance(),

@@ -1,4 +1,4 @@
-"""The permission tables of `escort` 4 and 5, and of `trip`, for `test_matrix`.
+"""The permission tables of `escort` 4 to 6, and of `trip`, for `test_matrix`.
 
 Each movement reached its state under version 3, so the table also says what can be done with it after the changeover.
 """
@@ -72,12 +72,15 @@ answer        disputed@home disputed+decided@home      finding_of_other_side
 # Version 5 lets a terminal become liable, and has `answer` in every phase.
 TAKEN_5 = TAKEN.replace("carrier@nobody", "carrier@nobody terminal@nobody")
 FACTS_5 = FACTS + "answer refused discharged finding_not_open\n"
+# None of these movements came back for reasons of health.
+TAKEN_6 = TAKEN_5 + "free_documents customs.officer@either nowhere\n"
 
 PAYLOADS = {
     "read": {"mass_g": c.MASS},
     "answer": {"findings": [1], "verdict": "misread", "reason_code": "data_error"},
     "amend": {"trailer": "KZ/12ABC16", "reason_code": "data_error"},
     "consent": {},
+    "free_documents": {"reason_code": "checked"},
     "rule": {"result": "lost", "happened_ms": c.OPEN_MS, "reason_code": "checked"},
 }
 

@@ -19,7 +19,8 @@ from comity.api.bridge._lane.plates import with_country
 from comity.api.bridge.report import Salvage, Unreadable, parse_json_object, value_at
 from comity.api.runtime._settings import Key, OneOf, Range
 from comity.contracts.identify import normalise_identifier
-from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_seal, parse_vehicle
+from comity.contracts.kernel._plates import parse_any_vehicle
+from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_seal
 from comity.contracts.proofs.crossing_pass import parse_pass
 from comity.contracts.proofs.pass_code import decode_pass_code
 from comity.ledger.errors import Malformed
@@ -138,7 +139,7 @@ def _vehicle(value: Any, reading: ReaderConfig) -> str:
     if not text.lower().startswith("fleet/"):
         text = text.replace("-", "").replace(".", "")  # as some countries print them
     try:
-        vehicle = normalise_identifier(parse_vehicle, text)
+        vehicle = normalise_identifier(parse_any_vehicle, text)
     except IdentifierError as error:
         hint = "" if "/" in text else "; set `country` for plates that have none"
         raise Unreadable(f"{reading.name}: {error}{hint}") from error

@@ -101,13 +101,17 @@ export function parseDegrees(text) {
 
 export const PARTICIPANT_ID = "^[a-z0-9][a-z0-9./_\\-]{0,63}$";
 
-const LATIN_LOOKALIKES = Object.fromEntries([..."АВЕКМНОРСТУХ"].map((letter, at) => [letter, "ABEKMHOPCTYX"[at]]));
+const LATIN_LOOKALIKES = Object.fromEntries(
+  [..."АВЕЗІКМНОРСТУХҺ"].map((letter, at) => [letter, "ABE3IKMHOPCTYXH"[at]]),
+);
 
 /** @param {string} text */
-const inLatinCapitals = (text) => text.toUpperCase().replace(/[А-Я]/g, (letter) => LATIN_LOOKALIKES[letter] ?? letter);
+const inLatinCapitals = (text) =>
+  text.toUpperCase().replace(/[А-ЯІҺ]/g, (letter) => LATIN_LOOKALIKES[letter] ?? letter);
 
 export const FLEET = "fleet";
-export const VEHICLE_ID = /^(fleet\/[A-Z0-9-]{1,32}|[A-Z]{2}\/[A-Z0-9\u4e00-\u9fff]{1,12})$/;
+export const VEHICLE_ID =
+  /^(fleet\/[A-Z0-9-]{1,32}|[A-Z]{2}\/[A-Z0-9БГДЁЖИЙЛПФЦЧШЩЪЫЬЭЮЯӘҒҚҢӨҰҮӢӮҲҶЎ\u4e00-\u9fff]{1,12})$/;
 
 /**
  * Return the id of a vehicle, such as `KZ/777ABC18`, for a plate or fleet number in any spelling.

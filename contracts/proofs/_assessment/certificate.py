@@ -10,7 +10,7 @@ from comity.contracts.declaration.record import Declaration, declaration_key, de
 from comity.contracts.escort._account import CROSSED, RETURNED, account_of, crossed_at_ms
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import DISCHARGED, Movement
-from comity.contracts.escort.timeline import DESTROYED, MISSING
+from comity.contracts.escort.timeline import DESTROYED, LOST, MISSING, SEIZED
 from comity.contracts.kernel._corridor import Corridor
 from comity.contracts.proofs._assessment import remarks
 from comity.contracts.proofs._assessment.result import (
@@ -97,7 +97,7 @@ def _overview(certificate: Certificate, record: Movement, declarations: Declarat
     masses_g: dict[str, int] = {}
     for entry in account_of(record) if record.timeline else ():
         if entry.status != RETURNED:
-            left_g = 0 if entry.status in (DESTROYED, MISSING) else entry.mass_g
+            left_g = 0 if entry.status in (DESTROYED, SEIZED, LOST, MISSING) or entry.undeclared else entry.mass_g
             masses_g[entry.ucr] = masses_g.get(entry.ucr, 0) + left_g
     crossed_ms = crossed_at_ms(plan, timeline_of(record))
     return Overview(

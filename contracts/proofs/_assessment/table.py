@@ -35,7 +35,7 @@ def _values(*rows: tuple[Severity | None, str]) -> dict[str, Severity | None]:
 # The rule for crossing is checked again at the handover. If one of these still applied then, there is a breach.
 _CONDITIONS = "unrecognised not_released document in_use liable out_of_place tare unweighed"
 _FINDINGS = _values(
-    (CRITICAL, "mass quantity excess goods_missing container_missing inspection reported"),
+    (CRITICAL, "mass quantity excess goods_missing container_missing inspection reported undeclared"),
     (MAJOR, "seal_broken seal_missing seal_unknown container_unknown vehicle trailer left"),
     (MINOR, _CONDITIONS),
 )
@@ -68,7 +68,11 @@ TOPICS: Mapping[str, Topic] = {
     "seal": Topic("seal.state", _values((MAJOR, "broken missing"), (ORDINARY, "intact removed replaced opened"))),
     "goods": Topic(
         "timeline.account",
-        _values((CRITICAL, "destroyed missing"), (MAJOR, "returned"), (ORDINARY, "planned loaded under_way crossed")),
+        _values(
+            (CRITICAL, "destroyed seized lost missing"),
+            (MAJOR, "returned"),
+            (ORDINARY, "planned loaded under_way crossed"),
+        ),
     ),
     # How the mass was found, unless it is a weighing less a stated tare.
     "mass": Topic("remark.mass", _values((NOTICE, "assumed_tare not_weighed"))),

@@ -19,7 +19,7 @@ from comity.contracts.escort._account import RETURNED, account_of, crossed_at_ms
 from comity.contracts.escort._rules.quantities import _MEASURED
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import INTACT, LOADED, PLANNED, Movement
-from comity.contracts.escort.timeline import ABOARD, DESTROYED, GRAMS, MISSING, Timeline
+from comity.contracts.escort.timeline import ABOARD, DESTROYED, GRAMS, LOST, MISSING, SEIZED, Timeline
 from comity.contracts.kernel.goods_tolerances import check_goods_tolerances, goods_permille
 from comity.contracts.kernel.parameters import PARAMETERS
 from comity.contracts.proofs._assessment.certificate import assess_certificate
@@ -171,7 +171,8 @@ def transport_of(record: Movement) -> Transport:
     crossed_g: dict[str, int] = {}
     for each in account_of(record):
         if each.status != RETURNED:
-            left_g = 0 if each.status in (DESTROYED, MISSING) else each.mass_g
+            is_gone = each.status in (DESTROYED, SEIZED, MISSING) or (each.status == LOST and not each.crossed)
+            left_g = 0 if is_gone else each.mass_g
             masses_g[each.ucr] = masses_g.get(each.ucr, 0) + left_g
             if each.crossed and left_g:
                 crossed_g[each.ucr] = crossed_g.get(each.ucr, 0) + left_g
@@ -206,7 +207,8 @@ def _lost_since_count_g(timeline: Timeline) -> dict[str, int]:
     aboard_g = {lot.ucr: lot.mass_g - removed_g(lot.ucr, abroad=True) for lot in timeline.lots if lot.place == ABOARD}
     counted_g = sum(aboard_g.values())
     if measure is None or counted_g <= max(0, measure.latest):
-        return {}
+        # From `escort` 6, the account has those losses.
+        return {each.ucr: each.mass_g for each in timeline.supplement.removed if each.fate == LOST and each.abroad}
     return {ucr: mass_g * (counted_g - measure.latest) // counted_g for ucr, mass_g in aboard_g.items()}
 
 

@@ -11,7 +11,7 @@ from comity.contracts.escort._account import account, last_handover
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import Timeline
-from comity.contracts.kernel.identifiers import parse_vehicle
+from comity.contracts.kernel._plates import parse_any_vehicle
 from comity.contracts.queries._figures.steps import departing_rulings
 from comity.contracts.queries.dwell import date_text, day_of, post_code
 
@@ -127,7 +127,7 @@ def vehicle_entries(record: Movement) -> Iterator[VehicleEntry]:
 
 def home_country(entry: VehicleEntry, carriers_countries: Mapping[str, str]) -> str:
     """Return the country of a vehicle's plate. One without a plate is at home where its carrier is enrolled."""
-    return parse_vehicle(entry.vehicle).country or carriers_countries[entry.carrier]
+    return parse_any_vehicle(entry.vehicle).country or carriers_countries[entry.carrier]
 
 
 def _vehicle_at(record: Movement, timeline: Timeline, time_ms: int) -> str:

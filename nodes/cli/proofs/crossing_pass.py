@@ -171,7 +171,8 @@ def verify(
     Give everything that you see on the truck. The command compares only that, and lists what it did not check. Exit
     status: 0 it may pass, 1 it may not (the reason is printed), 2 usage error, 3 a file cannot be read.
     """
-    from comity.contracts.kernel.identifiers import parse_container, parse_seal, parse_vehicle
+    from comity.contracts.kernel._plates import parse_any_vehicle
+    from comity.contracts.kernel.identifiers import parse_container, parse_seal
     from comity.contracts.proofs.file_verifier import Context
     from comity.contracts.proofs.proof_verifiers import check_pass
 
@@ -185,7 +186,7 @@ def verify(
     context = Context(
         read_policy(policy_path),
         int(time.time()) if at_s is None else at_s,
-        vehicle=None if vehicle is None else canonical_identifier(parse_vehicle, vehicle, "--vehicle"),
+        vehicle=None if vehicle is None else canonical_identifier(parse_any_vehicle, vehicle, "--vehicle"),
         containers=seen["containers"] if containers or no_containers else None,
         seals=seen["seals"] if seals or no_seals else None,
     )

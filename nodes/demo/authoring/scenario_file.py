@@ -10,6 +10,7 @@ from typing import Final
 
 from comity.contracts.governance.payloads import parse_proposal_id
 from comity.contracts.kernel import identifiers
+from comity.contracts.kernel._plates import parse_any_vehicle
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import genesis_parameters
 from comity.ledger.errors import Misuse
@@ -318,7 +319,7 @@ class _Reader:
     def _read_truck(self, table: TableReader) -> None:
         identity = self._participant_id(table)
         authority = self._known(table, "authority", "authority", self._authorities)
-        vehicle = table.checked("vehicle", table.text("vehicle"), identifiers.parse_vehicle)
+        vehicle = table.checked("vehicle", table.text("vehicle"), parse_any_vehicle)
         self._once(table, "vehicle", "vehicle", vehicle)
         truck = Truck(
             identity,

@@ -31,6 +31,7 @@ from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED, POLICY, RealLedger, crossed, registrar_of
 from tests.contracts.declaration.v3.samples import import_figures, lodging, wheat
 from tests.contracts.escort.v5.certificate_support import certificates
+from tests.contracts.escort.v6.certificate_support import certificates as certificates_6
 from tests.ledger import corridor
 
 KAZAKH = "«Бақты Ағро Өңдеу» ЖШС"
@@ -406,4 +407,19 @@ def test_paper_and_summary_say_what_escort_5_adds(name, printed_text, summary):
     assert summary in report.summary
     assert not_checked(report) == list(report.not_checked)
     assert any("withheld" in line for line in report.not_checked) == (name == "listed")
+    assert not re.search(r"U\+|timeline\.", words(certificate_pdf(POLICY, raw, (), "kk", "zh")))
+
+
+@pytest.mark.parametrize(
+    ("name", "printed_text"),
+    [
+        ("dwindling", "30,000 kg loaded + 2,000 kg confirmed gain = 26,000 kg crossed + 5,000 kg seized + 1,000 kg"),
+        ("undeclared", "in breach of the rules; undeclared goods, code 610910"),
+        ("assumed", "33,066 kg on board; rests on an assumed tare"),
+        ("plain", "MN/1234YБA"),
+    ],
+)
+def test_paper_has_the_equation_of_the_account(name, printed_text):
+    raw = certificates_6()[name]
+    assert printed_text in " ".join(words(certificate_pdf(POLICY, raw)).split())
     assert not re.search(r"U\+|timeline\.", words(certificate_pdf(POLICY, raw, (), "kk", "zh")))

@@ -1,4 +1,4 @@
-"""Runs in the tree of release 0.3.0: verifies files, and works a lane whose gateway is the calling test.
+"""Runs in the tree of release 0.3.0 or 0.4.0: verifies files, and works a lane whose gateway is the calling test.
 
 Requests and answers are pickled on the standard streams.
 """
@@ -11,9 +11,13 @@ from pathlib import Path
 from comity.api.bridge.readings import ReaderConfig
 from comity.contracts.documents.file_verifier import verify_file
 from comity.contracts.documents.verifier_types import Context
-from tests.api.bridge.lane_support import Answer, Gate
 
 from comity.api.client.exchange import ClientError, RejectedStatement, Unreachable
+
+try:
+    from tests.api.bridge.lane_support import Answer, Gate
+except ModuleNotFoundError:  # 0.4.0 has moved it
+    from tests.api.bridge.lane.lane_support import Answer, Gate
 
 ERRORS = {"RejectedStatement": RejectedStatement, "Unreachable": Unreachable}
 

@@ -52,14 +52,29 @@ export function Obstacles({ record }) {
   );
 }
 
+/** The equation of the account, with the terms that are not 0. */
+function equation(balance) {
+  const words = (name) => word(["gained", "on_board"].includes(name) ? "timeline.balance" : "timeline.account", name);
+  const side = (names) =>
+    names
+      .filter((name) => balance[`${name}_g`])
+      .map((name) => `${mass(balance[`${name}_g`])} ${words(name)}`)
+      .join(" + ");
+  const where = side(["on_board", "crossed", "returned", "destroyed", "seized", "lost"]);
+  const basis = balance.basis === "weighed" ? "" : `; ${word("timeline.balance", balance.basis)}`;
+  return `${side(["loaded", "gained"])} = ${where}${basis}`;
+}
+
 /** How much of each declaration is where. */
-export function Account({ record: { account } }) {
-  if (account.length < 2 && account.every(({ status, breach }) => ORDINARY.includes(status) && !breach)) return null;
+export function Account({ record: { account, balance } }) {
+  const isOrdinary = account.length < 2 && account.every(({ status, breach }) => ORDINARY.includes(status) && !breach);
+  if (isOrdinary && !balance.gained_g && balance.basis !== "assumed_tare") return null;
   const status = (entry) =>
     [
       capitalised(word("timeline.account", entry.status)),
       entry.crossed && entry.status !== "crossed" && t("timeline.after_crossing"),
       entry.breach && t("timeline.in_breach"),
+      entry.undeclared && t("timeline.undeclared", { hs: entry.undeclared }),
     ]
       .filter(Boolean)
       .join(" · ");
@@ -72,6 +87,7 @@ export function Account({ record: { account } }) {
   return html`
     <${Card} id="account" flush title=${t("timeline.account")}>
       <${Table} plain label=${t("timeline.account")} columns=${columns} rows=${account} rowTone=${({ breach }) => breach && "danger"} />
+      <p id="balance" class="balance">${equation(balance)}</p>
     <//>
   `;
 }

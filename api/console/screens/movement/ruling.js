@@ -35,9 +35,10 @@ function mayDivide({ form, schema, record }) {
   const isAbroad =
     ["handed_over", "delivered"].includes(result) ||
     (result === "lost" && record.custody.authority === record.destination);
-  return Boolean(schema.properties.shares) && isAbroad && lotsOf(record).length > 0;
+  return Boolean(schema.properties.shares) && !statesAccount({ form }) && isAbroad && lotsOf(record).length > 0;
 }
 
+const statesAccount = ({ form }) => Boolean(form.get("account")?.length);
 const isDivided = (context) => mayDivide(context) && Boolean(context.form.get("#divided"));
 
 /** The ledger takes a declaration that is left out as missing, so the officer says so with a zero, never with a blank. */
@@ -72,6 +73,18 @@ function Removals({ form, schema }) {
   `;
 }
 
+/** The whole account takes the place of every other mass in the ruling. */
+function RuledAccount({ form, schema }) {
+  const [isOpen] = useState(statesAccount({ form }));
+  const field = (name) => html`<${SchemaField} form=${form} name=${name} schema=${schema.properties[name]} optional />`;
+  return html`
+    <details class="more" id="ruled-account" open=${isOpen || undefined}>
+      <summary>${t("field.account")}</summary>
+      <div class="form">${field("account")}${statesAccount({ form }) && field("loaded_g")}</div>
+    </details>
+  `;
+}
+
 /** A form leaves out an empty list, but here it says that nothing was removed. */
 async function withEmptyRemovals(payload, context) {
   const isEmpty = isCountersigning(context)
@@ -90,10 +103,11 @@ function OwnTerms(context) {
     <${MomentField} form=${form} name="happened_ms" label=${t("field.happened_ms")}
       check=${(ms) => ms > Date.now() + MINUTE_MS && t("ruling.future")} />
     ${mayDivide(context) && html`<${CheckboxField} form=${form} name="#divided" label=${t("ruling.divided")} />`}
-    ${isDivided(context) ? html`<${Shares} ...${context} />` : total}
+    ${isDivided(context) ? html`<${Shares} ...${context} />` : !statesAccount(context) && total}
+    ${schema.properties.account && html`<${RuledAccount} ...${context} />`}
     ${reports.length > 0 && html`<${CheckboxesField} form=${form} name="denies" label=${t("field.denies")} hint=${t("ruling.denies.hint")} options=${reports} optional />`}
     ${schema.properties.lift_breaches && record.breaches.length > 0 && html`<${CheckboxField} form=${form} name="lift_breaches" label=${t("field.lift_breaches")} />`}
-    ${schema.properties.removed && html`<${Removals} ...${context} />`}
+    ${schema.properties.removed && !statesAccount(context) && html`<${Removals} ...${context} />`}
   `;
 }
 
@@ -122,7 +136,7 @@ function Terms(context) {
 /** @type {import("../records/profiles.js").FormDesign} */
 export const RULING = {
   fields: { result: Terms, reason: {} },
-  omit: ["happened_ms", "goods_g", "denies", "shares", "lift_breaches", "removed"],
+  omit: ["happened_ms", "goods_g", "denies", "shares", "lift_breaches", "removed", "account", "loaded_g"],
   fixed(context) {
     if (isCountersigning(context)) return theirTerms(context);
     return isDivided(context) ? { shares: sharesOf(context) } : {};

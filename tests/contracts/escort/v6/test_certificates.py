@@ -1,0 +1,29 @@
+"""Crossing certificates of `escort` 6."""
+
+import pytest
+
+from comity.contracts.proofs.certificate import parse_certificate
+from comity.contracts.proofs.file_verifier import verify_file
+from comity.contracts.proofs.verifier_types import Context
+from tests.contracts.crossings import POLICY
+from tests.contracts.escort.v4.post_support import T
+from tests.contracts.escort.v6.certificate_support import certificates
+from tests.contracts.proving import AT_S
+
+
+@pytest.mark.parametrize(
+    ("name", "is_format_5", "adverse", "tonnes"),
+    [
+        ("plain", False, set(), [30]),
+        ("added", False, set(), [28, 1]),
+        ("dwindling", True, {"mass", "seized", "lost"}, [26]),
+        ("undeclared", True, {"undeclared", "seized"}, [20]),
+    ],
+)
+def test_a_certificate_shows_what_became_of_the_goods(name, is_format_5, adverse, tonnes):
+    raw = certificates()[name]
+    found = verify_file(raw, "", Context(POLICY, AT_S))
+    assert (found.holds, parse_certificate(raw).is_format_5) == (True, is_format_5)
+    assert adverse <= {each.value for each in found.assessment.remarks if each.severity.is_adverse}
+    assert (found.assessment.in_order == "no") == bool(adverse)
+    assert [each.mass_g / T for each in found.assessment.crossings[0].goods] == tonnes
