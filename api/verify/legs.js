@@ -132,8 +132,8 @@ function lostSinceCount({ lots, measures, supplement }) {
   const measure = measures.find(({ unit }) => unit === "g");
   if (!measure || counted_g <= Math.max(0, measure.latest)) {
     // From `escort` 6, the account has those losses.
-    const losses = supplement.removed.filter(({ fate, abroad }) => fate === "lost" && abroad);
-    return new Map(losses.map(({ ucr, mass_g }) => [ucr, mass_g]));
+    const losses = (ucr) => removed(ucr).filter(({ fate }) => fate === "lost");
+    return new Map(lots.map(({ ucr }) => [ucr, sum(losses(ucr).map(({ mass_g }) => mass_g))]));
   }
   return new Map(aboard.map(([ucr, mass_g]) => [ucr, share(mass_g, counted_g - measure.latest, counted_g)]));
 }

@@ -1,6 +1,6 @@
-"""The cost of a crossing under `escort` 4 against 3, and the size of their rules.
+"""The cost of a crossing under one version of `escort` against another, and the size of their rules.
 
-    python -m tests.benchmarks.escort_versions [ROUNDS]
+    python -m tests.benchmarks.escort_versions [ROUNDS [OLD NEW]]
 
 Both versions run in one process and alternate crossing by crossing. Every crossing has its own declaration, movement,
 container and bolt seal. Each statement is a block of its own, timed in CPU time. `execution` is the contract and the
@@ -18,14 +18,14 @@ from pathlib import Path
 from statistics import median
 
 from comity.contracts import escort
-from comity.contracts.catalogue import CONTRACTS, newest_versions
+from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.execute import BlockExecution
 from comity.ledger.statement import parse_statement
 from tests.contracts import corridor as c
 from tests.contracts.crossings import RealLedger, check_signature
+from tests.contracts.today import versions_with
 
 POSITIONS = 8  # on each leg
-VERSIONS = (3, 4)
 
 
 def _renamed(value, names):
@@ -82,21 +82,22 @@ def size_of(version):
     }
 
 
-def main(rounds=300):
-    ledgers, took_us, sizes = {}, {version: defaultdict(list) for version in VERSIONS}, {}
-    for version in VERSIONS:
-        ledgers[version] = RealLedger(contracts={**newest_versions(), "escort": version})
+def main(rounds=300, old=5, new=6):
+    versions = (old, new)
+    ledgers, took_us, sizes = {}, {version: defaultdict(list) for version in versions}, {}
+    for version in versions:
+        ledgers[version] = RealLedger(contracts=versions_with(version))
         ledgers[version].time_ms = c.NUMBERS_MS
     for number in range(1, rounds + 1):
-        for version in VERSIONS if number % 2 else VERSIONS[::-1]:
-            record_bytes = cross(ledgers[version], 2 * number + version, took_us[version])
+        for version in versions if number % 2 else versions[::-1]:
+            record_bytes = cross(ledgers[version], 2 * number + versions.index(version), took_us[version])
             sizes[version] = record_bytes
-    rows = {f"{name}, us": [median(took_us[each][name]) for each in VERSIONS] for name in took_us[VERSIONS[0]]}
-    rows["record, bytes"] = [sizes[each] for each in VERSIONS]
-    rows.update({name: [size_of(each)[name] for each in VERSIONS] for name in size_of(VERSIONS[0])})
-    print(f"{'':>20}{'escort 3':>10}{'escort 4':>10}{'ratio':>8}")  # noqa: T201
-    for name, (old, new) in rows.items():
-        print(f"{name:>20}{old:10.0f}{new:10.0f}{new / old:8.2f}")  # noqa: T201
+    rows = {f"{name}, us": [median(took_us[each][name]) for each in versions] for name in took_us[versions[0]]}
+    rows["record, bytes"] = [sizes[each] for each in versions]
+    rows.update({name: [size_of(each)[name] for each in versions] for name in size_of(versions[0])})
+    print(f"{'':>20}{f'escort {old}':>10}{f'escort {new}':>10}{'ratio':>8}")  # noqa: T201
+    for name, (before, after) in rows.items():
+        print(f"{name:>20}{before:10.0f}{after:10.0f}{after / before:8.2f}")  # noqa: T201
 
 
 if __name__ == "__main__":

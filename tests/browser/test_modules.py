@@ -106,7 +106,7 @@ def test_the_page_has_the_account_and_the_equation_of_escort_6(node: str, tmp_pa
     reports = dict(zip(cases, run(node, tuple(cases.values()), tmp_path), strict=True))
     for name, case in cases.items():
         assert_same_facts(case, reports[name])
-        assert reports[name]["assessment"] == json.loads(json.dumps(assessment_json(case.expected().assessment))), name
+    assert_same_answers(tuple(cases.values()), list(reports.values()))
     assert reports["dwindling"]["equation"] == (
         "30000 kg loaded + 2000 kg confirmed gain = 26000 kg crossed + 5000 kg seized"
         " + 1000 kg lost without explanation"

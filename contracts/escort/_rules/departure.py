@@ -50,7 +50,7 @@ def _documented_g(draft: MovementDraft) -> int | None:
 def load(ctx: Context, draft: MovementDraft) -> None:
     """Record the loading. It cannot be undone, because sending it again corrects it."""
     timeline = draft.timeline
-    if "shares" not in ctx.payload and draft.rules.tracks_parts_of_load:
+    if "shares" not in ctx.payload and (timeline.supplement.stowage or timeline.supplement.items):
         draft.amend_supplement(stowage=(), items=())
     if timeline.phase == PLANNED:  # loading may go on until the start, so everything is weighed anew
         timeline.measures, timeline.assumed_tare_g = (), None

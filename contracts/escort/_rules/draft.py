@@ -158,7 +158,11 @@ class MovementDraft:
         return sum(supplement.removed_g(lot.ucr, abroad=True) for lot in self.aboard()) if supplement.removed else 0
 
     def on_vehicle_g(self) -> int:
-        return sum(lot.mass_g for lot in self.aboard()) - self.removed_abroad_g()
+        mass_g = 0
+        for lot in self.timeline.lots:  # every statement asks this, and a loop is faster than a generator
+            if lot.place == ABOARD:
+                mass_g += lot.mass_g
+        return mass_g - self.removed_abroad_g()
 
     def amend_extension(self, **changes: Any) -> None:
         self.extension = self.extension.amended(**changes)

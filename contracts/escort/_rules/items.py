@@ -74,13 +74,11 @@ def book_items(draft: MovementDraft) -> None:
 
 def exceeded_item(draft: MovementDraft, lot: Lot, left_g: int) -> str | None:
     """Describe the goods of which this lot would take more than was declared. `left_g` is what others have left."""
-    declaration = draft.declaration(lot.ucr)
-    lines = _lines(declaration)
-    if len(lines) < 2:
+    if not draft.timeline.supplement.items and draft.working.row(_key(lot.ucr)) is None:
         return None
-    own = by_item(draft.timeline, lot.ucr, lot.mass_g)
-    named = _named_by_others(draft, lot.ucr) + own
-    if not named:
+    declaration, own = draft.declaration(lot.ucr), by_item(draft.timeline, lot.ucr, lot.mass_g)
+    lines, named = _lines(declaration), _named_by_others(draft, lot.ucr) + own
+    if not named or len(lines) < 2:  # the limit of the whole declaration is checked already
         return None
     whole_g, weights = declaration.may_carry_g(), [line.mass_g for line in lines]
     unnamed = apportion(max(0, whole_g - left_g + lot.mass_g - named.total()), weights)

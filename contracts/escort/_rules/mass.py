@@ -26,39 +26,48 @@ def take_amount(
     from_afar = not received and draft.has_crossed and timeline.phase != RETURNING
     if from_afar and earlier is not None and (timeline.count_is_final or seen > earlier.latest):
         return  # the departure side cannot change what was accepted
+    if unit == GRAMS:
+        timeline.weighed_by = side
+    if unit == GRAMS and draft.rules.conserves_mass:
+        _take_weighing(draft, seen, earlier, findings_before, confirmed=confirmed)
+        timeline.count_is_final |= int(received and draft.has_crossed)
+        return
     reference = seen if earlier is None or confirmed else earlier.reference
-    others = [each for each in timeline.measures if each.unit != unit]
-    timeline.measures = (*others, Measure(unit, reference, seen, findings_before))
-    if unit != GRAMS:
-        return
-    timeline.weighed_by = side
-    if not draft.rules.conserves_mass:
+    _put_measure(draft, Measure(unit, reference, seen, findings_before))
+    if unit == GRAMS:
         counts.follow_weighing(draft, seen, earlier, received=received, confirmed=confirmed)
-        return
-    if earlier is None:
-        with restating_the_load(draft):
-            divide(draft, seen, anew=not any(lot.booked_g for lot in timeline.lots))
-    elif confirmed:
-        set_mass(draft, seen)
-    timeline.count_is_final |= int(received and draft.has_crossed)
-    measure_the_lots(draft)
+
+
+def _take_weighing(
+    draft: MovementDraft, seen_g: int, earlier: Measure | None, findings_before: int, *, confirmed: bool
+) -> None:
+    if draft.aboard():  # otherwise it is an empty vehicle, which may also weigh less than its tare
+        seen_g = max(0, seen_g)
+        if earlier is None:
+            divide(draft, seen_g, anew=not any(lot.booked_g for lot in draft.timeline.lots))
+        elif confirmed:
+            set_mass(draft, seen_g)
+    mass_g = seen_g if earlier is None or confirmed else earlier.reference
+    if (measure := Measure(GRAMS, mass_g, mass_g, findings_before)) != earlier:
+        _put_measure(draft, measure)
+
+
+def _put_measure(draft: MovementDraft, measure: Measure) -> None:
+    timeline = draft.timeline
+    timeline.measures = (*(each for each in timeline.measures if each.unit != measure.unit), measure)
 
 
 def measure_the_lots(draft: MovementDraft) -> None:
     """Make the lots on the vehicle the mass with which the next weighing is compared, if one is compared at all."""
-    timeline, measure = draft.timeline, draft.timeline.measure(GRAMS)
+    measure, mass_g = draft.timeline.measure(GRAMS), draft.on_vehicle_g()
     if measure is not None and draft.aboard():
-        mass_g = draft.on_vehicle_g()
-        if (measure.reference, measure.latest) != (mass_g, mass_g):
-            others = [each for each in timeline.measures if each is not measure]
-            timeline.measures = (*others, Measure(GRAMS, mass_g, mass_g, measure.findings_before))
+        _put_measure(draft, Measure(GRAMS, mass_g, mass_g, measure.findings_before))
 
 
 def fix_the_estimate(draft: MovementDraft) -> None:
     """Make the estimate of a load that nobody weighed the recorded mass, from which a weighing can then differ."""
-    timeline = draft.timeline
-    if timeline.measure(GRAMS) is None:
-        timeline.measures = (*timeline.measures, Measure(GRAMS, draft.on_vehicle_g(), draft.on_vehicle_g(), 0))
+    if draft.timeline.measure(GRAMS) is None:
+        _put_measure(draft, Measure(GRAMS, draft.on_vehicle_g(), draft.on_vehicle_g(), 0))
 
 
 @contextmanager
@@ -75,9 +84,7 @@ def set_mass(draft: MovementDraft, goods_g: int) -> None:
     A difference first takes back an opposite one, which was then a wrong weighing. The rest is a gain or a loss, unless
     it corrects the loading: the officer's reason says so, or a ruling differs by no more than the tolerance.
     """
-    timeline, difference_g = draft.timeline, max(0, goods_g) - draft.on_vehicle_g()
-    if not draft.aboard():
-        return
+    timeline, difference_g = draft.timeline, goods_g - draft.on_vehicle_g()
     abroad = losses_are_abroad(draft, -difference_g)
     if difference_g > 0:
         difference_g -= find_again(draft, difference_g, abroad=True)
@@ -186,7 +193,7 @@ def take_over_account(draft: MovementDraft) -> None:
     if measure is None or (timeline.phase == CLOSED and not draft.is_ruling):
         return
     mass_g = draft.on_vehicle_g()
-    if measure.reference == mass_g == measure.latest:
+    if measure.reference == mass_g == measure.latest or not draft.aboard():
         return
     lost_g = mass_g - max(0, measure.reference, measure.latest)
     if lost_g > tolerance_g(draft, mass_g) and timeline.count_is_final:
@@ -200,7 +207,7 @@ def imbalance(draft: MovementDraft) -> str | None:
     if timeline.lots is before.lots and timeline.supplement is before.supplement:
         return None
     supplement = timeline.supplement
-    for lot in timeline.lots:
+    for lot in timeline.lots if supplement.removed else ():
         if (lacking_g := supplement.removed_g(lot.ucr, abroad=True) - lot.mass_g) > 0:
             return f"{lot.ucr}: {lacking_g} g more would have left the vehicle than it had"
     if before.measure(GRAMS) is None or before.phase == PLANNED:  # the load was an estimate, or still being loaded

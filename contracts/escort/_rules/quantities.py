@@ -93,7 +93,7 @@ def agrees(draft: MovementDraft, unit: str, seen: int, expected: int, tare_g: in
         permille = max(parameters.mass_tolerance_permille, _goods_permille(draft)) if unit in _MEASURED else 0
         return difference * 1000 <= expected * permille
     if draft.rules.one_tolerance and not draft.extension.empty:
-        return not difference or difference <= tolerance_g(draft, expected)
+        return difference <= parameters.mass_tolerance_g or difference <= tolerance_g(draft, expected)
     if parameters.mass_within_tolerance(seen + tare_g, expected + tare_g):
         return True
     if draft.extension.empty:

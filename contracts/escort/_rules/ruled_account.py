@@ -233,9 +233,10 @@ def _restate_parts(draft: MovementDraft, entry: Terms) -> None:
     _note_difference(draft, draft.on_vehicle_g(), goods_g)
     timeline.count_is_final &= not draft.has_crossed  # so that the ruling can lower what crossed
     take_amount(draft, GRAMS, goods_g, draft.plan.destination, timeline.finding_count, confirmed=True)
-    # A mass that includes the goods that stayed abroad would count them twice.
+    # A mass that includes goods which it is not about would count them twice.
     is_partly_back = not draft.has_crossed and draft.removed_abroad_g()
-    if was_weighed and is_partly_back and total_g(timeline) - before_g > tolerance_g(draft, before_g):
+    is_of_a_part = is_partly_back or any(lot.place == DELIVERED for lot in timeline.lots)
+    if was_weighed and is_of_a_part and total_g(timeline) - before_g > tolerance_g(draft, before_g):
         detail = f"expected {before_g} g in all, got {total_g(timeline)} g; state the masses in account"
         raise ImpossibleAccount(detail, Outcome.ACCOUNT_UNBALANCED)
 

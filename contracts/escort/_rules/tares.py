@@ -50,9 +50,9 @@ def _explains_new_tare(draft: MovementDraft) -> bool:
 def tare_of_weighing(draft: MovementDraft, mass_g: int) -> int | None:
     """Return what to subtract from the statement's weighing, or None while its tare is in doubt."""
     known_g = tare_of(draft, mass_g)
-    if not has_own_tare(draft):
-        return known_g
     own_g: int = draft.payload.get("tare_g", known_g)
+    if own_g == known_g or not has_own_tare(draft):
+        return known_g
     return own_g if _is_same_tare(draft, own_g, known_g) else None
 
 

@@ -208,7 +208,8 @@ def _lost_since_count_g(timeline: Timeline) -> dict[str, int]:
     counted_g = sum(aboard_g.values())
     if measure is None or counted_g <= max(0, measure.latest):
         # From `escort` 6, the account has those losses.
-        return {each.ucr: each.mass_g for each in timeline.supplement.removed if each.fate == LOST and each.abroad}
+        losses = [each for each in timeline.supplement.removed if each.fate == LOST and each.abroad]
+        return {lot.ucr: sum(each.mass_g for each in losses if each.ucr == lot.ucr) for lot in timeline.lots}
     return {ucr: mass_g * (counted_g - measure.latest) // counted_g for ucr, mass_g in aboard_g.items()}
 
 

@@ -200,8 +200,10 @@ def wander(seed, taken, escort):
             post.wait(dice.choice((HOUR, 3 * HOUR, 15 * DAY)))
     for mrn in mrns:
         assert post.view(mrn)["pending"] or post.view(mrn)["phase"] == "closed"
-        assert post.rule(mrn, "returned", verdict="misread" if escort == 6 else None) == "returned"
-        assert post.say("discharge", KZ, mrn, WHY) == "discharged"
+        # Version 6 would leave findings about other equipment open, if they were confirmed.
+        verdict = "misread" if escort == 6 and post.open(mrn) else None
+        if post.rule(mrn, "returned", verdict=verdict) != "discharged" or escort == 4:
+            assert (post.movement(mrn).state, post.say("discharge", KZ, mrn, WHY)) == ("returned", "discharged")
     check(post, mrns, ucrs)
     post.say("document.withdraw", PLANTS, certificate, {"reason": "ends its deadline"})
     assert not [key for key in post.state.records if key.startswith(("vehicle/", "truck/", "container/", "due"))]

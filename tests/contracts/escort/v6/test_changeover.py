@@ -2,6 +2,9 @@
 
 import pytest
 
+from comity.contracts.catalogue import CONTRACTS
+from comity.contracts.queries.allowed_actions import schema_name
+from comity.contracts.reference.json_schema import payload_schemas
 from tests.contracts.escort.v4.post_support import (
     CN,
     FAR,
@@ -82,3 +85,9 @@ def test_a_ruling_that_one_side_signed_under_version_5_takes_effect():
     p.do("rule", KZ, truck, terms)
     under(p, 6, document=3).do("rule", CN, truck, terms)
     assert balance(p, truck) == {"loaded": 30, "crossed": 28, "lost": 2}
+
+
+def test_the_actions_of_every_version_name_a_schema_that_exists():
+    documents = payload_schemas()
+    names = {schema_name(contract, event) for contract in CONTRACTS.values() for event in contract.schemas}
+    assert names == documents.keys()

@@ -144,6 +144,23 @@ def test_an_excess_is_a_breach_after_a_partial_unloading_too(p, field):
     assert [lot["place"] for lot in p.view(truck)["lots"]] == ["delivered", "aboard"]
 
 
+def test_a_ruled_mass_does_not_count_a_declaration_again_that_was_unloaded(p):
+    truck = unloaded_one_by_one(p, p.declare(15), p.declare(15))
+    assert [p.try_to_rule(truck, "delivered", goods_g=each * T) for each in (30, 15)] == [
+        "account_unbalanced",
+        "discharged",
+    ]
+
+
+@pytest.mark.parametrize("field", ["goods_g", "shares"])
+@pytest.mark.parametrize("tonnes", [29.9, 30.1])
+def test_a_ruled_mass_within_the_tolerance_is_no_gain_or_loss(p, field, tonnes):
+    truck = p.trip(ucr := p.declare(30), "at_border")
+    stated = grams(tonnes) if field == "goods_g" else [{"ucr": ucr, "mass_g": grams(tonnes)}]
+    assert p.rule(truck, "delivered", **{field: stated}) == "discharged"
+    assert balance(p, truck) == {"loaded": tonnes, "crossed": tonnes}
+
+
 def test_a_ruling_that_states_another_load_says_so(p):
     truck = p.trip(ucr := p.declare(60), "handed_over")
     confirm_weighing(p, truck, 47, FAR)

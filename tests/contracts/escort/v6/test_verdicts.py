@@ -4,7 +4,9 @@ import pytest
 
 from comity.contracts.escort._rules.kinds import FindingKind
 from comity.contracts.escort._rules.verdicts import VERDICTS
-from comity.contracts.kernel._plates import CYRILLIC_LETTERS
+from comity.contracts.identify import normalise_identifier
+from comity.contracts.kernel._plates import CYRILLIC_LETTERS, parse_any_vehicle
+from comity.contracts.kernel.identifiers import IdentifierError
 from comity.ledger.parsing.codes import LOOK_ALIKES
 from tests.contracts.escort.v4.post_support import (
     CN,
@@ -164,6 +166,12 @@ def test_a_plate_may_have_cyrillic_letters(p):
 def test_a_letter_that_looks_like_a_latin_one_has_one_spelling(escort, plate):
     p = Border(escort)
     assert p.say("plan", KZ, *p.plan(p.declare(), vehicle=plate)) == "payload_identifier_invalid"
+
+
+def test_a_typed_plate_gets_its_one_spelling():
+    assert normalise_identifier(parse_any_vehicle, "mn/1234 yбa") == "MN/1234YБA"
+    with pytest.raises(IdentifierError, match="MN/1234YБA would be one"):
+        normalise_identifier(parse_any_vehicle, "MN/1234УБА")
 
 
 def test_every_capital_of_russian_and_mongolian_has_a_spelling():
