@@ -24,11 +24,18 @@ from comity.contracts.escort.timeline import DEPARTING, OFFERED, PLANNED
 from comity.contracts.kernel.machine import OFFICER, SYSTEM, Context, Guard, Transition, refusals, refuses
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.official_documents import kinds
-from comity.contracts.official_documents._overdrafts import acknowledge_overdraft, unaware_of_overdraft
+from comity.contracts.official_documents._overdrafts import acknowledge_overdraft, pass_on_mark, unaware_of_overdraft
 from comity.contracts.official_documents.indexes import add_presented, movement_index_key, presented_for_movement
-from comity.contracts.official_documents.record import OfficialDocument, load_document
+from comity.contracts.official_documents.record import (
+    AWAITING_RECOGNITION,
+    IN_FORCE,
+    OfficialDocument,
+    current_document,
+    load_document,
+)
 from comity.contracts.registry.succession import acts_for
 
+_SOUND = (IN_FORCE, AWAITING_RECOGNITION)
 _FOREIGN = Outcome.DOCUMENT_NOT_FOR_THIS_CONSIGNMENT
 
 
@@ -66,6 +73,11 @@ def document_fits_consignment(ctx: Context) -> Outcome | None:
     is_customs = not {OFFICER, SYSTEM}.isdisjoint(ctx.issuer.roles)
     if not is_customs and not any(acts_for(ctx.working, ctx.issuer.id, each) for each in record.holders):
         ctx.detail = "only customs or a holder names the truck"
+        return _FOREIGN
+    named = (current_document(ctx.working, each) for each in presented_for_movement(ctx.working, ctx.payload["mrn"]))
+    if not is_customs and any(each.kind == record.kind and each.standing() not in _SOUND for each in named if each):
+        # Otherwise a load whose certificate was withdrawn could cross on that of a healthy one.
+        ctx.detail = "the truck's own certificate is not in force, so only customs names another"
         return _FOREIGN
     return Outcome.DOCUMENT_ALREADY_PRESENTED if record.mrn == ctx.payload["mrn"] else None
 
@@ -123,6 +135,7 @@ def issue(ctx: Context) -> OfficialDocument:
     if guards.kind_of(ctx).applies_to != kinds.GOODS:
         return v2.issue(ctx)
     record = v2.issue(_without(ctx, "mrn"))  # so that the carrier does not become a holder
+    pass_on_mark(ctx.working, record)
     replaced = load_document(ctx.working, record.replaces) if record.replaces else None
     mrn = ctx.payload.get("mrn", replaced.mrn if replaced else "")
     return _for_truck(ctx, record, mrn) if mrn else record
@@ -134,7 +147,7 @@ def present(ctx: Context) -> OfficialDocument:
 
 def acknowledge(ctx: Context) -> OfficialDocument:
     record: OfficialDocument = ctx.record
-    acknowledge_overdraft(ctx.working, record, ctx.issuer.authority)
+    acknowledge_overdraft(ctx.working, record.subject, ctx.issuer.authority)
     return effects.acknowledge(ctx) if ctx.issuer.authority in sides_to_tell(record) else record
 
 

@@ -81,6 +81,7 @@ SEALS_SETTLE_S: Final = 3.0
 _STALLED_S: Final = 30.0
 _ESCORT_WITH_TRAILERS: Final = 4
 _ESCORT_WITH_SECOND_SCALE: Final = 5
+_ESCORT_WITH_SECOND_CAMERA: Final = 6
 _WITH_TRAILER: Final = ("load", "offer", "accept")
 _UNAVAILABLE: Final = (Unreachable, Unavailable, Overloaded)
 
@@ -431,9 +432,11 @@ class Lane:
         """Return whether this lane's weighing could close the movement's findings. Raises ClientError."""
         if not can_weigh_again(self._rules.signs, self._device.participant, standing):
             return False
-        if self._escort_version < _ESCORT_WITH_SECOND_SCALE:
+        has_plate = standing.doubted_mass is not None and standing.doubted_mass.has_plate
+        needed = _ESCORT_WITH_SECOND_CAMERA if has_plate else _ESCORT_WITH_SECOND_SCALE
+        if self._escort_version < needed:
             await self._fetch_version()
-        return self._escort_version >= _ESCORT_WITH_SECOND_SCALE
+        return self._escort_version >= needed
 
     async def _movement_status(self, passage: Passage) -> MovementStatus | None:
         """Return the status of the vehicle's movement according to the gateway, whether final or not."""

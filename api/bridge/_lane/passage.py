@@ -77,10 +77,13 @@ class LaneReadings:
 
 @dataclass(frozen=True, slots=True)
 class DoubtedMass:
-    """A movement that only one scale's weighing blocks. `weighers` is that scale, and whoever has weighed since."""
+    """A movement that only one lane's weighing or trailer plate blocks. `weighers` is that lane, and whoever has
+    weighed since.
+    """
 
     side: str  # `departure` or `destination`
     weighers: frozenset[str]
+    has_plate: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,13 +127,14 @@ def _misread(view: Mapping[str, Any]) -> LaneReadings | None:
 
 def _doubted_mass(view: Mapping[str, Any]) -> DoubtedMass | None:
     found = [each for each in view.get("finding_details", ()) if each["open"]]
-    masses = [each for each in found if each["kind"] == "mass"]
-    if len({each["by"] for each in masses}) != 1 or any(each["kind"] not in ("mass", "excess") for each in found):
+    doubted = [each for each in found if each["kind"] in ("mass", "trailer")]
+    kinds = {each["kind"] for each in found}
+    if len({each["by"] for each in doubted}) != 1 or not kinds <= {"mass", "excess", "trailer"}:
         return None
-    first = masses[0]
+    first = doubted[0]
     since = (each for each in view["readings"] if each["mass_g"] and each["recorded_ms"] >= first["recorded_ms"])
     side = "departure" if first["authority"] == view["departure"] else "destination"
-    return DoubtedMass(side, frozenset((first["by"], *(each["by"] for each in since))))
+    return DoubtedMass(side, frozenset((first["by"], *(each["by"] for each in since))), "trailer" in kinds)
 
 
 def can_weigh_again(signs: tuple[str, ...], terminal: str, standing: MovementStatus) -> bool:

@@ -5,7 +5,7 @@ Customs and auditors of either authority see everything. Everybody else sees onl
 - a declaration: its declarant, the declarant's successors, and its carrier;
 - a movement: its carrier, receiver, trucks and electronic seals, the terminals that took part, and the declarants of
   its goods. While it waits for a terminal or is at the border, every terminal of that side sees it too, because a
-  terminal must see an offer to accept it. The same holds while a mass finding stops it, for a second weighing;
+  terminal must see an offer to accept it. The same holds while a mass or plate finding stops it, for a second look;
 - a participant: itself;
 - an official document: its holders, and the agencies of both sides that are enrolled for its kind;
 - a record of another contract: the participants that the contract's `visible_to` names;
@@ -427,7 +427,8 @@ def named_by_movement(movement: Movement) -> Viewers:
 def _sides_that_may_weigh_again(movement: Movement) -> frozenset[str]:
     if movement.timeline is None or movement.state not in (HELD, DISPUTED):
         return frozenset()
-    return frozenset(each.authority for each in movement.timeline.open_findings() if each.kind == "mass")
+    found = movement.timeline.open_findings()
+    return frozenset(each.authority for each in found if each.kind in ("mass", "vehicle", "trailer"))
 
 
 def _named_by_declaration(declaration: Declaration) -> Viewers:

@@ -22,7 +22,14 @@ from comity.contracts.escort.required_documents import _load_changed_ms
 from comity.contracts.escort.timeline import ABOARD, DELIVERED, DESTROYED, RETURNED, SEIZED, Supplement
 from comity.contracts.governance._requirement_history import requirements_at
 from comity.contracts.official_documents import kinds
-from comity.contracts.official_documents._allocation import OVERDRAWN, AllocatingMatcher, Allocation, load_allocation
+from comity.contracts.official_documents._allocation import (
+    OVERDRAWN,
+    TOTAL,
+    AllocatingMatcher,
+    Allocation,
+    load_allocation,
+)
+from comity.contracts.official_documents._overdrafts import was_marked_by
 from comity.contracts.official_documents.coverage import Coverage, DeclaredGoods, Direction
 from comity.contracts.official_documents.requirements import requirements
 from comity.contracts.registry.record import load_authority
@@ -86,8 +93,11 @@ def matches(
     earlier, crossed_ms = load_allocation(draft.working, draft.plan.mrn), crossed_at_ms(draft.plan, draft.timeline)
     comes_first = draft.rules.earlier_crossing_comes_first
     is_ruled_now = draft.is_ruling and crossed_at_ms(draft.plan, draft.before) is None
-    if comes_first and crossed_ms is not None and is_ruled_now and not draft.rules.ruling_displaces_nobody:
-        earlier = without_what_was_yielded(draft, earlier)
+    if comes_first and crossed_ms is not None and is_ruled_now:
+        if draft.rules.ruling_displaces_nobody:
+            earlier = _without_overdrawn(draft, earlier, crossed_ms)
+        else:
+            earlier = without_what_was_yielded(draft, earlier)
     for contents in (present,) if recognised == present else (present, recognised):
         match = _match(draft, masses_g, contents, time_ms, overdraw, earlier, {})
         overdrawn = {share.document for share in match.allocation if share.part == OVERDRAWN}
@@ -100,6 +110,13 @@ def matches(
         if comes_first and crossed_ms is not None and (yielded := held_by_later_trucks(draft, short, crossed_ms)):
             match = _match(draft, masses_g, contents, time_ms, overdraw, earlier, yielded)._replace(contested=short)
         yield match
+
+
+def _without_overdrawn(draft: MovementDraft, held: Allocation, crossed_ms: int) -> Allocation:
+    """Return what a truck holds, without a right to the documents that were marked as overdrawn before it crossed."""
+    totals = {share: amount for share, amount in held.items() if share.part == TOTAL}
+    marked = [share for share in totals if was_marked_by(draft.working, share.document, crossed_ms)]
+    return held | {share._replace(part=OVERDRAWN): totals[share] for share in marked}
 
 
 def _goods(draft: MovementDraft, ucr: str, content: Content, mass_g: int) -> DeclaredGoods:

@@ -94,7 +94,7 @@ def rule(rules: Rules, ctx: Context) -> Movement:
             declarations += contested_declarations(ruled)
         # The next movement may need what this one has released.
         ctx.working.put(movement_key(record.plan.mrn), commit(ruled))
-    mark_overdrawn(ctx.working, overdrawn)
+    mark_overdrawn(ctx.working, overdrawn, ctx.time_ms)
     pass_on_shortfall(rules, ctx, documents)
     pass_on_excess(rules, ctx, declarations)
     return cast(Movement, load_movement(ctx.working, draft.plan.mrn))

@@ -97,7 +97,7 @@ def acknowledge(session: Session, document: str, note: str | None) -> None:
 @click.command()
 @id_argument
 @click.option("--ucr", help="The declaration that is to use it.")
-@click.option("--mrn", help="The movement that is to use a permit.")
+@click.option("--mrn", help="The movement that is to use a permit, or the only one that a certificate covers.")
 @with_session
 def present(session: Session, document: str, ucr: str | None, mrn: str | None) -> None:
     """Add a document to your declaration or movement, without an amendment."""

@@ -125,7 +125,7 @@ def _inspection(session: Session, options: Mapping[str, Any]) -> dict[str, Any] 
 @click.option("--goods", "codes", multiple=True, metavar="CODE", help="Tariff chapter, heading or code that it covers.")
 @click.option("--trips", type=int, help="How many trips a permit allows.")
 @click.option("--from", "first", type=_DAY, metavar="DATE", help="The first day. Default: today.")
-@click.option("--mrn", help="The movement that was inspected, or the only one that may use a permit.")
+@click.option("--mrn", help="The movement that was inspected, or the only one that may use it.")
 @click.option("--method", type=click.Choice(METHODS), help="Of an inspection.")
 @click.option("--result", type=click.Choice(RESULTS), help="Of an inspection.")
 @click.option(

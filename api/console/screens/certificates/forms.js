@@ -103,6 +103,7 @@ function Issue({ form, schema: { properties }, caller }) {
     ${isInspection ? html`<${Inspection} form=${form} properties=${properties} />` : field("name", { multiline: false })}
     ${!isInspection && html`<${Holders} form=${form} kind=${kind} />`}
     ${kind.applies_to === "goods" && field("ucr", { hint: t("certificate.ucr.hint") })}
+    ${kind.applies_to === "goods" && field("mrn")}
     ${["goods", "producer"].includes(kind.applies_to) && html`<${CoveredGoods} form=${form} schema=${properties.goods} />`}
     <${Original} form=${form} />
     <${TextField} form=${form} name="#replaces" label=${t("certificate.replaces.number")} optional />

@@ -109,7 +109,8 @@ profiles.set("document", {
   list: () => ({ href: href("certificates"), label: t("contract.document") }),
   Body,
   headline({ tasks, record }) {
-    if (tasks.some(({ event }) => event === "acknowledge")) return t("certificate.not_in_force");
+    const alert = tasks.find(({ event }) => event === "acknowledge");
+    if (alert) return t(alert.reason?.endsWith("overdrawn") ? "certificate.overdrawn" : "certificate.not_in_force");
     return tasks.length ? t("certificate.awaits", { name: authorityName(record.authority) }) : "";
   },
   preload: () => getCached(KINDS_PATH, 60_000),

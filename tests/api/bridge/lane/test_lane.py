@@ -368,6 +368,7 @@ def test_devices_may_use_any_usual_spelling_of_identifiers() -> None:
         ("CN", "新GA1234挂", "CN/新GA1234挂"),
         ("KZ", "123-ABC-02", "KZ/123ABC02"),
         ("KZ", "123АВС02", "KZ/123ABC02"),  # in Cyrillic letters
+        ("MN", "1234 УБА", "MN/1234YБA"),
         ("fleet", "bkt-0001", "fleet/BKT-0001"),
         ("", "fleet/ALPHA", "fleet/ALPHA"),
     ],

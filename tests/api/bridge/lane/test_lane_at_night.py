@@ -56,6 +56,24 @@ async def test_a_weighing_that_could_close_nothing_is_not_signed(tmp_path, why):
     assert (gate.link.said, gate.barrier.opened) == ([], 0)
 
 
+@pytest.mark.parametrize(("version", "said"), [(5, []), (6, ["read", "accept"])])
+async def test_a_second_camera_that_reads_the_trailer_on_record_opens_its_barrier(tmp_path, version, said):
+    ledger, second = c.at("at_border", version), f"{FAR_GATE}-2"
+    ledger.must("escort.amend", "kz-kgd/officer", c.MRN, {"trailer": "KZ/12ABC16", "reason_code": "data_error"})
+    ledger.must("escort.offer", GATE, c.MRN, {"seals": c.readings(c.SEAL, c.ESEAL_ID)})
+    ledger.must("registry.enrol", "cn-gacc/registrar", second, {"key": c.key_of("2").cose_key, "roles": ["terminal"]})
+    for name, who, plate in (("a", FAR_GATE, "12ABC18"), ("b", second, "12ABC16")):
+        (tmp_path / name).mkdir()
+        gate = Gate(tmp_path / name, Link(ledger, key=c.key_of("2") if who == second else None), ("accept",), who)
+        gate.see((ReaderConfig("rear", "vehicle", "plate", "KZ", of_trailer=True), {"plate": plate}))
+        gate.see_all(c.MASS)
+        await gate.go(10)
+    assert [(each.kind, bool(each.verdict)) for each in ledger.movement(c.MRN).timeline.findings] == [
+        ("trailer", bool(said))
+    ]
+    assert (gate.link.said, gate.barrier.opened) == (said, len(said) // 2)
+
+
 @pytest.mark.parametrize("version", [3, 4, 5])
 async def test_a_lane_without_a_scale_signs_why(tmp_path, version):
     link = Link(c.at("offered", version))

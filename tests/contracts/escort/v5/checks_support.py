@@ -4,6 +4,9 @@ from collections import Counter
 
 import pytest
 
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents._overdrafts import unaware_of_overdraft
+from comity.contracts.official_documents.record import load_document
 from tests.contracts.escort.v4.post_support import CN, KZ, WHY, T
 
 CLOCK_TOLERANCE_MS = 300_000
@@ -48,7 +51,10 @@ def check_totals(day):
         for truck, view in zip(world.trucks, views, strict=True)
         for ucr, tonnes in counted(view, "exported").items()
     )
-    day.expect("certified", lawful <= sum(each.tonnes for each in world.certificates) * 1.02, lawful)
+    # Version 6 gives no truck a breach for a certificate that a late ruling has overdrawn, and asks the officers.
+    working = WorkingSet(day.post.state)
+    is_queued = any(unaware_of_overdraft(working, load_document(working, each.name)) for each in world.certificates)
+    day.expect("certified", is_queued or lawful <= sum(each.tonnes for each in world.certificates) * 1.02, lawful)
 
 
 def end_truthfully(day):

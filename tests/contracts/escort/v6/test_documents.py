@@ -51,6 +51,15 @@ def test_a_truck_does_not_cross_on_the_certificate_of_another(farm):
     assert [farm.goes_as_far_as("discharged", ucr) for _ in range(2)] == [True, True]
 
 
+def test_only_customs_gives_another_certificate_to_a_truck_whose_own_is_withdrawn(farm):
+    (a, b, own), ucr = three_certificates(farm)
+    truck = farm.trip(ucr, "planned")
+    for each in (own, b):
+        farm.do("document.present", AGRO, each, {"mrn": truck})
+    farm.do("document.withdraw", PLANTS, own, {"reason": "pests in this load"})
+    assert [farm.say("document.present", who, a, {"mrn": truck}) for who in (AGRO, KZ)] == [FOREIGN, "accepted"]
+
+
 def test_no_other_truck_uses_a_certificate_that_names_its_truck(farm):
     (own, b, _), ucr = three_certificates(farm)
     farm.do("document.present", AGRO, own, {"mrn": farm.trip(ucr, "planned")})
@@ -195,8 +204,20 @@ def test_a_late_ruling_marks_the_document_that_it_overdraws_and_blames_no_truck(
         "nothing_to_acknowledge",
     ]
     assert overdraft_tasks(farm, certificate) == ["cn-gacc"]
-    farm.certificate(60, "2", replaces=certificate)
-    assert overdraft_tasks(farm, certificate) == []
+    same = farm.certificate(90, "2", replaces=certificate, **limit)
+    assert (overdraft_tasks(farm, certificate), overdraft_tasks(farm, same)) == ([], ["cn-gacc"])
+    assert overdraft_tasks(farm, farm.certificate(60, "3", replaces=same)) == []
+
+
+@pytest.mark.parametrize(("crossed", "breaches"), [("before", []), ("after", ["document"])])
+def test_a_truck_that_crosses_on_paper_after_the_overdraft_was_marked_has_a_breach(farm, crossed, breaches):
+    farm.certificate(30)
+    first, first_ms = on_paper(farm, farm.wheat(30)), a_moment(farm)
+    second, times = farm.trip(farm.wheat(30), "at_border"), {"before": a_moment(farm)}
+    farm.rule(first, "delivered", handed_over_ms=first_ms, goods_g=30 * T)
+    times["after"] = a_moment(farm)
+    farm.rule(second, "handed_over", happened_ms=times[crossed])
+    assert farm.breaches(second) == breaches
 
 
 def test_an_overdraft_ends_when_the_later_truck_goes_home(farm):
