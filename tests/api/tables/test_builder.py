@@ -137,6 +137,16 @@ def test_the_loads_have_the_account_of_the_goods_and_an_inspection_is_a_finding(
     ]
 
 
+def test_balances_have_the_equation_of_each_movement(tmp_path):
+    post = ChainedPost(6)
+    mrn = post.trip(ucr := post.declare(60), "at_border")
+    post.do("amend", KZ, mrn, {"removed": [{"ucr": ucr, "mass_g": 5 * 10**6, "fate": "seized"}], **WHY})
+    post.do("amend", KZ, mrn, {"mass_g": 38 * 10**6, **WHY})
+    (row,) = tables_of(post, tmp_path)["balances"]
+    tonnes = {name: mass_g / 1e6 for name, mass_g in row.items() if name.endswith("_g") and mass_g}
+    assert (tonnes, row["basis"]) == ({"loaded_g": 30, "on_board_g": 23, "seized_g": 5, "lost_g": 2}, "weighed")
+
+
 def test_tables_of_the_first_layout_keep_their_rows_and_get_the_account(entries, tables, tmp_path):
     with built(tmp_path, entries) as earlier:
         for name in ACCOUNT_COLUMNS:

@@ -2,6 +2,8 @@
 
 import pytest
 
+from comity.contracts.escort.record import decode_movement
+from comity.contracts.proofs._journey.legs import transport_of
 from comity.contracts.proofs.certificate import parse_certificate
 from comity.contracts.proofs.file_verifier import verify_file
 from comity.contracts.proofs.verifier_types import Context
@@ -27,3 +29,8 @@ def test_a_certificate_shows_what_became_of_the_goods(name, is_format_5, adverse
     assert adverse <= {each.value for each in found.assessment.remarks if each.severity.is_adverse}
     assert (found.assessment.in_order == "no") == bool(adverse)
     assert [each.mass_g / T for each in found.assessment.crossings[0].goods] == tonnes
+
+
+def test_a_journey_takes_goods_that_were_lost_abroad_as_crossed_but_not_as_arrived():
+    transport = transport_of(decode_movement(parse_certificate(certificates()["dwindling"]).record[0]))
+    assert ([*transport.crossed_g.values()], [*transport.arrived_g.values()]) == ([27 * T], [26 * T])
