@@ -94,9 +94,9 @@ def set_mass(draft: MovementDraft, goods_g: int) -> None:
     is_slight = draft.is_ruling and abs(difference_g) <= tolerance_g(draft, draft.on_vehicle_g())
     if timeline.phase == PLANNED or (not timeline.count_is_final and (is_slight or draft.reason[0] == "data_error")):
         with restating_the_load(draft):
-            _add_to_lots(draft, _in_proportion(draft, difference_g))
+            add_to_lots(draft, _in_proportion(draft, difference_g))
     elif difference_g > 0:
-        _add_to_lots(draft, _in_proportion(draft, difference_g))
+        add_to_lots(draft, _in_proportion(draft, difference_g))
         draft.amend_supplement(gained_g=timeline.supplement.gained_g + difference_g)
     else:
         lose(draft, -difference_g, abroad=abroad)
@@ -118,7 +118,7 @@ def _in_proportion(draft: MovementDraft, mass_g: int) -> dict[str, int]:
     return dict(zip((lot.ucr for lot in lots), apportion(mass_g, weights), strict=True))
 
 
-def _add_to_lots(draft: MovementDraft, masses_g: Mapping[str, int], sign: int = 1) -> None:
+def add_to_lots(draft: MovementDraft, masses_g: Mapping[str, int], sign: int = 1) -> None:
     lots = draft.timeline.lots
     draft.timeline.lots = tuple(lot._replace(mass_g=lot.mass_g + sign * masses_g.get(lot.ucr, 0)) for lot in lots)
 
@@ -144,7 +144,7 @@ def book_losses(draft: MovementDraft, masses_g: Mapping[str, int], *, abroad: bo
     losses = [Removal(ucr, "", mass_g, LOST, int(abroad)) for ucr, mass_g in totals_g.items() if mass_g]
     draft.amend_supplement(removed=(*kept, *losses))
     if not abroad:
-        _add_to_lots(draft, masses_g, -sign)
+        add_to_lots(draft, masses_g, -sign)
 
 
 def lose(draft: MovementDraft, mass_g: int, *, abroad: bool) -> None:
@@ -156,7 +156,7 @@ def take_back_gain(draft: MovementDraft, mass_g: int) -> int:
     """Take what was gained off the vehicle again, up to this mass. Return how much that was."""
     gained_g = draft.timeline.supplement.gained_g
     taken_g = min(mass_g, gained_g)
-    _add_to_lots(draft, _in_proportion(draft, taken_g), -1)
+    add_to_lots(draft, _in_proportion(draft, taken_g), -1)
     draft.amend_supplement(gained_g=gained_g - taken_g)
     return taken_g
 

@@ -20,6 +20,7 @@ from comity.contracts.escort._rules.items import is_declared
 from comity.contracts.escort._rules.kinds import FindingKind
 from comity.contracts.escort._rules.load_parts import ruled_removals
 from comity.contracts.escort._rules.mass import (
+    add_to_lots,
     book_losses,
     find_again,
     fix_the_estimate,
@@ -277,21 +278,26 @@ def _restate_shares(draft: MovementDraft, shares: Sequence[Terms]) -> None:
     with restating_the_load(draft):
         timeline.lots = tuple(_shared_lot(lot, stated_g, lot.ucr in parted) for lot in timeline.lots)
     _put_on_plan(draft)
-    if timeline.measure(GRAMS) is None:
-        return
-    # The missing lots were never loaded. Any other difference beyond the tolerance does not correct the loading.
-    gained_g = stated_g.total() - old_g.total()
-    lost_g = -gained_g - sum(mass_g for ucr, mass_g in old_g.items() if ucr not in stated_g)
-    if gained_g > tolerance_g(draft, old_g.total()):
-        draft.loaded_change_g -= gained_g
-        draft.amend_supplement(gained_g=timeline.supplement.gained_g + gained_g)
-    elif lost_g > tolerance_g(draft, old_g.total()):
-        less_g = {ucr: mass_g for ucr, mass_g in (old_g - stated_g).items() if ucr in stated_g}
-        parts_g = apportion(lost_g, [*less_g.values()])
-        losses = [Removal(ucr, "", mass_g, LOST, 0) for ucr, mass_g in zip(less_g, parts_g, strict=True)]
-        draft.loaded_change_g += lost_g
-        draft.amend_supplement(removed=(*timeline.supplement.removed, *losses))
-        book_losses(draft, dict.fromkeys(less_g, 0), abroad=False)  # this joins them with earlier losses
+    if timeline.measure(GRAMS) is not None:
+        _explain_shares(draft, old_g, stated_g)
+
+
+def _explain_shares(draft: MovementDraft, old_g: Counter[str], new_g: Counter[str]) -> None:
+    """Book the difference of the totals as a gain or loss. Missing lots and a slight rest only correct the loading."""
+    supplement, slight_g = draft.timeline.supplement, tolerance_g(draft, old_g.total())
+    less_g = {ucr: mass_g for ucr, mass_g in (old_g - new_g).items() if ucr in new_g}
+    more_g = new_g.total() - old_g.total()
+    short_g = max(0, -more_g - sum(mass_g for ucr, mass_g in old_g.items() if ucr not in new_g))
+    # A shortfall first takes back a gain, which was then wrong.
+    gained_g = more_g if more_g > slight_g else -min(short_g, supplement.gained_g)
+    lost_g = short_g + min(0, gained_g)
+    draft.amend_supplement(gained_g=supplement.gained_g + gained_g)
+    draft.loaded_change_g -= gained_g
+    if lost_g > slight_g:
+        parts_g = dict(zip(less_g, apportion(lost_g, [*less_g.values()]), strict=True))
+        with restating_the_load(draft):  # the lots are without these goods already, and booking takes them off
+            add_to_lots(draft, parts_g)
+        book_losses(draft, parts_g, abroad=False)
 
 
 def _shared_lot(lot: Lot, stated_g: Counter[str], has_parted: bool) -> Lot:

@@ -164,7 +164,9 @@ def check_write_offs(post, mrns, certificate):
     entries = [each for mrn in mrns for each in account_of(post.movement(mrn))]
     assert all(each.mass_g > 0 for each in entries)
     using = [each for each in entries if each.crossed or each.status in ("under_way", "destroyed", "seized")]
-    if not any(post.view(mrn)["keeps_documents"] for mrn in mrns):
+    # A crossing that is ruled to be older than the certificate does not use it.
+    is_older = any(post.movement(mrn).custody_passages()[0].since_ms < c.NUMBERS_MS for mrn in mrns)
+    if not is_older and not any(post.view(mrn)["keeps_documents"] for mrn in mrns):
         assert post.used(certificate) == pytest.approx(sum(each.mass_g for each in using) / T, abs=0.001)
 
 

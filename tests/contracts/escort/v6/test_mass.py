@@ -159,7 +159,7 @@ def test_the_account_says_when_it_rests_on_an_assumed_tare(p):
 def test_a_statement_that_would_unbalance_the_account_is_rejected(p, monkeypatch):
     truck = p.trip(p.declare(60), "at_border")
     p.do("read", GATE, truck, {"mass_g": 42 * T})
-    monkeypatch.setattr(mass, "lose", lambda draft, *_, **__: mass._add_to_lots(draft, {draft.aboard()[0].ucr: -T}))
+    monkeypatch.setattr(mass, "lose", lambda draft, *_, **__: mass.add_to_lots(draft, {draft.aboard()[0].ucr: -T}))
     assert (p.answer(KZ, truck), p.detail) == ("account_unbalanced", "expected 30000000 g in all, got 29000000 g")
 
 

@@ -262,6 +262,15 @@ def test_a_ruled_mass_takes_back_a_loss_or_lowers_what_crossed(p, field):
     assert (exported, balance(p, truck)) == ([(27, 3, 2), (25, 5, 2), (30, 0, 1)], {"loaded": 30, "crossed": 30})
 
 
+@pytest.mark.parametrize("field", ["goods_g", "shares"])
+def test_a_ruled_mass_takes_back_a_gain_that_was_ruled_before(p, field):
+    truck, found = p.trip(ucr := p.declare(60), "handed_over"), []
+    for tonnes in (50, 40, 28):
+        p.rule(truck, "delivered", **{field: tonnes * T if field == "goods_g" else shares({ucr: tonnes})})
+        found.append((balance(p, truck)["loaded"], balance(p, truck).get("gained"), balance(p, truck).get("lost")))
+    assert found == [(30, 20, None), (30, 10, None), (30, None, 2)]
+
+
 def test_a_loss_stays_when_a_ruling_finds_that_the_truck_never_crossed(p):
     truck = p.trip(ucr := p.declare(30), "at_border")
     before_ms = a_moment(p)
