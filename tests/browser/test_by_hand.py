@@ -117,6 +117,27 @@ def countersign(page, shown):
     sign(page)
 
 
+def test_a_joint_ruling_states_the_account_and_the_page_shows_its_equation(computers, corridor):
+    trip = corridor.offered()
+    kz, cn = computers.enter(corridor), computers.enter(corridor, authority=CN)
+    go(kz, address("sign", "escort.rule", trip.mrn))
+    kz.check("[data-name=result][value=handed_over]")
+    kz.fill("[name=happened_ms]", local_time(time.time() + 59, 5))
+    kz.click("#ruled-account summary")
+    for at, (status, mass_g) in enumerate((("crossed", trip.mass_g - 2_000_000), ("seized", 2_000_000))):
+        kz.click("[data-add=account]")
+        kz.fill(f"[name='account.{at}.ucr']", trip.ucr)
+        kz.fill(f"[name='account.{at}.mass_g']", str(mass_g // 1000))
+        kz.select_option(f"[name='account.{at}.status']", status)
+    give_reason(kz, "checked")
+    sign(kz)
+    cn.locator("#work tr", has_text=trip.mrn).locator("[data-action='escort.rule']").click()
+    countersign(cn, "Seized")
+    assert corridor.record(trip)["balance"]["seized_g"] == 2_000_000
+    go(cn, address("movement", trip.mrn))
+    expect(cn.locator("#balance")).to_contain_text(re.compile(r"loaded = .* crossed \+ 2,000\skg seized"))
+
+
 def test_a_joint_ruling_denies_reports_divides_the_load_replaces_removals_and_lifts_breaches(computers, corridor):
     trip = corridor.offered()
     kz, cn = computers.enter(corridor), computers.enter(corridor, authority=CN)

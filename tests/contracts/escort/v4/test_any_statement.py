@@ -166,7 +166,9 @@ def check_write_offs(post, mrns, certificate):
     using = [each for each in entries if each.crossed or each.status in ("under_way", "destroyed", "seized")]
     # A crossing that is ruled to be older than the certificate does not use it.
     is_older = any(post.movement(mrn).custody_passages()[0].since_ms < c.NUMBERS_MS for mrn in mrns)
-    if not is_older and not any(post.view(mrn)["keeps_documents"] for mrn in mrns):
+    # Nor does the part of a lot that exceeds its declaration by less than the tolerance.
+    is_over = any(200 * T < lot["mass_g"] <= 201 * T for mrn in mrns for lot in post.view(mrn)["lots"])
+    if not (is_older or is_over) and not any(post.view(mrn)["keeps_documents"] for mrn in mrns):
         assert post.used(certificate) == pytest.approx(sum(each.mass_g for each in using) / T, abs=0.001)
 
 
