@@ -105,8 +105,6 @@ def _lowered_crossing(ctx: Context, draft: MovementDraft) -> str | None:
 @checks_result(Outcome.OTHER_STATEMENT_NEEDED)
 def record_follows_what_is_confirmed(ctx: Context, draft: MovementDraft) -> Outcome | None:
     """The record agrees with each finding that it confirms. Otherwise the rejection names the statement to send."""
-    if ctx.payload.get("decision") == "returned":  # the goods stay at home, and the findings stay open
-        return None
     for each in draft.timeline.findings:
         if (each.verdict, each.answer_statement) == (CONFIRMED, draft.statement) and is_contradicted(draft, each):
             ctx.detail = f"finding {each.number} ({each.kind}): first send {VERDICTS[FindingKind(each.kind)].needs}"
