@@ -137,7 +137,7 @@ def book_losses(draft: MovementDraft, masses_g: Mapping[str, int], *, abroad: bo
     """Move masses from the vehicle to the losses of their lots, or back. A lot has one loss on each side."""
     totals_g, kept = Counter({ucr: sign * mass_g for ucr, mass_g in masses_g.items()}), []
     for each in draft.timeline.supplement.removed:
-        if (each.fate, each.abroad) == (LOST, abroad) and each.ucr in masses_g:
+        if (each.fate, each.abroad) == (LOST, abroad):
             totals_g[each.ucr] += each.mass_g
         else:
             kept.append(each)
@@ -193,7 +193,7 @@ def take_over_account(draft: MovementDraft) -> None:
     if measure is None or (timeline.phase == CLOSED and not draft.is_ruling):
         return
     mass_g = draft.on_vehicle_g()
-    if measure.reference == mass_g == measure.latest or not draft.aboard():
+    if measure.reference == mass_g == measure.latest:
         return
     lost_g = mass_g - max(0, measure.reference, measure.latest)
     if lost_g > tolerance_g(draft, mass_g) and timeline.count_is_final:

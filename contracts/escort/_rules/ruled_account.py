@@ -256,7 +256,7 @@ def _replace_removals(draft: MovementDraft, entries: Sequence[Terms]) -> None:
     timeline.lots = tuple(lot._replace(mass_g=lot.mass_g + back_g.get(lot.ucr, 0)) for lot in timeline.lots)
     # A weighing may have found these goods on the vehicle already. Others did not cross if they were not counted there.
     uncounted_g = sum(back_g.values()) - take_back_gain(draft, max(0, draft.on_vehicle_g() - on_vehicle_g))
-    if uncounted_g > 0 and timeline.count_is_final and not draft.has_crossed:
+    if uncounted_g > 0 and timeline.count_is_final:
         lose(draft, min(uncounted_g, draft.on_vehicle_g()), abroad=False)
 
 

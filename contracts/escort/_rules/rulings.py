@@ -25,7 +25,7 @@ from comity.contracts.escort._rules.invariants import declaration_violations, ex
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
 from comity.contracts.escort._rules.load_parts import ruled_removals, undo_removals_abroad
 from comity.contracts.escort._rules.mass import take_amount, take_over_account
-from comity.contracts.escort._rules.order import crossing_ms, dates_the_crossing
+from comity.contracts.escort._rules.order import crossing_ms
 from comity.contracts.escort._rules.payloads import RULED_TIMES
 from comity.contracts.escort._rules.quantities import agrees
 from comity.contracts.escort._rules.ruled_account import rule_account, ruled_goods_g
@@ -101,9 +101,9 @@ def rule(rules: Rules, ctx: Context) -> Movement:
 
 
 def _documents_taken(draft: MovementDraft) -> list[str]:
-    """Return the documents that had room for a crossing at its ruled time, and that later trucks have used since."""
+    """Return the documents that had room for the ruled goods when they crossed, and that later trucks have used."""
     crossed_ms = crossed_at_ms(draft.plan, draft.timeline)
-    if crossed_ms is None or not dates_the_crossing(draft):
+    if crossed_ms is None:
         return []
     return [name for match in matches(draft, carried_g(draft), crossed_ms, overdraw=True) for name in match.contested]
 

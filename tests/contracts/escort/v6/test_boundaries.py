@@ -2,7 +2,8 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import AGRO, CN, FAR, GATE, KZ, WHY, T, bolt, grams
+from tests.contracts import corridor as c
+from tests.contracts.escort.v4.post_support import AGRO, CN, FAR, GATE, KZ, MILL, WHY, T, bolt, grams
 from tests.contracts.escort.v5.border_support import (
     EMPTY,
     UNWEIGHED,
@@ -332,3 +333,72 @@ def test_a_withdrawn_document_of_another_kind_does_not_keep_a_holder_from_naming
     certificate, truck = farm.certificate(30), farm.trip(farm.wheat(30), "planned")
     farm.do("document.withdraw", KZ, farm.inspect(truck, "A", "scan", "conforms"), {"reason": "wrong truck"})
     assert farm.say("document.present", AGRO, certificate, {"mrn": truck}) == "accepted"
+
+
+def test_a_finding_about_the_rest_does_not_hold_up_goods_that_were_unloaded(p):
+    a, _, truck = two_lots(p, "arrived")
+    p.do("unload", CN, truck, p.weighed(truck, 45, as_declared=True, declarations=[a], new_seals=[bolt("N")]))
+    p.do("read", FAR, truck, {"found": ["wet"]})
+    assert p.exported(a) == 20
+
+
+def weighed_between_the_signatures(p, truck, tonnes, **terms):
+    """The departure side's finding is newer than the first signature, so it is still open after the crossing."""
+    ruling = {"result": "handed_over", "happened_ms": p.now_ms, **terms, **WHY}
+    p.do("rule", KZ, truck, ruling)
+    p.do("read", GATE, truck, {"mass_g": tonnes * T})
+    p.do("rule", CN, truck, ruling)
+
+
+@pytest.mark.parametrize(("tonnes", "jointly", "crossed"), [(42, False, 30), (42, True, 27), (48, True, 30)])
+def test_the_departure_sides_weighing_lowers_what_crossed_only_by_a_ruling(p, tonnes, jointly, crossed):
+    truck = p.trip(p.declare(60), "at_border")
+    weighed_between_the_signatures(p, truck, tonnes)
+    p.rule(truck, "delivered") if jointly else p.answer(KZ, truck)
+    assert (p.open(truck), balance(p, truck)["crossed"]) == ([], crossed)
+
+
+def test_the_departure_sides_first_weighing_is_judged_after_the_crossing_too(p):
+    truck = p.trip(p.declare(30), "at_border", load=UNWEIGHED)
+    weighed_between_the_signatures(p, truck, 60)
+    assert p.answer(KZ, truck) == "declared_mass_exceeded"
+
+
+def test_a_ruled_mass_answers_no_finding_that_is_newer_than_the_first_signature(p):
+    truck = p.trip(p.declare(60), "at_border")
+    weighed_between_the_signatures(p, truck, 42, goods_g=25 * T)
+    assert p.open(truck) == ["mass"]
+
+
+def test_a_delivery_on_record_is_not_kept_for_other_goods_or_for_a_lot_that_returned(p):
+    a, b, truck = two_lots(p, "handed_over")
+    remove(p, truck, gone(a, 10, "delivered"), gone(b, 5, "delivered"), by=CN)
+    p.rule(
+        truck,
+        "handed_over",
+        account=[entry(a, "crossed", 5), entry(a, "crossed", 15, hs=CLOTHES), entry(b, "returned", 10)],
+    )
+    assert (p.view(truck)["removals"], p.view(truck)["goods_g"]) == (0, 20 * T)
+
+
+def test_a_ruling_can_find_that_goods_which_stayed_abroad_were_the_declared_ones(p):
+    truck = p.trip(ucr := p.declare(), "handed_over")
+    p.rule(truck, "returned", account=[entry(ucr, "crossed", 10, hs=CLOTHES), entry(ucr, "returned", 20)])
+    p.rule(truck, "delivered", account=[entry(ucr, "crossed", 30)])
+    assert [each["undeclared"] for each in p.view(truck)["account"]] == [None]
+
+
+def test_a_ruling_adds_no_declaration_of_the_other_direction(p):
+    truck, other = p.trip(p.declare(), "handed_over"), c.make_ucr(77)
+    content = p.content(30, origin="CN", destination="KZ")
+    p.do("declaration.lodge", MILL, other, {"home": "cn-gacc", "partner": "kz-kgd", "content": content})
+    assert p.try_to_rule(truck, "delivered", account=[entry(other, "crossed", 30)]) == "goods_not_aboard"
+
+
+def test_goods_that_are_missing_from_a_truck_that_came_back_need_no_ruling(p):
+    _, b, truck = two_lots(p, "arrived")
+    p.do("unload", CN, truck, p.weighed(truck, 45, as_declared=False))
+    p.do("discrepancy", CN, truck, {"findings": ["none"], "by_declaration": [{"ucr": b, "missing": True}]})
+    p.do("send_back", CN, truck, WHY)
+    p.do("take_back", GATE, truck, p.weighed(truck, 45))
+    assert p.say("discharge", KZ, truck, WHY) == "discharged"

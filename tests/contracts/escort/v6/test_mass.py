@@ -163,6 +163,13 @@ def test_a_statement_that_would_unbalance_the_account_is_rejected(p, monkeypatch
     assert (p.answer(KZ, truck), p.detail) == ("account_unbalanced", "expected 30000000 g in all, got 29000000 g")
 
 
+def test_a_lot_cannot_change_without_a_gain_or_a_loss(p, monkeypatch):
+    truck = p.trip(p.declare(60), "at_border")
+    p.do("read", GATE, truck, {"mass_g": 42 * T})
+    monkeypatch.setattr(mass, "set_mass", lambda draft, _: mass.add_to_lots(draft, {draft.aboard()[0].ucr: T}))
+    assert p.answer(KZ, truck) == "account_unbalanced"
+
+
 # Tares.
 
 
