@@ -1,7 +1,8 @@
 """The catalogue of every contract version that this program can execute.
 
 Nothing is ever removed from it, because old entries are re-executed under their original versions. To add a contract,
-add it here: its validation, documentation and lookup are derived from its definition.
+add it here: its validation, documentation and lookup are derived from its definition. A version is imported and
+checked on first use, so that a command pays only for the contracts that it needs.
 
 Which contracts a network uses is decided by its genesis record and by governance. Those in `MANDATORY_CONTRACTS` are in
 every network.
@@ -9,33 +10,16 @@ every network.
 
 from __future__ import annotations
 
+from collections.abc import Callable, Iterator
 from contextlib import suppress
-from functools import cache
+from functools import cache, partial
+from pkgutil import resolve_name
 from typing import Any
 
-from comity.contracts.declaration._v4.contract import declaration_4
-from comity.contracts.declaration.v1.contract import DECLARATION
-from comity.contracts.declaration.v2.contract import DECLARATION_2
-from comity.contracts.declaration.v3.contract import DECLARATION_3
-from comity.contracts.document._v2 import DOCUMENT_2
-from comity.contracts.document._v3 import DOCUMENT_3
-from comity.contracts.document.v1.contract import DOCUMENT
-from comity.contracts.escort._rules import queries as movements
-from comity.contracts.escort._rules.definition import ESCORT_4, ESCORT_5, ESCORT_6
-from comity.contracts.escort.v1_2.contract import ESCORT, ESCORT_2
-from comity.contracts.escort.v3.contract import ESCORT_3
-from comity.contracts.governance._v5 import GOVERNANCE_5
-from comity.contracts.governance.v1_3.contract import GOVERNANCE, GOVERNANCE_2, GOVERNANCE_3
-from comity.contracts.governance.v4.contract import GOVERNANCE_4
+from comity.contracts._lazy import LazyDict
 from comity.contracts.kernel.contract_validation import InvalidContract, check_contract
 from comity.contracts.kernel.machine import Contract, RecordType
 from comity.contracts.kernel.working_set import UnreadableRecord
-from comity.contracts.phytosanitary.v1 import PHYTOSANITARY
-from comity.contracts.phytosanitary.v2 import PHYTOSANITARY_2
-from comity.contracts.registry.v1_2.contract import REGISTRY, REGISTRY_2
-from comity.contracts.registry.v3.contract import REGISTRY_3
-from comity.contracts.registry.v4.contract import REGISTRY_4
-from comity.contracts.trip.v1 import TRIP
 
 # Present in every network, in version 1 unless the genesis record names another. Existing ledgers depend on this.
 MANDATORY_CONTRACTS = ("registry", "declaration", "escort")
@@ -43,42 +27,55 @@ MANDATORY_CONTRACTS = ("registry", "declaration", "escort")
 EXAMPLES = ("phytosanitary",)
 
 
-def _catalogue(*contracts: Contract) -> dict[tuple[str, int], Contract]:
-    catalogue: dict[tuple[str, int], Contract] = {}
-    for contract in contracts:
-        check_contract(contract)
-        if (contract.name, contract.version) in catalogue:
-            raise InvalidContract(f"contract {contract.name} version {contract.version}: expected once, got it twice")
-        catalogue[(contract.name, contract.version)] = contract
-    return catalogue
+def _declaration_4() -> Contract:
+    # A declaration acts on its movements, but its folder must not import `escort`.
+    from comity.contracts.declaration._v4.contract import declaration_4
+    from comity.contracts.escort._rules import queries as movements
+
+    return declaration_4(movements.write_off_again, movements.uncovered_crossing, movements.can_follow)
 
 
-CONTRACTS = _catalogue(
-    REGISTRY,
-    REGISTRY_2,
-    REGISTRY_3,
-    REGISTRY_4,
-    DECLARATION,
-    DECLARATION_2,
-    DECLARATION_3,
-    declaration_4(movements.write_off_again, movements.uncovered_crossing, movements.can_follow),
-    ESCORT,
-    ESCORT_2,
-    ESCORT_3,
-    ESCORT_4,
-    ESCORT_5,
-    ESCORT_6,
-    GOVERNANCE,
-    GOVERNANCE_2,
-    GOVERNANCE_3,
-    GOVERNANCE_4,
-    GOVERNANCE_5,
-    DOCUMENT,
-    DOCUMENT_2,
-    DOCUMENT_3,
-    TRIP,
-    PHYTOSANITARY,
-    PHYTOSANITARY_2,
+# Where each version is defined, as `module:name` below `comity.contracts`.
+_DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
+    ("registry", 1): "registry.v1_2.contract:REGISTRY",
+    ("registry", 2): "registry.v1_2.contract:REGISTRY_2",
+    ("registry", 3): "registry.v3.contract:REGISTRY_3",
+    ("registry", 4): "registry.v4.contract:REGISTRY_4",
+    ("declaration", 1): "declaration.v1.contract:DECLARATION",
+    ("declaration", 2): "declaration.v2.contract:DECLARATION_2",
+    ("declaration", 3): "declaration.v3.contract:DECLARATION_3",
+    ("declaration", 4): _declaration_4,
+    ("escort", 1): "escort.v1_2.contract:ESCORT",
+    ("escort", 2): "escort.v1_2.contract:ESCORT_2",
+    ("escort", 3): "escort.v3.contract:ESCORT_3",
+    ("escort", 4): "escort._rules.definition:ESCORT_4",
+    ("escort", 5): "escort._rules.definition:ESCORT_5",
+    ("escort", 6): "escort._rules.definition:ESCORT_6",
+    ("governance", 1): "governance.v1_3.contract:GOVERNANCE",
+    ("governance", 2): "governance.v1_3.contract:GOVERNANCE_2",
+    ("governance", 3): "governance.v1_3.contract:GOVERNANCE_3",
+    ("governance", 4): "governance.v4.contract:GOVERNANCE_4",
+    ("governance", 5): "governance._v5:GOVERNANCE_5",
+    ("document", 1): "document.v1.contract:DOCUMENT",
+    ("document", 2): "document._v2:DOCUMENT_2",
+    ("document", 3): "document._v3:DOCUMENT_3",
+    ("trip", 1): "trip.v1:TRIP",
+    ("phytosanitary", 1): "phytosanitary.v1:PHYTOSANITARY",
+    ("phytosanitary", 2): "phytosanitary.v2:PHYTOSANITARY_2",
+}
+
+
+def _load(name: str, version: int) -> Contract:
+    source = _DEFINITIONS[name, version]
+    contract: Contract = resolve_name(f"comity.contracts.{source}") if isinstance(source, str) else source()
+    check_contract(contract)
+    if (contract.name, contract.version) != (name, version):
+        raise InvalidContract(f"expected contract {name} version {version}, got {contract.name} {contract.version}")
+    return contract
+
+
+CONTRACTS: LazyDict[tuple[str, int], Contract] = LazyDict.from_loaders(
+    {key: partial(_load, *key) for key in _DEFINITIONS}
 )
 CONTRACT_NAMES = tuple(dict.fromkeys(name for name, _ in CONTRACTS))
 
@@ -89,6 +86,16 @@ def _versions(known: tuple[tuple[str, int], ...]) -> dict[str, tuple[int, ...]]:
     return {
         name: tuple(sorted((version for other, version in known if other == name), reverse=True)) for name, _ in known
     }
+
+
+def _load_all_contracts() -> list[Contract]:
+    """Import and check every version now."""
+    return list(CONTRACTS.values())
+
+
+def _newest_first(name: str) -> Iterator[Contract]:
+    """Yield the versions of a contract. One that the caller does not reach is not imported."""
+    return (CONTRACTS[name, version] for version in _versions(tuple(CONTRACTS)).get(name, ()))
 
 
 def newest_versions() -> dict[str, int]:

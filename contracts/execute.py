@@ -100,9 +100,6 @@ def _events_of(contract: Contract) -> dict[str, _EventDispatch]:
     return events
 
 
-_EVENTS = {key: _events_of(contract) for key, contract in CONTRACTS.items()}
-
-
 @dataclass(frozen=True, slots=True)
 class _ActiveContracts:
     """The contract versions in force for a block, and their events by statement kind."""
@@ -126,7 +123,7 @@ def _rules_of(records: tuple[bytes | None, ...]) -> _ActiveContracts:
         version = int(row[0])
         if (name, version) in CONTRACTS:
             contracts[name] = CONTRACTS[(name, version)]
-            events.update(_EVENTS[(name, version)])
+            events.update(_events_of(contracts[name]))
         else:
             unknown.add(name)
     checks_binding = "governance" in contracts and contracts["governance"].version >= SINCE_VERSION

@@ -7,10 +7,10 @@ not know which contract version is in force: it refuses only what no version acc
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
-from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts
+from comity.contracts.catalogue import CONTRACTS, _newest_first, contract_of, kind_parts
 from comity.contracts.declaration._newest import MAX_DOCUMENTS, Fault, consistency_fault, figures_fault
 from comity.contracts.declaration.sealed_field_rules import sealed_fields_fault
 from comity.contracts.identify import require_canonical
@@ -21,12 +21,31 @@ from comity.ledger import cbor
 from comity.ledger.errors import LedgerError
 from comity.ledger.statement import MAX_PAYLOAD_ITEMS, max_payload_bytes
 
-# By statement kind, from the newest contract version that has it.
-SCHEMAS: dict[str, Schema] = {
-    f"{name}.{event}": schema
-    for (name, _), contract in sorted(CONTRACTS.items(), key=lambda entry: entry[0][1])
-    for event, schema in contract.schemas.items()
-}
+
+class _NewestSchemas(Mapping[str, Schema]):
+    """The schema of each statement kind, from the newest contract version that has it."""
+
+    def __init__(self) -> None:
+        self._found: dict[str, Schema] = {}
+
+    def __getitem__(self, kind: str) -> Schema:
+        if kind not in self._found:
+            name, event = kind_parts(kind)
+            newest = next((each for each in _newest_first(name) if event in each.schemas), None)
+            if newest is None:
+                raise KeyError(kind)
+            self._found[kind] = newest.schemas[event]
+        return self._found[kind]
+
+    def __iter__(self) -> Iterator[str]:
+        oldest_first = sorted(CONTRACTS.values(), key=lambda each: each.version)
+        return iter(dict.fromkeys(f"{each.name}.{event}" for each in oldest_first for event in each.schemas))
+
+    def __len__(self) -> int:
+        return sum(1 for _ in self)
+
+
+SCHEMAS: Mapping[str, Schema] = _NewestSchemas()
 
 
 def validate_payload(kind: str, payload: Mapping[str, object]) -> None:
@@ -82,7 +101,7 @@ def validate_signable(kind: str, sub: str, payload: Mapping[Any, Any]) -> None:
         validate_payload(kind, payload)
     except PayloadError:
         name, event = kind_parts(kind)
-        older = [contract.schemas.get(event) for (each, _), contract in CONTRACTS.items() if each == name]
+        older = (contract.schemas.get(event) for contract in _newest_first(name))
         if not any(schema is not None and _accepts(schema, payload) for schema in older):
             raise
     fault = _declaration_fault(payload) if kind.startswith("declaration.") else None

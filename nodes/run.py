@@ -22,6 +22,7 @@ from comity.api.runtime._credentials import CredentialError, check_common_name
 from comity.api.runtime.gc import freeze_gc
 from comity.api.runtime.logs import capture_python_logs, configure_logs, flush_logs
 from comity.api.runtime.stop_signals import stop_signals
+from comity.contracts.catalogue import _load_all_contracts
 from comity.ledger.errors import LedgerError, UnknownDurableState, WriteFailed
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.store.interface import StoreUnavailable
@@ -50,6 +51,8 @@ async def serve_validator(
     After a catch-up from a snapshot, `begin_anew` replaces the process image and does not return. Without it, the
     validator restarts in this event loop.
     """
+    # A contract must not be imported in the middle of a block: an upgrade may have replaced its file by then.
+    _load_all_contracts()
     present: list[Validator] = []
     stopping = asyncio.Event()
 

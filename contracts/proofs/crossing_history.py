@@ -44,9 +44,9 @@ LAST_REPLAYED_VERSION = 3  # of `escort`
 def _transitions(contract: str, machine: int) -> dict[tuple[str, str], tuple[str, ...]]:
     """Map (state, event) to the possible next states, across all versions of a contract."""
     rows: dict[tuple[str, str], tuple[str, ...]] = {}
-    for (name, version), declared in sorted(CONTRACTS.items()):
+    for name, version in sorted(CONTRACTS):
         if name == contract and (name != ESCORT or version <= LAST_REPLAYED_VERSION):
-            for key, transition in declared.machines[machine].transitions.items():
+            for key, transition in CONTRACTS[name, version].machines[machine].transitions.items():
                 rows[key] = tuple(dict.fromkeys((*rows.get(key, ()), *transition.to)))
     return rows
 

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cache
 
-from comity.contracts.catalogue import CONTRACTS
+from comity.contracts.catalogue import CONTRACTS, _newest_first
 from comity.contracts.kernel.listing import Listing, Task
 from comity.contracts.kernel.machine import Contract
 from comity.contracts.kernel.working_set import WorkingSet
@@ -14,7 +14,9 @@ from comity.ledger.errors import Misuse
 
 # The listing of each contract: that of the newest version which declares one.
 LISTINGS: dict[str, Listing] = {
-    name: contract.listing for (name, _), contract in sorted(CONTRACTS.items()) if contract.listing is not None
+    name: listing
+    for name in sorted({name for name, _ in CONTRACTS})
+    if (listing := next((each.listing for each in _newest_first(name) if each.listing is not None), None)) is not None
 }
 
 

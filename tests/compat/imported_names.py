@@ -13,6 +13,7 @@ RELEASED = Path(__file__).parent / "released"
 # Names from private modules, which have no aliases of their own: where each is now.
 SUCCESSORS = {
     "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",
+    "ESCORT_5": "contracts.escort._rules.definition:ESCORT_5",
     "LineAdapter": "nodes.ordering._link_adapter:LinkAdapter",
     "LineAdmission": "nodes.intake._backlog:LinkAdmission",
     "LodgedDeclaration": "api.formats._already_lodged:Candidate",

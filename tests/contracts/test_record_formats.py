@@ -70,7 +70,6 @@ def _known(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     """In the catalogue, and in what execution has derived from it."""
     key = ("phytosanitary", 99)
     monkeypatch.setitem(CONTRACTS, key, LATER)
-    monkeypatch.setitem(execute._EVENTS, key, execute._events_of(LATER))
     execute._rules_of.cache_clear()
     yield
     execute._rules_of.cache_clear()
