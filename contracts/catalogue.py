@@ -60,6 +60,7 @@ _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
     ("document", 2): "document._v2:DOCUMENT_2",
     ("document", 3): "document._v3:DOCUMENT_3",
     ("trip", 1): "trip.v1:TRIP",
+    ("trip", 2): "trip._v2:TRIP_2",
     ("phytosanitary", 1): "phytosanitary.v1:PHYTOSANITARY",
     ("phytosanitary", 2): "phytosanitary.v2:PHYTOSANITARY_2",
 }

@@ -59,6 +59,6 @@ def test_a_kind_has_the_schema_of_the_newest_version_with_that_event():
 
 
 def test_a_definition_under_the_wrong_version_is_refused(monkeypatch):
-    monkeypatch.setitem(catalogue._DEFINITIONS, ("trip", 2), "trip.v1:TRIP")
-    with pytest.raises(InvalidContract, match="expected contract trip version 2, got trip 1"):
-        catalogue._load("trip", 2)
+    monkeypatch.setitem(catalogue._DEFINITIONS, ("trip", 9), "trip.v1:TRIP")
+    with pytest.raises(InvalidContract, match="expected contract trip version 9, got trip 1"):
+        catalogue._load("trip", 9)

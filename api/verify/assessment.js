@@ -5,7 +5,16 @@ import { accountOf } from "./account.js";
 import { grossMassOf } from "./legs.js";
 import { overviewOf } from "./overview.js";
 import { hasKey, readRecord } from "./records.js";
-import { classified, notShown, ofDeclaration, ofDocument, ofDocuments, ofMovement, ofStatements } from "./remarks.js";
+import {
+  classified,
+  notShown,
+  ofDeclaration,
+  ofDocument,
+  ofDocuments,
+  ofMovement,
+  ofStatements,
+  specificKind,
+} from "./remarks.js";
 import { DECISIONS, SEVERITIES } from "./tables.js";
 import { readMovement } from "./timeline.js";
 
@@ -70,8 +79,9 @@ function* ofExcess(timeline, declarations) {
 }
 
 // `signedAt` maps each signer to its time in seconds, or to 0 if its signature has none.
-export function assessStatement({ kind, subject }, signedAt) {
-  const [topic, value] = DECISIONS[kind] ?? [];
+export function assessStatement(statement, signedAt) {
+  const { subject } = statement;
+  const [topic, value] = DECISIONS[specificKind(statement)] ?? [];
   const times = [...signedAt.values()].map(Number).filter(Boolean);
   return assessed({
     remarks: [...notShown("others", subject), ...(topic ? classified(topic, value, subject) : [])],

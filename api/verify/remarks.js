@@ -3,7 +3,16 @@
 
 import { accountOf } from "./account.js";
 import { decode, hex } from "./cbor.js";
-import { DECISIONS, FLAGS, JOURNEY, MAX_NOTES_KEPT, TIMELINE_ENTRIES, TOPICS, UNKNOWN_VALUE } from "./tables.js";
+import {
+  DECISIONS,
+  ENDINGS,
+  FLAGS,
+  JOURNEY,
+  MAX_NOTES_KEPT,
+  TIMELINE_ENTRIES,
+  TOPICS,
+  UNKNOWN_VALUE,
+} from "./tables.js";
 import { documentOf, documentRows, listsDocuments, named } from "./timeline.js";
 
 const MAX_RECORD_BYTES = 1024 * 1024;
@@ -177,10 +186,19 @@ export function* ofDocuments({ mrn, timeline }, states) {
   }
 }
 
+// Return the kind of the special case that a statement amounts to, or else its own kind.
+export function specificKind({ kind, payload }) {
+  if (kind === "escort.end") return `escort.${ENDINGS[payload.get("result")] ?? "end"}`;
+  if (kind === "escort.note" && payload.get("kind") === "recovery") return "escort.recover";
+  return kind === "escort.read" && payload.has("by_declaration") ? "escort.discrepancy" : kind;
+}
+
 // Yield the bad news in the statements about a subject whose record, or whose timeline, the file lacks.
 export function* ofStatements(statements, subject, withIncidents = false) {
   const last = new Map();
-  for (const { kind, payload } of statements.filter((each) => each.subject === subject)) {
+  for (const statement of statements.filter((each) => each.subject === subject)) {
+    const { payload } = statement;
+    const kind = specificKind(statement);
     if (Object.hasOwn(DECISIONS, kind)) last.set(DECISIONS[kind][0], DECISIONS[kind][1]);
     else if (withIncidents && kind === "escort.incident")
       yield* classified("incident", payload.get("code"), payload.get("seal") ?? "");

@@ -902,6 +902,7 @@ export const EVENTS = {
   "escort.seen": "Seen",
   "escort.undo": "Decision taken back",
   "escort.give_up": "Given up after a long silence",
+  "escort.end": "Ended early",
   "escort.free_documents": "Documents of returned goods freed",
   "escort.read": "Reading recorded",
   "escort.answer": "Finding answered",
@@ -1443,4 +1444,11 @@ export const DECISIONS = {
     "recognition",
     "recognised"
   ]
+};
+
+export const ENDINGS = {
+  "cancelled": "refuse_start",
+  "returned": "turn_back",
+  "aborted": "abort",
+  "abandoned": "give_up"
 };

@@ -44,12 +44,15 @@ export function readMovement(value) {
 
 // What `escort` 6 adds is one array at the end of the list of rulings, where earlier lanes do not look.
 function readSupplement([load_number, load_changed_ms, request, stowage, removed, rulings]) {
-  const [gained_g = 0, items = [], undeclared = [], keeps_documents = 0, codes = []] =
+  const [gained_g = 0, items = [], undeclared = [], keeps_documents = 0, details = []] =
     rulings.find(Array.isArray) ?? [];
   const parts = (rows) => rows.map((each) => named(["ucr", "hs", "mass_g"], each));
   return {
     ...{ load_number, load_changed_ms, request, stowage, gained_g, keeps_documents },
-    removed: removed.map((each, at) => named(REMOVAL, [...each, codes[at] ?? ""])),
+    removed: removed.map((each, at) => {
+      const [fate, undeclared] = details[at] ?? [each[3], ""];
+      return { ...named(REMOVAL, [...each, undeclared]), fate };
+    }),
     list_rulings: rulings.filter((each) => !Array.isArray(each)).map(hex),
     items: parts(items),
     undeclared: parts(undeclared),

@@ -418,7 +418,8 @@ def encode_supplement(supplement: Supplement) -> bytes | None:
     """Return the encoding, or None for a supplement that has its defaults.
 
     Lanes of release 0.4.0 reject a longer supplement or removal, but do not look into `list_rulings`. So what version 6
-    adds, if there is any, is one array at the end of that list.
+    adds, if there is any, is one array at the end of that list. That release takes a fate that it does not know for
+    a delivery. So a new fate stands in that array too, and its own place says `destroyed`.
     """
     if supplement == NO_SUPPLEMENT:
         return None
@@ -426,8 +427,10 @@ def encode_supplement(supplement: Supplement) -> bytes | None:
     added: list[Any] = []
     if supplement.needs_version_6():
         parts = ([*map(tuple, supplement.items)], [*map(tuple, supplement.undeclared)])
-        added = [(supplement.gained_g, *parts, supplement.keeps_documents, [each.undeclared for each in removed])]
-    return encode((*first, [each[:-1] for each in removed], (*list_rulings, *added)))
+        details = [(each.fate, each.undeclared) for each in removed]
+        added = [(supplement.gained_g, *parts, supplement.keeps_documents, details)]
+    rows = [(*each[:3], DELIVERED if each.fate == DELIVERED else DESTROYED, each.abroad) for each in removed]
+    return encode((*first, rows, (*list_rulings, *added)))
 
 
 @lru_cache(ENCODING_CACHE_SIZE)
@@ -456,15 +459,19 @@ def _as_tuples(value: Any) -> Any:
 
 def _decode_supplement(raw: bytes) -> Supplement:
     load_number, load_changed_ms, request, stowage, removed, list_rulings = _as_tuples(decode(raw))
-    gained_g, items, undeclared, keeps_documents, codes = 0, (), (), 0, ("",) * len(removed)
+    gained_g, items, undeclared, keeps_documents = 0, (), (), 0
+    details = [(fate, "") for _, _, _, fate, _ in removed]
     if list_rulings and isinstance(list_rulings[-1], tuple):
-        list_rulings, (gained_g, items, undeclared, keeps_documents, codes) = list_rulings[:-1], list_rulings[-1]
+        list_rulings, (gained_g, items, undeclared, keeps_documents, details) = list_rulings[:-1], list_rulings[-1]
     return Supplement(
         load_number=load_number,
         load_changed_ms=load_changed_ms,
         request=request,
         stowage=stowage,
-        removed=tuple(Removal._make((*each, code)) for each, code in zip(removed, codes, strict=True)),
+        removed=tuple(
+            Removal(ucr, container, mass_g, fate, abroad, code)
+            for (ucr, container, mass_g, _, abroad), (fate, code) in zip(removed, details, strict=True)
+        ),
         list_rulings=list_rulings,
         gained_g=gained_g,
         items=tuple(map(Part._make, items)),

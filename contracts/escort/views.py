@@ -60,7 +60,8 @@ def movement_pending(record: Movement) -> list[View]:
         pending += [pending_view("rule", side, "officer") for side in unsigned or proposed]
     pending += [pending_view("consent", party, "carrier") for _, party in timeline.nominees if timeline.phase != CLOSED]
     only_findings = record.state == states.HELD and HELD not in timeline.flags
-    return pending if only_findings else pending + _next_steps(record)
+    is_being_ruled = record.state == states.DISPUTED and bool(proposed)
+    return pending if only_findings or is_being_ruled else pending + _next_steps(record)
 
 
 def _next_steps(record: Movement) -> list[View]:

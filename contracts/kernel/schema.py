@@ -78,6 +78,19 @@ class Field:
     type: Type
     required: bool = True
     meaning: str = ""
+    # What to send instead of a field that only earlier programs need. It stays accepted.
+    superseded_by: str = field(default="", compare=False, kw_only=True)
+
+
+@dataclass(frozen=True, slots=True)
+class GeneralForm:
+    """A kind of statement that, with these values, says what a special event does."""
+
+    kind: str
+    values: tuple[tuple[str, str], ...] = ()
+
+    def __str__(self) -> str:
+        return " ".join((f"`{self.kind}`", *(f"with `{name}` `{value}`" for name, value in self.values)))
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,6 +102,8 @@ class Schema:
     fields: tuple[Field, ...]
     exactly_one: tuple[str, ...] = ()
     meaning: str = field(default="", compare=False, kw_only=True)  # the description of an event
+    # What to send instead of an event that only earlier programs need. It stays accepted.
+    superseded_by: tuple[GeneralForm, ...] = field(default=(), compare=False, kw_only=True)
     _checks: tuple[tuple[str, Check, bool], ...] = field(init=False, repr=False, compare=False)
     _fits: tuple[tuple[str, Fits, bool], ...] = field(init=False, repr=False, compare=False)
 
@@ -149,6 +164,8 @@ class Schema:
             described = dict(entry.type.json_schema)
             if entry.meaning:
                 described["description"] = entry.meaning
+            if entry.superseded_by:
+                described |= {"deprecated": True, "description": f"still accepted, but use {entry.superseded_by}"}
             if entry.name in RETENTION_WARNINGS:
                 described["$comment"] = RETENTION_WARNINGS[entry.name]
             properties[entry.name] = described

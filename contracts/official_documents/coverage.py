@@ -210,8 +210,9 @@ class Matcher:
     def _is_for(self, record: OfficialDocument, holder: str, ucr: str) -> bool:
         if {record.authority, record.partner} != {self._direction.exporting, self._direction.importing}:
             return False
-        if record.mrn and record.applies_to == kinds.GOODS:  # it names its truck, besides whose goods it covers
-            return record.mrn == self._mrn and (record.ucr == ucr if record.ucr else holder in record.holders)
+        if record.mrn and record.applies_to == kinds.GOODS:
+            # No other truck may use it. A check of the whole declaration, which is about no truck, counts it.
+            return self._mrn in ("", record.mrn) and (record.ucr == ucr if record.ucr else holder in record.holders)
         if record.ucr or record.mrn:
             return record.ucr == ucr if record.ucr else record.mrn == self._mrn
         return not record.holders or holder in record.holders

@@ -17,6 +17,7 @@ from typing import Any, NoReturn
 from comity.contracts.catalogue import contract_of
 from comity.contracts.kernel.machine import ABSENT, Context, Contract, Transition
 from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.kernel.schema import GeneralForm
 from comity.contracts.registry.record import Participant
 
 
@@ -28,6 +29,7 @@ class AllowedAction:
     schema: str
     to: tuple[str, ...]
     refused: Outcome | None
+    superseded_by: tuple[GeneralForm, ...] = ()
 
 
 class _UnknownValueRead(Exception):
@@ -62,8 +64,8 @@ def allowed_actions(contract: Contract, record: Any, issuer: Participant, time_m
             kind = f"{contract.name}.{event}"
             is_open = kind in found and found[kind].refused is None
             if begins in states and not is_open and _is_allowed_sender(row, context):
-                refused = next(_refusals(row, context), None)
-                found[kind] = AllowedAction(kind, schema_name(contract, event), row.to, refused)
+                refused, general = next(_refusals(row, context), None), contract.schemas[event].superseded_by
+                found[kind] = AllowedAction(kind, schema_name(contract, event), row.to, refused, general)
     return list(found.values())
 
 

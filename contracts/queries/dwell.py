@@ -72,17 +72,17 @@ INTERVALS: dict[str, Interval] = {
     "answer": Interval(
         (DESTINATION,),
         "`offer`",
-        "`accept`, `accept_with_differences` or `refuse_handover`; an offer that lapses has no answer",
+        "`accept` or `refuse_handover`; an offer that lapses has no answer",
     ),
     "dispute": Interval(
         (DEPARTURE, DESTINATION),
-        "`accept_with_differences`",
-        "the `resolve` with which both decided to hand over",
+        "an `accept` that found a difference",
+        "the handover",
     ),
     "border": Interval(
         (DEPARTURE, DESTINATION),
         "the first of the two `reach_border`",
-        "the handover: `accept`, or the `resolve` that ended the dispute",
+        "the handover, by `accept` or by a joint ruling",
     ),
     "approach": Interval((DESTINATION,), "the handover", "`arrive`"),
     "unloading": Interval((DESTINATION,), "`arrive`", "`unload`"),

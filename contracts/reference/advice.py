@@ -532,7 +532,7 @@ ADVICE: dict[Outcome, Advice] = {
     O.TERMINAL_OF_OTHER_POST: Advice(
         "The terminal is enrolled for one post, and the movement's plan does not name that post.",
         "Send the truck to a post of its plan, or let the departure side send it over this post "
-        "(`escort.reroute`). An officer of the terminal's authority can also report in its place. If the "
+        "(`escort.amend`). An officer of the terminal's authority can also report in its place. If the "
         "terminal has moved to another post, enrol it under a new id.",
     ),
     O.FINDING_LIMIT_REACHED: Advice(

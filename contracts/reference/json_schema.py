@@ -41,6 +41,7 @@ def payload_schema(contract: Contract, event: str) -> dict[str, Any]:
         "$comment": _COMMENT,
         "title": f"{contract.name}.{event}",
         "description": f"{schema.meaning} The subject is the {contract.subject.noun}.",
+        **({"deprecated": True} if schema.superseded_by else {}),
         **schema.json_schema(),
     }
 

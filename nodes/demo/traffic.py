@@ -529,11 +529,22 @@ class Trip:
             waits_s.reverse()
         for side, after_s in zip(sides, waits_s, strict=True):
             record = await self._watch("movements", side, after_s, lambda each: each["state"], "disputed")
-            if record["state"] == "disputed" and not record["decisions"][side.name]:
-                decision = {"decision": "handed_over", "reason": "checked"}
-                await self.traffic.say(side.officer, side.name, "escort.resolve", self.mrn, decision)
+            if record["state"] == "disputed":
+                await self._end_dispute(side, record)
         if (await self._record())["state"] == "disputed":  # the decisions differ, and the road must stay clear
             await self._watch("movements", self.home, patience_s, lambda each: each["state"], "disputed")
+
+    async def _end_dispute(self, side: Authority, record: Mapping[str, Any]) -> None:
+        """Sign for the handover, in the form and with the time that the other side has signed, unless this side has."""
+        proposed = {each["authority"]: each for each in record["proposed_rulings"]}
+        if record["decisions"][side.name] or side.name in proposed:
+            return
+        if record["phase"] is None or any(record["decisions"].values()):  # an earlier contract version, or program
+            kind, terms = "escort.resolve", dict[str, Any](decision="handed_over")
+        else:
+            times_ms = [each["terms"]["happened_ms"] for each in proposed.values()] or [int(time.time() * 1000)]
+            kind, terms = "escort.rule", {"result": "handed_over", "happened_ms": times_ms[0]}
+        await self.traffic.say(side.officer, side.name, kind, self.mrn, {**terms, "reason": "checked"})
 
     async def unload(self) -> None:
         unload = {"as_declared": True, "seals": await self._readings()}

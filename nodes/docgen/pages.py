@@ -104,11 +104,21 @@ def _events(contract: Contract) -> Iterator[str]:
     roles = [role for role in ROLES if any(each.role == role for row in rows.values() for each in row.who)]
     yield "| event | meaning | in states | " + " | ".join(f"`{role}`" for role in roles) + " |"
     yield "| --- | --- | --- |" + " --- |" * len(roles)
+    special = {event: forms for event in rows if (forms := contract.schemas[event].superseded_by)}
     for event, row in rows.items():
+        if event in special:
+            continue
         cells = [", ".join(_words(each.side.__name__) for each in row.who if each.role == role) for role in roles]
         meaning, where = contract.schemas[event].meaning, ", ".join(states[event])
         yield f"| `{event}` | {meaning} | {where} | {' | '.join(cells)} |"
     yield ""
+    if special:
+        yield "Earlier programs also send these special cases, which stay accepted:"
+        yield ""
+        yield "| event | its general form |"
+        yield "| --- | --- |"
+        yield from (f"| `{event}` | {' or '.join(map(str, forms))} |" for event, forms in special.items())
+        yield ""
     sides = {each.side: None for row in rows.values() for each in row.who}
     yield "| side | who is on it |"
     yield "| --- | --- |"
@@ -155,8 +165,9 @@ def _schema(schema: Schema) -> Iterator[str]:
     yield "| --- | --- | --- | --- |"
     for field in schema.fields:
         needed = "required" if field.required else "optional"
+        general = field.superseded_by and f"only for earlier programs: use {field.superseded_by}"
         lasting = "[never erased](privacy.md#what-can-never-be-erased)" if field.name in RETENTION_WARNINGS else ""
-        meaning = "; ".join(filter(None, (field.meaning, lasting)))
+        meaning = "; ".join(filter(None, (field.meaning, general, lasting)))
         yield f"| `{field.name}` | {needed} | {field.type.description} | {meaning} |"
     if schema.exactly_one:
         yield ""
@@ -262,7 +273,8 @@ def _payloads() -> Iterator[str]:
             version = "" if contract.version == newest_versions()[contract.name] else f", version {contract.version}"
             yield f"### `{contract.name}.{event}`{version}"
             yield ""
-            yield schema.meaning
+            general = " or ".join(map(str, schema.superseded_by))
+            yield f"{schema.meaning} Only for earlier programs: use {general}." if general else schema.meaning
             yield ""
             yield from _schema(schema)
             maps.update(schema.maps())

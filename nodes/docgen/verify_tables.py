@@ -10,6 +10,7 @@ from comity.api.certificates.translations import EVENTS
 from comity.contracts._corridors.in_force import pilot_corridor
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.escort._rules.quantities import _MEASURED
+from comity.contracts.escort._special_cases import ENDINGS
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.record import BROKEN, OPENED, progress_names
 from comity.contracts.escort.record_extension import MovementExtension
@@ -109,6 +110,7 @@ def tables_js() -> str:
         "UNKNOWN_VALUE": table.UNKNOWN_VALUE,
         "FLAGS": table.FLAGS,
         "DECISIONS": table.DECISIONS,
+        "ENDINGS": ENDINGS,
     }
     exports = (f"export const {name} = {json.dumps(value, indent=2)};\n" for name, value in tables.items())
     return _HEAD + "\n" + "\n".join(exports)

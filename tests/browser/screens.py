@@ -59,6 +59,7 @@ def officers_screens(corridor: Corridor) -> dict[str, str]:
         "queue": "#/decide",
         "movement": address("movement", disputed.mrn),
         "resolve": address("sign", "escort.resolve", disputed.mrn),
+        "end": address("sign", "escort.end", disputed.mrn),
         "resume": address("sign", "escort.resume", held.mrn),
         "read": address("sign", "escort.read", held.mrn),
         "rule": address("sign", "escort.rule", held.mrn),

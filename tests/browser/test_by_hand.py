@@ -3,11 +3,15 @@
 import re
 import time
 
+import pytest
 from playwright.sync_api import expect
 
+from comity.contracts.catalogue import default_versions
+from comity.contracts.escort._special_cases import GENERAL_FORMS
 from comity.nodes.demo.pictures import picture
+from comity.nodes.provisioning import rehearsal_network
 from tests.browser.console_support import PHONE, downloaded, give_reason, go, sign
-from tests.browser.corridor import CN
+from tests.browser.corridor import CN, Corridor
 from tests.browser.scenes import address
 
 COUNT_CLICKS = "() => { window.clicks = 0; addEventListener('pointerdown', () => { clicks += 1; }, true); }"
@@ -123,12 +127,16 @@ def test_a_joint_ruling_states_the_account_and_the_page_shows_its_equation(compu
     go(kz, address("sign", "escort.rule", trip.mrn))
     kz.check("[data-name=result][value=handed_over]")
     kz.fill("[name=happened_ms]", local_time(time.time() + 59, 5))
-    kz.click("#ruled-account summary")
-    for at, (status, mass_g) in enumerate((("crossed", trip.mass_g - 2_000_000), ("seized", 2_000_000))):
-        kz.click("[data-add=account]")
-        kz.fill(f"[name='account.{at}.ucr']", trip.ucr)
-        kz.fill(f"[name='account.{at}.mass_g']", str(mass_g // 1000))
-        kz.select_option(f"[name='account.{at}.status']", status)
+    expect(kz.locator("[name=goods_g], [name='#divided'], #removals")).to_have_count(0)
+    kz.check("[name='#restates']")
+    expect(kz.locator("[name='account.0.status']")).to_have_value("crossed")
+    kz.fill("[name='account.0.mass_g']", str(trip.mass_g // 1000 - 2000))
+    expect(kz.locator("#ruled-total")).to_have_class(re.compile("warning"))
+    kz.click("[data-add=account]")
+    kz.fill("[name='account.1.ucr']", trip.ucr)
+    kz.fill("[name='account.1.mass_g']", "2 t")
+    kz.select_option("[name='account.1.status']", "seized")
+    expect(kz.locator("#ruled-total")).not_to_have_class(re.compile("warning"))
     give_reason(kz, "checked")
     sign(kz)
     cn.locator("#work tr", has_text=trip.mrn).locator("[data-action='escort.rule']").click()
@@ -138,7 +146,47 @@ def test_a_joint_ruling_states_the_account_and_the_page_shows_its_equation(compu
     expect(cn.locator("#balance")).to_contain_text(re.compile(r"loaded = .* crossed \+ 2,000\skg seized"))
 
 
-def test_a_joint_ruling_denies_reports_divides_the_load_replaces_removals_and_lifts_breaches(computers, corridor):
+def test_an_officer_ends_a_movement_with_one_form_that_offers_what_is_possible(computers, corridor):
+    trip, kz = corridor.offered(), computers.enter(corridor)
+    go(kz, address("movement", trip.mrn))
+    offered = kz.locator("#next-step [data-action]")
+    expect(offered.first).to_be_attached()
+    events = {each.get_attribute("data-action").removeprefix("escort.") for each in offered.all()}
+    assert "end" in events
+    assert not events & GENERAL_FORMS.keys()
+    go(kz, address("sign", "escort.end", trip.mrn))
+    expect(kz.locator("[data-name=result]")).to_have_count(2)
+    kz.check("[data-name=result][value=returned]")
+    give_reason(kz, "health")
+    sign(kz)
+    assert corridor.record(trip)["state"] == "returned"
+
+
+def test_a_dispute_that_an_earlier_program_has_signed_is_countersigned_in_the_same_form(computers, corridor):
+    trip, kz = corridor.disputed(), computers.enter(corridor)
+    corridor.decided_by_the_other_side(trip)
+    go(kz, address("movement", trip.mrn))
+    kz.click("#next-step .primary[data-action='escort.resolve']")
+    kz.check("[data-name=decision][value=handed_over]")
+    give_reason(kz, "checked")
+    sign(kz)
+    assert corridor.record(trip)["state"] == "handed_over"
+
+
+@pytest.fixture
+def corridor_of_version_5(tmp_path, monkeypatch):
+    monkeypatch.setattr(
+        rehearsal_network, "default_versions", lambda: default_versions() | {"escort": 5, "document": 2}
+    )
+    corridor = Corridor(tmp_path)
+    yield corridor
+    corridor.close()
+
+
+def test_a_ruling_under_version_5_denies_reports_divides_the_load_and_replaces_removals(
+    computers, corridor_of_version_5
+):
+    corridor = corridor_of_version_5
     trip = corridor.offered()
     kz, cn = computers.enter(corridor), computers.enter(corridor, authority=CN)
     # The truck really crossed two hours before the gate's reports, with more than was declared.

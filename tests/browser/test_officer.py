@@ -54,22 +54,22 @@ def test_an_officer_is_alerted_and_decides_beside_the_evidence(computers, corrid
 
     # The scales differ. China's reason is read in Russian, and its remark never replaces the difference.
     disputed = corridor.disputed()
-    open_action(cn, disputed.mrn, "escort.resolve")
+    open_action(cn, disputed.mrn, "escort.rule")
     expect(cn.locator("#sides .differs")).to_have_count(2)
-    cn.check("[data-name=decision][value=handed_over]")
+    cn.check("[data-name=result][value=handed_over]")
     give_reason(cn, "equipment_fault", "地磅故障 \u202e<img src=x onerror=alert(1)>")
     sign(cn)
     go(kz, "#/decide")
     row = kz.locator("#work tr", has_text=disputed.mrn)
     expect(row).to_contain_text("Вес меньше на")
     expect(row).not_to_contain_text("地磅")
-    row.locator("[data-action='escort.resolve']").click()
+    row.locator("[data-action='escort.rule']").click()
     expect(kz.locator("#sides .reason")).to_have_text("Неисправность весов или оборудования")
     expect(kz.locator("#sides .remark")).to_have_text("地磅故障 \\u{202e}<img src=x onerror=alert(1)>")
     for column in (1, 2):
         photo = kz.locator(f"#sides td:nth-of-type({column}) .photo img").first
         expect(photo).not_to_have_js_property("naturalWidth", 0)
-    kz.check("[data-name=decision][value=handed_over]")
+    kz.check("[data-name='#terms'][value=theirs]")
     give_reason(kz, "checked")
     sign(kz)
     assert corridor.record(disputed)["state"] == "handed_over"

@@ -383,7 +383,7 @@ class Table:
         told = self.facts.get((event, f"{state}@{sender.role}"))
         if told is not None:
             return told
-        if any(state in states for _, _, states in rows):
+        if any(state in states and stands(side, sender, state) for _, side, states in rows):
             return Outcome.ACCEPTED
         return self.facts.get((event, state), self.no_row(event))
 
@@ -528,7 +528,7 @@ TABLES = {
     ("escort", 3): _escort(ESCORT_3, ESCORT_3_FACTS),
     ("escort", 4): _escort(escort_4.TAKEN, escort_4.FACTS),
     ("escort", 5): _escort(escort_4.TAKEN_5, escort_4.FACTS_5),
-    ("escort", 6): _escort(escort_4.TAKEN_6, escort_4.FACTS_5),
+    ("escort", 6): _escort(escort_4.TAKEN_6, escort_4.FACTS_6),
     # The versions differ in what can be governed, not in who may say what.
     ("governance", 1): _governance(),
     ("governance", 2): _governance(),
@@ -536,6 +536,7 @@ TABLES = {
     ("governance", 4): _governance(GOVERNANCE_4),
     ("governance", 5): _governance(GOVERNANCE_4),
     ("trip", 1): _trip(),
+    ("trip", 2): _trip(),
     ("phytosanitary", 1): _phytosanitary(PHYTOSANITARY, PHYTOSANITARY_FACTS),
     ("phytosanitary", 2): _phytosanitary(
         PHYTOSANITARY_2, PHYTOSANITARY_FACTS + "give_back recognised movement_has_not_used_it\n"

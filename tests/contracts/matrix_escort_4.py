@@ -73,13 +73,22 @@ answer        disputed@home disputed+decided@home      finding_of_other_side
 TAKEN_5 = TAKEN.replace("carrier@nobody", "carrier@nobody terminal@nobody")
 FACTS_5 = FACTS + "answer refused discharged finding_not_open\n"
 # None of these movements came back for reasons of health.
-TAKEN_6 = TAKEN_5 + "free_documents customs.officer@either nowhere\n"
+# `end` is sent with the result `returned`, and `amend` with a trailer, which only an officer amends.
+TAKEN_6 = f"""{TAKEN_5}
+free_documents  customs.officer@either     nowhere
+end             customs.officer@departure  {_DEPARTING} {_OFFERED}
+end             customs.officer@destination customs.system@departure nowhere
+read            customs.system@either      {_ALL}
+amend           customs.system@custody     nowhere
+"""
+FACTS_6 = FACTS_5 + f"amend {' '.join(f'{state}@customs.system' for state in _OPEN.split())} officer_needed\n"
 
 PAYLOADS = {
     "read": {"mass_g": c.MASS},
     "answer": {"findings": [1], "verdict": "misread", "reason_code": "data_error"},
     "amend": {"trailer": "KZ/12ABC16", "reason_code": "data_error"},
     "consent": {},
+    "end": {"result": "returned", "reason_code": "checked"},
     "free_documents": {"reason_code": "checked"},
     "rule": {"result": "lost", "happened_ms": c.OPEN_MS, "reason_code": "checked"},
 }

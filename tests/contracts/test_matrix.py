@@ -288,6 +288,7 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.Ledger]]] = {
     ("escort", 5): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 5)),
     ("escort", 6): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 6)),
     ("trip", 1): (words(matrix_escort_4.TRIP_STATES), trip_in),
+    ("trip", 2): (words(matrix_escort_4.TRIP_STATES), lambda state: trip_in(state).under("trip", 2)),
     ("governance", 1): (PROPOSAL_STATES, proposal_in),
     ("governance", 2): (PROPOSAL_STATES, partial(proposal_in, version=2)),
     ("governance", 3): (PROPOSAL_STATES, partial(proposal_in, version=3)),

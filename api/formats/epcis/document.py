@@ -32,6 +32,7 @@ from comity.api.formats.epcis.mapping import (
     EventMapping,
 )
 from comity.api.history import History, RecordedStatement
+from comity.contracts.escort._special_cases import specific_kind
 from comity.contracts.escort.incidents import ABORTED, INCIDENTS, SAME
 
 CONTEXT = "https://ref.gs1.org/standards/epcis/2.0.0/epcis-context.jsonld"
@@ -58,7 +59,7 @@ def movement_events(mrn: str, history: History) -> list[Event]:
     crossing = MovementTracker(history)
     events: list[Event] = []
     for recorded in history.entries:
-        contract, _, name = recorded.statement.kind.partition(".")
+        contract, _, name = specific_kind(recorded.statement.kind, recorded.statement.payload).partition(".")
         if contract != CONTRACT:
             continue
         payload = cast(dict[str, Any], recorded.statement.payload)

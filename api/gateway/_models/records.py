@@ -413,6 +413,13 @@ class Refusal(Model):
     outcome: str
 
 
+class GeneralStatement(Model):
+    """A kind of statement, and the values with which it says what a special case does."""
+
+    kind: str
+    payload: dict[str, str]
+
+
 class PossibleEvent(Model):
     """A kind of statement that the caller may sign about a record now."""
 
@@ -421,6 +428,9 @@ class PossibleEvent(Model):
     to: list[str] = Field(description="The states to which it can lead.")
     refused: Refusal | None = Field(
         description="Why the ledger would reject it now, with any content; null if it would not."
+    )
+    superseded_by: list[GeneralStatement] = Field(
+        description="What to sign instead, if this kind is accepted only for the sake of earlier programs."
     )
 
 

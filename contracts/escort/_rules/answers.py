@@ -116,7 +116,7 @@ def _may_follow(draft: MovementDraft, finding: Finding) -> bool:
     rules = draft.rules
     if rules.late_readings_keep_their_time and is_superseded(draft, finding):
         return False
-    if draft.event != "give_up":
+    if not draft.confirms_for_both_sides:
         return True
     # A side that gives up confirms the other side's findings too, which must not let it decide for both.
     if rules.only_holder_changes_facts and finding.authority != draft.authority:

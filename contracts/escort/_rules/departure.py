@@ -75,10 +75,6 @@ def start(ctx: Context, draft: MovementDraft) -> None:
     draft.move(states.STARTED, StepKind.STARTED)
 
 
-def refuse_start(ctx: Context, draft: MovementDraft) -> None:
-    draft.move(states.REFUSED, StepKind.CANCELLED)
-
-
 def note_gate(ctx: Context, draft: MovementDraft) -> None:
     """Take the position of a report from a gate, and name the gate, which may read the record from now on."""
     draft.changes["position"] = newest_position(ctx)
@@ -107,7 +103,3 @@ def _move_if_at_border(draft: MovementDraft) -> None:
     truck_ms = draft.changes.get("truck_at_border_ms", draft.record.truck_at_border_ms)
     if draft.timeline.milestone == states.STARTED and gate_ms is not None and (truck_ms is not None or not draft.truck):
         draft.move(states.AT_BORDER)
-
-
-def turn_back(ctx: Context, draft: MovementDraft) -> None:
-    draft.move(states.RETURNED, StepKind.RETURNED)

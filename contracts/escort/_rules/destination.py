@@ -64,9 +64,13 @@ def forward(ctx: Context, draft: MovementDraft) -> None:
 
 
 def discrepancy(ctx: Context, draft: MovementDraft) -> None:
-    """Record what differed at unloading. Of a declaration's differences, missing and undeclared goods are findings."""
     open_reported_findings(draft)
-    for each in ctx.payload.get("by_declaration", ()):
+    record_discrepancy(draft)
+
+
+def record_discrepancy(draft: MovementDraft) -> None:
+    """Record what differed at unloading. Of a declaration's differences, missing and undeclared goods are findings."""
+    for each in draft.payload.get("by_declaration", ()):
         found = (each["ucr"], each.get("hs", ""), each.get("mass_g", 0), each.get("missing", False))
         draft.amend_extension(found=append_bounded(draft.extension.found, found))
         if each.get("missing"):

@@ -99,6 +99,7 @@ class MovementDraft:
         self.breaches: Sequence[Violation] = ()  # those that a ruling has just found
         self.outvoted_scale: str | None = None  # the terminal that this statement's weighing has outvoted
         self.has_precedence = False  # whether trucks that crossed later give way to these goods on a declaration
+        self.confirms_for_both_sides = False  # one side closes the findings, because the other is silent
         self.loaded_change_g = 0  # by how much the statement restates what was loaded
         self.happened_ms = ctx.time_ms
         self.new_steps: list[tuple[str, int]] = []

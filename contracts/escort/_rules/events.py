@@ -24,6 +24,7 @@ from comity.contracts.escort._rules import (
     answers,
     departure,
     destination,
+    endings,
     guards,
     handover,
     inspections,
@@ -47,6 +48,7 @@ from comity.contracts.escort._rules.result_checks import (
     what_crossed_stands,
 )
 from comity.contracts.escort._rules.versions import Rules, only_if
+from comity.contracts.escort._special_cases import ENDINGS
 from comity.contracts.escort.required_documents import documents_allow_start
 from comity.contracts.escort.timeline import CLOSED, DEPARTING, ENDED, JOURNEY, OFFERED, PLANNED, RECEIVED, RETURNING
 from comity.contracts.escort.trip_request import request_is_open
@@ -124,6 +126,23 @@ def _goods_are_aboard(rules: Rules) -> tuple[Guard, ...]:
     )
 
 
+def _lines_exist(rules: Rules) -> tuple[Guard, ...]:
+    return only_if(rules.general_events_suffice, guards.lines_exist)
+
+
+def _ending(result: str, *checks: ResultCheck) -> Event:
+    """Return the row of the special event for one result of `end`."""
+    ending = endings.ENDINGS[result]
+    return Event(
+        name=ENDINGS[result],
+        phases=ending.phases,
+        senders=ending.senders,
+        guards=(*ending.guards, *checks),
+        change=ending.change,
+        to=ending.to,
+    )
+
+
 def _departure(rules: Rules) -> Iterator[Event]:
     yield Event(
         name="plan",
@@ -164,14 +183,7 @@ def _departure(rules: Rules) -> Iterator[Event]:
         change=departure.start,
         to=(DEPARTING,),
     )
-    yield Event(
-        name="refuse_start",
-        phases=(PLANNED,),
-        senders=by.DEPARTURE,
-        guards=(reason_is_given,),
-        change=departure.refuse_start,
-        to=(CLOSED,),
-    )
+    yield _ending("cancelled")
 
 
 def _border(rules: Rules) -> Iterator[Event]:
@@ -194,7 +206,7 @@ def _border(rules: Rules) -> Iterator[Event]:
         name="accept",
         phases=(OFFERED,),
         senders=by.RECEIVING,
-        guards=(terminal_is_on_route,),
+        guards=(terminal_is_on_route, *_lines_exist(rules)),
         change=handover.accept,
         to=(SAME, RECEIVED, CLOSED),
     )
@@ -229,14 +241,7 @@ def _border(rules: Rules) -> Iterator[Event]:
         change=rulings.resolve,
         to=(SAME, RECEIVED, ENDED, CLOSED),
     )
-    yield Event(
-        name="turn_back",
-        phases=(DEPARTING, OFFERED),
-        senders=_senders(by.departure, OFFICER),
-        guards=(reason_is_given,),
-        change=departure.turn_back,
-        to=(ENDED,),
-    )
+    yield _ending("returned")
 
 
 def _destination(rules: Rules) -> Iterator[Event]:
@@ -323,14 +328,7 @@ def _stops(rules: Rules) -> Iterator[Event]:
         change=stops.resume,
         also_to=_WITHDRAWS_OFFER,
     )
-    yield Event(
-        name="abort",
-        phases=JOURNEY,
-        senders=by.OFFICER_WITH_CUSTODY,
-        guards=(has_occasion("abort"), reason_is_given, guards.decision_follows_the_stop),
-        change=stops.abort,
-        to=(ENDED,),
-    )
+    yield _ending("aborted")
     yield Event(
         name="resolve_overdue",
         phases=(DEPARTING, RECEIVED),
@@ -352,14 +350,17 @@ def _stops(rules: Rules) -> Iterator[Event]:
         guards=(reason_is_given, guards.route_is_allowed(rules)),
         change=amendments.amend,
     )
-    yield Event(
-        name="give_up",
-        phases=_OPEN,
-        senders=by.OFFICER_OF_EITHER,
-        guards=(reason_is_given, guards.movement_is_abandoned, invariants_hold),
-        change=stops.give_up,
-        to=(ENDED, CLOSED),
-    )
+    yield _ending("abandoned", invariants_hold)
+    if rules.general_events_suffice:
+        yield Event(
+            name="end",
+            phases=_OPEN,
+            senders=(*by.OFFICER_OF_EITHER, AllowedSender(SYSTEM, by.departure)),
+            guards=(endings.ending_is_allowed, invariants_hold),
+            change=endings.end,
+            to=(ENDED,),
+            also_to={PLANNED: (CLOSED,)},
+        )
     yield Event(
         name="undo",
         phases=_ALL,
@@ -373,13 +374,25 @@ def _stops(rules: Rules) -> Iterator[Event]:
 def _mechanisms(rules: Rules) -> Iterator[Event]:
     # A terminal may report what it sees from any post, so these rows do not ask whether it is on the route.
     yield Event(name="seen", phases=_ALL, senders=by.OBSERVERS, change=reports.seen)
-    yield Event(name="read", phases=_ALL, senders=by.OBSERVERS, guards=(guards.lines_exist,), change=reports.read)
+    is_general = rules.general_events_suffice
+    yield Event(
+        name="read",
+        phases=_ALL,
+        senders=(*by.OBSERVERS, *only_if(is_general, AllowedSender(SYSTEM, by.either))),
+        guards=(guards.lines_exist, *only_if(is_general, guards.goods_were_unloaded, guards.declarations_fit)),
+        change=reports.read,
+    )
     yield _answer(rules, _OPEN)
     yield Event(
         name="amend",
         phases=_OPEN,
-        senders=by.OFFICER_WITH_CUSTODY,
-        guards=(reason_is_given, *_goods_are_aboard(rules), *_restated(rules)),
+        senders=by.CUSTOMS_WITH_CUSTODY if is_general else by.OFFICER_WITH_CUSTODY,
+        guards=(
+            *only_if(is_general, guards.system_may_amend_it),
+            reason_is_given,
+            *_goods_are_aboard(rules),
+            *_restated(rules),
+        ),
         change=amendments.amend,
         also_to=_WITHDRAWS_OFFER,
     )
@@ -391,7 +404,11 @@ def _mechanisms(rules: Rules) -> Iterator[Event]:
         change=amendments.consent,
     )
     yield Event(
-        name="note", phases=_ALL, senders=_ANY_CUSTOMS, guards=(guards.note_refers_to_what_exists,), change=reports.note
+        name="note",
+        phases=_ALL,
+        senders=_ANY_CUSTOMS,
+        guards=(guards.note_refers_to_what_exists, *only_if(is_general, guards.recovery_can_begin)),
+        change=reports.note,
     )
     if rules.health_return_keeps_documents:
         yield Event(
@@ -426,7 +443,11 @@ def _reports_and_rulings(rules: Rules) -> Iterator[Event]:
         name="accept",
         phases=(DEPARTING,),
         senders=by.RECEIVING,
-        guards=(terminal_is_on_route, handover.acceptance_was_delayed if counts_late else version_4.gate_was_offline),
+        guards=(
+            terminal_is_on_route,
+            handover.acceptance_was_delayed if counts_late else version_4.gate_was_offline,
+            *_lines_exist(rules),
+        ),
         change=handover.accept,
         to=(SAME, *only_if(counts_late, OFFERED, RECEIVED, CLOSED)),
     )
@@ -465,7 +486,7 @@ def _late_statements(rules: Rules) -> Iterator[Event]:
             name="accept",
             phases=(PLANNED, RECEIVED, RETURNING, ENDED, CLOSED),
             senders=by.RECEIVING,
-            guards=(terminal_is_on_route, handover.acceptance_was_delayed),
+            guards=(terminal_is_on_route, handover.acceptance_was_delayed, *_lines_exist(rules)),
             change=handover.accept,
         )
         yield Event(

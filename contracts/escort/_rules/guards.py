@@ -24,6 +24,7 @@ from comity.contracts.escort._rules.items import is_declared
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
 from comity.contracts.escort._rules.payloads import MAX_REMOVALS
 from comity.contracts.escort._rules.versions import Rules, only_if
+from comity.contracts.escort._special_cases import RECOVERY_NOTE
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.incidents import INCIDENTS_3
 from comity.contracts.escort.record import Movement
@@ -35,6 +36,7 @@ from comity.contracts.escort.timeline import (
     DEPARTING,
     DESTROYED,
     DISPUTED,
+    ENDED,
     FINDING,
     HELD,
     LATE,
@@ -43,11 +45,23 @@ from comity.contracts.escort.timeline import (
     PLANNED,
     RECOVERY,
     RETURNED,
+    RETURNING,
     SEIZED,
     Timeline,
 )
 from comity.contracts.escort.trip_request import Trip, request_is_open
-from comity.contracts.kernel.machine import CARRIER, DECLARANT, ESEAL, OFFICER, TERMINAL, TRUCK, Context, Guard, refuses
+from comity.contracts.kernel.machine import (
+    CARRIER,
+    DECLARANT,
+    ESEAL,
+    OFFICER,
+    SYSTEM,
+    TERMINAL,
+    TRUCK,
+    Context,
+    Guard,
+    refuses,
+)
 from comity.contracts.kernel.notes import note_fault
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.plain_record import load_plain
@@ -57,6 +71,11 @@ from comity.ledger.cbor import decode
 MAX_PARTED = 100  # declarations that have left one movement
 _NAME_DECLARATIONS = frozenset(("declarations", "taken_off", "shares", "by_declaration"))
 _POSTS = ("exit_post", "entry_post")
+_OF_THE_ROUTE = frozenset((*_POSTS, "route", "limit_s", "reason", "reason_code"))
+_OF_THE_WAY_BACK = _OF_THE_ROUTE | {
+    *("vehicle", "truck", "manned", "containers", "seals", "unsealed"),
+    *("mass_g", "tare_g", "removed", "removals_before"),
+}
 _PARTIES = (
     ("truck", {TRUCK}, Outcome.TRUCK_UNKNOWN),
     ("carrier", {CARRIER}, Outcome.CARRIER_UNKNOWN),
@@ -355,6 +374,45 @@ def note_refers_to_what_exists(ctx: Context) -> Outcome | None:
     """A record of this ledger that the note refers to exists, and so does the pending note that it settles."""
     ctx.detail = note_fault(ctx, timeline_of(ctx.record).notes)
     return None if ctx.detail is None else Outcome.MOVEMENT_NOTE_REFERENCE_UNKNOWN
+
+
+@refuses(Outcome.OFFICER_NEEDED)
+def system_may_amend_it(ctx: Context) -> Outcome | None:
+    """A customs system amends only the posts, the route and the time limit. On the way back, it also amends the vehicle
+    and how the goods are carried on it.
+    """
+    if OFFICER in ctx.issuer.roles:
+        return None
+    allowed = _OF_THE_WAY_BACK if timeline_of(ctx.record).phase == RETURNING else _OF_THE_ROUTE
+    others = sorted(ctx.payload.keys() - allowed)
+    ctx.detail = f"{', '.join(others)}: only an officer amends this" if others else None
+    return Outcome.OFFICER_NEEDED if others else None
+
+
+def _is_customs_with_custody(ctx: Context) -> bool:
+    return by.custody(ctx) and not {OFFICER, SYSTEM}.isdisjoint(ctx.issuer.roles)
+
+
+@refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
+def goods_were_unloaded(ctx: Context) -> Outcome | None:
+    """Only customs of destination reports `by_declaration`, between the unloading and the discharge."""
+    if "by_declaration" not in ctx.payload:
+        return None
+    if timeline_of(ctx.record).phase == ENDED and by.destination(ctx) and _is_customs_with_custody(ctx):
+        return None
+    ctx.detail = "by_declaration: only from customs of destination, after the unloading; otherwise use found"
+    return Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
+
+
+@refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
+def recovery_can_begin(ctx: Context) -> Outcome | None:
+    """Only customs with custody notes a `recovery`, once, between the end of the journey and the discharge."""
+    timeline = timeline_of(ctx.record)
+    is_due = timeline.phase == ENDED and RECOVERY not in timeline.flags
+    if ctx.payload["kind"] != RECOVERY_NOTE or (is_due and _is_customs_with_custody(ctx)):
+        return None
+    ctx.detail = "kind: customs with custody notes a recovery once, after the journey has ended"
+    return Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
 
 
 # When a decision is due.

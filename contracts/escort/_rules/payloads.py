@@ -38,6 +38,7 @@ from comity.contracts.escort._base.fields import (
     UCR,
     VEHICLE,
 )
+from comity.contracts.escort._rules.general_payloads import generalised
 from comity.contracts.escort._rules.versions import Rules, only_if
 from comity.contracts.escort.incidents import INCIDENTS_3
 from comity.contracts.escort.timeline import CONFIRMED, DELIVERED, DESTROYED, LOST, MISREAD, RETURNED, SEIZED, UNDER_WAY
@@ -157,8 +158,7 @@ _ACCOUNT = (
             _optional("hs", _HS, "their tariff code; one that the declaration does not have makes them undeclared"),
             _optional("abroad", boolean(), "where they were destroyed, seized or lost; by default, where the truck is"),
         ),
-        "where all the goods are, in place of `goods_g`, `shares` and `removed`; a declaration that is left out was "
-        "not on the vehicle",
+        "where all the goods are; a declaration that is left out was not on the vehicle",
     ),
     _optional("loaded_g", MASS, "the sum of `account`, if that is not what the record has as loaded and gained"),
 )
@@ -200,12 +200,14 @@ def schemas(rules: Rules) -> Mapping[str, Schema]:
     if rules.health_return_keeps_documents:
         meaning = "An officer frees the documents of goods that came back for reasons of health."
         found["free_documents"] = _payload(meaning, *_REASON)
+    if rules.general_events_suffice:
+        found = generalised(found)
     if rules.plates_in_any_alphabet:
-        found = {event: _with_any_plate(schema) for event, schema in found.items()}
+        found = {event: with_any_plate(schema) for event, schema in found.items()}
     return MappingProxyType(found)
 
 
-def _with_any_plate(schema: Schema) -> Schema:
+def with_any_plate(schema: Schema) -> Schema:
     fields = tuple(replace(each, type=_ANY_VEHICLE) if each.type is VEHICLE else each for each in schema.fields)
     return replace(schema, fields=fields)
 

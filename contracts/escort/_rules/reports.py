@@ -12,30 +12,45 @@ from comity.contracts.escort import record as states
 from comity.contracts.escort._base import positions
 from comity.contracts.escort._base.positions import newest_position, record_fixes, record_position
 from comity.contracts.escort._rules.answers import release_what_left
+from comity.contracts.escort._rules.destination import record_discrepancy, recover
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.findings import open_finding
 from comity.contracts.escort._rules.kinds import FindingKind
 from comity.contracts.escort._rules.readings import record_non_custodian_reading, record_reading
+from comity.contracts.escort._special_cases import RECOVERY_NOTE
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.record_extension import append_bounded
 from comity.contracts.escort.timeline import CLOSED, OFFERED, RECEIVED
-from comity.contracts.kernel.machine import OFFICER, Context
+from comity.contracts.kernel.machine import OFFICER, SYSTEM, Context
 from comity.contracts.kernel.notes import add_note
+
+_OF_A_SIGHTING = frozenset(("fix", "here", "vehicle_left", "containers_left"))
+_OF_A_DISCREPANCY = frozenset(("found", "by_line", "by_declaration"))
 
 
 def read(ctx: Context, draft: MovementDraft) -> None:
+    """Record a reading, with what it says of where the vehicle is and of what differed at the unloading."""
     if draft.may_change_facts:
         record_reading(draft)
     else:
         record_non_custodian_reading(draft)
-    _check_found_abroad(ctx, draft)
-    _check_found_at_home(ctx, draft)
+    is_receiver = draft.authority == draft.plan.destination and not {OFFICER, SYSTEM}.isdisjoint(ctx.issuer.roles)
+    if draft.rules.general_events_suffice and is_receiver and not _OF_A_DISCREPANCY.isdisjoint(ctx.payload):
+        record_discrepancy(draft)
+    if _OF_A_SIGHTING.isdisjoint(ctx.payload):
+        _check_found_abroad(ctx, draft)
+        _check_found_at_home(ctx, draft)
+    else:
+        _record_sighting(ctx, draft, ctx.payload.get("containers_left", ()))
 
 
 def seen(ctx: Context, draft: MovementDraft) -> None:
-    """Record a sighting. After the handover, what was seen leaving is free for another movement."""
-    extension, containers = draft.extension, ctx.payload.get("containers", ())
-    vehicle_left = ctx.payload.get("vehicle_left", False)
+    _record_sighting(ctx, draft, ctx.payload.get("containers", ()))
+
+
+def _record_sighting(ctx: Context, draft: MovementDraft, containers: Sequence[str]) -> None:
+    """After the handover, the vehicle or the containers that were seen leaving are free for another movement."""
+    extension, vehicle_left = draft.extension, ctx.payload.get("vehicle_left", False)
     sightings = append_bounded(extension.sightings, (draft.by, draft.time_ms, draft.statement))
     draft.amend_extension(sightings=sightings, sighting_count=extension.sighting_count + 1)
     _check_found_abroad(ctx, draft)
@@ -81,6 +96,8 @@ def _check_found_at_home(ctx: Context, draft: MovementDraft) -> None:
 
 def note(ctx: Context, draft: MovementDraft) -> None:
     draft.timeline.notes = add_note(ctx, draft.timeline.notes)
+    if ctx.payload["kind"] == RECOVERY_NOTE:
+        recover(ctx, draft)
 
 
 def position(ctx: Context) -> Movement:

@@ -1,4 +1,4 @@
-"""What interrupts or ends a journey early: incidents, time limits, an abandoned movement, and an undo."""
+"""What interrupts a journey: incidents, time limits, and an undo."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from comity.contracts.escort._base.positions import newest_position
 from comity.contracts.escort._base.records import MAX_INCIDENTS_KEPT
 from comity.contracts.escort._rules.amendments import as_amendment, restate
 from comity.contracts.escort._rules.answers import close_findings, confirm_answerable
-from comity.contracts.escort._rules.departure import refuse_start
 from comity.contracts.escort._rules.destination import recover
 from comity.contracts.escort._rules.draft import MovementDraft
+from comity.contracts.escort._rules.endings import abort
 from comity.contracts.escort._rules.findings import open_finding
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
 from comity.contracts.escort._rules.seals import end_seals, seals_in_force
@@ -18,14 +18,11 @@ from comity.contracts.escort.incidents import INCIDENTS_3
 from comity.contracts.escort.record import IncidentReport
 from comity.contracts.escort.record_extension import append_bounded
 from comity.contracts.escort.timeline import (
-    CONFIRMED,
-    ENDED,
     HELD,
     LATE,
     MISREAD,
     OFFERED,
     PHASE_OF,
-    PLANNED,
     VEHICLE_CHANGED,
 )
 from comity.contracts.kernel.deadlines import ceil_s
@@ -91,30 +88,18 @@ def _restate_after_stop(draft: MovementDraft) -> None:
     draft.undoable = draft.undoable and draft.seals == record.seals
 
 
-def abort(ctx: Context, draft: MovementDraft) -> None:
-    draft.move(states.ABORTED, StepKind.ABORTED)
-
-
 def resolve_overdue(ctx: Context, draft: MovementDraft) -> None:
     if ctx.payload["decision"] == "continue":
-        draft.limit_s = ctx.payload["limit_s"]
-        draft.set_flag(LATE, False)
+        if draft.rules.general_events_suffice:
+            restate(draft, {"limit_s": ctx.payload["limit_s"]})
+        else:
+            draft.limit_s = ctx.payload["limit_s"]
+            draft.set_flag(LATE, False)
         draft.step(StepKind.EXTENDED)
         return
     abort(ctx, draft)
     if ctx.payload["decision"] == "recover":
         recover(ctx, draft)
-
-
-def give_up(ctx: Context, draft: MovementDraft) -> None:
-    """End a movement that the other side has abandoned. Its findings stand, and any debt stays where custody is."""
-    close_findings(
-        draft, [each for each in draft.timeline.open_findings() if each.kind != FindingKind.OUT_OF_PLACE], CONFIRMED
-    )
-    if draft.timeline.phase == PLANNED:
-        refuse_start(ctx, draft)
-    elif draft.timeline.phase != ENDED:
-        abort(ctx, draft)
 
 
 def undo(ctx: Context, draft: MovementDraft) -> None:

@@ -108,6 +108,11 @@ class Rules:
     # A ruling can state the whole account, with declarations that were not on the movement (`ruled_account`).
     ruling_states_account: bool = False
 
+    # Events.
+
+    # `end`, `accept`, `read`, `amend` and `note` can say all that the events in `_special_cases` say.
+    general_events_suffice: bool = False
+
     # Privacy.
 
     # The record tells no party about another party's documents, quantities or movements.
@@ -156,6 +161,7 @@ VERSION_6 = replace(
     second_camera_outvotes=True,
     plates_in_any_alphabet=True,
     ruling_states_account=True,
+    general_events_suffice=True,
 )
 _NEWEST_FIRST = (VERSION_6, VERSION_5, VERSION_4)
 _Item = TypeVar("_Item")

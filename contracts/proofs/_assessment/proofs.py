@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING
 
+from comity.contracts.escort._special_cases import specific_kind
 from comity.contracts.proofs._assessment.result import Assessment, Remark, worst_first
 from comity.contracts.proofs._assessment.table import DECISIONS, classified
 
@@ -17,8 +18,8 @@ if TYPE_CHECKING:
 def assess_statement(statement: Statement, signed_at_s: Mapping[str, int]) -> Assessment:
     """Assess the proof of one statement. `signed_at_s` has each signer, with 0 if its signature has no time."""
     found = classified("not_shown", "others", statement.sub)
-    if statement.kind in DECISIONS:
-        found += classified(*DECISIONS[statement.kind], statement.sub)
+    if (kind := specific_kind(statement.kind, statement.payload)) in DECISIONS:
+        found += classified(*DECISIONS[kind], statement.sub)
     times_s = [at_s for at_s in signed_at_s.values() if at_s]
     return Assessment(True, worst_first(found), 1000 * min(times_s) if times_s else None, tuple(signed_at_s))
 

@@ -11,6 +11,7 @@ from typing import Any
 
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort._account import account_of
+from comity.contracts.escort._special_cases import specific_kind
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import BREACH, JOURNEY, MISREAD, Ruling, Timeline
 from comity.contracts.kernel.notes import MAX_NOTES_KEPT, Note
@@ -188,8 +189,8 @@ def of_statements(statements: Iterable[Statement], subject: str, *, with_inciden
     """Yield the bad news in the statements about a subject whose record, or whose timeline, the file lacks."""
     last: dict[str, str] = {}
     for statement in (each for each in statements if each.sub == subject):
-        if statement.kind in DECISIONS:
-            topic, last[topic] = DECISIONS[statement.kind]
+        if (kind := specific_kind(statement.kind, statement.payload)) in DECISIONS:
+            topic, last[topic] = DECISIONS[kind]
         elif with_incidents and statement.kind == "escort.incident":
             payload: Mapping[Any, Any] = statement.payload
             yield from classified("incident", payload["code"], payload.get("seal", ""))

@@ -114,9 +114,11 @@ def _event_command(contract: Contract, event: str) -> click.Command:
     rows = (row for each in contract.machines for (_, name), row in each.transitions.items() if name == event)
     roles = ", ".join(sorted({sender.role for row in rows for sender in row.who}))
     text = [schema.meaning.replace("`", ""), *([_PLAN_HELP] if kind == _PLAN else []), f"Signed by: {roles}."]
+    if schema.superseded_by:
+        text.append(f"It is a special case of {' or '.join(map(str, schema.superseded_by))}.".replace("`", ""))
     noun = _SUBJECTS[contract.name][0]
 
-    @click.command(event.replace("_", "-"), help="\n\n".join(text))
+    @click.command(event.replace("_", "-"), help="\n\n".join(text), hidden=bool(schema.superseded_by))
     @click.argument("subject", metavar=f"[{noun}]" if kind == _PLAN else noun, required=kind != _PLAN)
     @with_session
     def command(session: Session, subject: str | None, **given: Any) -> None:

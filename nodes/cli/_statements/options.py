@@ -216,6 +216,13 @@ def _help(field: Field, *, required: bool) -> str:
 
 def options_of(field: Field, *, has_default: bool) -> list[click.Option]:
     """Return the options of a field. A list that may be empty has a second one that says so."""
+    options = _options_of(field, has_default=has_default)
+    for each in options:
+        each.hidden = bool(field.superseded_by)
+    return options
+
+
+def _options_of(field: Field, *, has_default: bool) -> list[click.Option]:
     spelling, text = _field_spelling(field), _help(field, required=field.required and not has_default)
     flag = _flag(spelling.name)
     if field.type.json_schema.get("type") == "boolean":

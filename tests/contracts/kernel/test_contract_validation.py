@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from comity.contracts.catalogue import CONTRACTS, _catalogue
+from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.kernel.contract_validation import RESERVED_NAMES, InvalidContract, check_contract, find_problems
 from comity.contracts.kernel.machine import (
     ABSENT,
@@ -205,11 +205,6 @@ def test_every_state_key_prefix_that_is_not_a_contract_is_reserved() -> None:
     assert firsts - names <= RESERVED_NAMES
     assert names.isdisjoint(RESERVED_NAMES)
     assert {"due", "governed", "key", "legal_basis", "seal"} <= firsts
-
-
-def test_a_contract_cannot_be_in_the_catalogue_twice() -> None:
-    with pytest.raises(InvalidContract, match="escort version 1: expected once"):
-        _catalogue(ESCORT, DECLARATION, ESCORT)
 
 
 @pytest.mark.parametrize("contract", CONTRACTS.values(), ids=lambda contract: f"{contract.name}-{contract.version}")

@@ -16,9 +16,10 @@ from comity.contracts.proofs._assessment.result import Assessment
 from comity.contracts.proofs._assessment.table import DECISIONS, FLAGS, TOPICS, classified
 from tests.contracts.escort.v4.post_support import KZ, WHY, Post
 
-# What each of these decided is in the record, or is no bad news. All other events are in `DECISIONS`.
+# What each of these decided is in the record, or is no bad news. All other events are in `DECISIONS`, where
+# `end`, `note` and `read` are looked up as their special cases.
 OTHER_EVENTS = {
-    "escort": """accept accept_with_differences amend answer arrive consent control discharge forward free_documents
+    "escort": """accept accept_with_differences amend answer arrive consent control discharge end forward free_documents
         incident load note offer plan position reach_border read refuse_handover refuse_start reroute resolve
         resolve_overdue resume rule seal seen start take_back unload""",
     "declaration": """accept accept_amendment amend_import attach cancel_import clear clear_import control

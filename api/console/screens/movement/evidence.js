@@ -170,6 +170,9 @@ export function Sides({ record, history }) {
     return taken.length > 0 && html`<div class="photos">${taken.map(photo)}</div>`;
   };
   const decision = (side) => {
+    const ruling = record.proposed_rulings.find(({ event, authority }) => event === "rule" && authority === side);
+    if (ruling)
+      return html`<strong>${valueName("result", ruling.terms.result)}</strong><${Reason} text=${ruling.reason} code=${ruling.reason_code} />`;
     const payload = history.findLast(({ kind, iss }) => kind === "escort.resolve" && sideOf(iss) === side)?.payload;
     if (!record.decisions[side]) return html`<span class="muted">${t("movement.undecided")}</span>`;
     return html`<strong>${word("value", record.decisions[side])}</strong><${Reason} text=${payload?.reason} code=${payload?.reason_code} />`;

@@ -182,6 +182,22 @@ function computerNotice({ form, schema: { properties }, record }) {
   return isDropped && html`<${Notice} tone="warning">${t("movement.no_computer")}<//>`;
 }
 
+/** The gateway says of each special case of `end` whether it is possible now, which gives the results to offer. */
+const possibleEndings = ({ view }) =>
+  view.possible
+    .filter(({ refused }) => !refused)
+    .flatMap(({ superseded_by }) => superseded_by)
+    .filter(({ kind }) => kind === "escort.end")
+    .map(({ payload }) => payload.result);
+
+function Ending(context) {
+  const possible = possibleEndings(context);
+  const options = context.schema.properties.result.enum
+    .filter((value) => possible.includes(value))
+    .map((value) => ({ value, label: t(`value.ending.${value}`), hint: t(`ending.${value}.about`) }));
+  return html`<${RadioField} form=${context.form} name="result" label=${t("ending.result")} options=${options} />`;
+}
+
 const needsSeals = ({ record }) => sealsToReplace(record).length > 0;
 
 /** @type {Record<string, import("../records/profiles.js").FormDesign>} */
@@ -212,7 +228,7 @@ export const FORMS = {
   unload: reading({ as_declared: {} }),
   forward: reading({ onward: {} }),
   take_back: reading(),
-  read: reading({}, { found: {} }),
+  read: { ...reading({}, { found: {} }), omit: ["not_weighed", "fix"] },
   resume: {
     intro: (context) => html`
       ${needsSeals(context) && html`<${Notice} tone="warning">${word("outcome", "new_seals_required")}<//>`}
@@ -243,6 +259,10 @@ export const FORMS = {
     }),
   },
   rule: RULING,
+  end: {
+    fields: { result: Ending, reason: {} },
+    review: ({ result }) => ({ result: t(`value.ending.${result}`) }),
+  },
   incident: { fields: { code: {}, seal: IncidentSeal, photo_sha256: {}, note: {} }, omit: ["fix"] },
   control: { fields: { control: {}, result: ControlOutcome, note: {} }, omit: ["not_done", "sha256"] },
   send_back: { intro: computerNotice },

@@ -189,8 +189,9 @@ function stepsOfDevices({ record, tasks }) {
 }
 
 /** What the user should do next, the usual decision first. */
-function suggested({ record, tasks }) {
-  const mine = eventsOfTasks({ tasks });
+function suggested(view) {
+  const { record, tasks } = view;
+  const mine = eventsOfTasks(view);
   const isRoutine = mine.every((event) => event === "reach_border");
   const events = isRoutine ? stepsOfDevices({ record, tasks }) : mine;
   const first = record.proposed_rulings.some(({ event }) => event === "rule")
@@ -227,6 +228,9 @@ profiles.set("escort", {
   // A decision cannot be undone once something has followed it, and only trucks report positions.
   offers: ({ record }, { kind }) =>
     kind === "escort.undo" ? Boolean(record.can_be_undone) : kind !== "escort.position",
+  // What the other side has signed in the short form takes effect only with a signature in that form.
+  keeps: ({ record }, { kind }) =>
+    kind === "escort.resolve" && record.proposed_rulings.some(({ event }) => event === "resolve"),
   preload: ({ record }) =>
     Promise.all([
       preload(declarationsSource(record)),

@@ -20,6 +20,9 @@ import { useState } from "../../vendor/hooks.js";
 import { SchemaField } from "../records/schema-fields.js";
 import { datedReports, spelledTerms, termsOf } from "./describe.js";
 
+const ON_BOARD = ["planned", "loaded", "under_way"];
+const STATUS_BY_RESULT = { departing: "under_way", returned: "returned", lost: "destroyed" };
+
 const theirRuling = ({ record, caller }) =>
   record.proposed_rulings.find(({ event, authority }) => event === "rule" && authority !== caller.authority);
 const isCountersigning = (context) => Boolean(theirRuling(context)) && context.form.get("#terms") !== "own";
@@ -35,10 +38,9 @@ function mayDivide({ form, schema, record }) {
   const isAbroad =
     ["handed_over", "delivered"].includes(result) ||
     (result === "lost" && record.custody.authority === record.destination);
-  return Boolean(schema.properties.shares) && !statesAccount({ form }) && isAbroad && lotsOf(record).length > 0;
+  return Boolean(schema.properties.shares) && isAbroad && lotsOf(record).length > 0;
 }
 
-const statesAccount = ({ form }) => Boolean(form.get("account")?.length);
 const isDivided = (context) => mayDivide(context) && Boolean(context.form.get("#divided"));
 
 /** The ledger takes a declaration that is left out as missing, so the officer says so with a zero, never with a blank. */
@@ -73,15 +75,52 @@ function Removals({ form, schema }) {
   `;
 }
 
-/** The whole account takes the place of every other mass in the ruling. */
-function RuledAccount({ form, schema }) {
-  const [isOpen] = useState(statesAccount({ form }));
-  const field = (name) => html`<${SchemaField} form=${form} name=${name} schema=${schema.properties[name]} optional />`;
+/** The recorded account, with the goods that are on the vehicle where the ruling has it. */
+function recordedAccount({ form, record }) {
+  const onVehicle = STATUS_BY_RESULT[form.get("result")] ?? "crossed";
+  return record.account
+    .filter(({ status }) => status !== "missing")
+    .map(({ ucr, status, mass_g, crossed, undeclared }) => ({
+      ucr,
+      mass_g,
+      status: ON_BOARD.includes(status) ? onVehicle : status,
+      ...(undeclared && { hs: undeclared }),
+      ...(crossed && status !== "crossed" && { abroad: true }),
+    }));
+}
+
+/** An account that starts from the record leaves the officer only the difference to enter. */
+function RuledAccount(context) {
+  const { form, schema, record } = context;
+  const field = (name, props) =>
+    html`<${SchemaField} form=${form} name=${name} schema=${schema.properties[name]} ...${props} />`;
+  const set = (name, value) => {
+    form.set(name, value);
+    if (value) form.set("account", recordedAccount(context));
+  };
+  const stated_g = (form.get("account") ?? []).reduce((sum, each) => sum + (Number(each?.mass_g) || 0), 0);
+  const total_g = Number(form.get("loaded_g")) || record.balance.loaded_g + record.balance.gained_g;
   return html`
-    <details class="more" id="ruled-account" open=${isOpen || undefined}>
-      <summary>${t("field.account")}</summary>
-      <div class="form">${field("account")}${statesAccount({ form }) && field("loaded_g")}</div>
-    </details>
+    <${CheckboxField} form=${form.intercepted({ set })} name="#restates" label=${t("ruling.restates")} />
+    ${
+      form.get("#restates") &&
+      html`
+        ${field("account")}
+        <${Notice} id="ruled-total" tone=${stated_g === total_g ? "neutral" : "warning"}>${t("ruling.total", { stated: mass(stated_g), total: mass(total_g) })}<//>
+        ${field("loaded_g", { optional: true })}
+      `
+    }
+  `;
+}
+
+/** Contract versions without `account` state the masses in parts. */
+function RuledMasses(context) {
+  const { form, schema } = context;
+  const total = html`<${MassField} form=${form} name="goods_g" label=${t("field.goods_g")} min=${1} optional=${!statesRemovals(context)} />`;
+  return html`
+    ${mayDivide(context) && html`<${CheckboxField} form=${form} name="#divided" label=${t("ruling.divided")} />`}
+    ${isDivided(context) ? html`<${Shares} ...${context} />` : total}
+    ${schema.properties.removed && html`<${Removals} ...${context} />`}
   `;
 }
 
@@ -97,17 +136,13 @@ function OwnTerms(context) {
   const { form, schema, record } = context;
   const results = schema.properties.result.enum.map((value) => ({ value, label: valueName("result", value) }));
   const reports = schema.properties.denies ? datedReports(record) : [];
-  const total = html`<${MassField} form=${form} name="goods_g" label=${t("field.goods_g")} min=${1} optional=${!statesRemovals(context)} />`;
   return html`
     <${RadioField} form=${form} name="result" label=${t("ruling.result")} options=${results} />
     <${MomentField} form=${form} name="happened_ms" label=${t("field.happened_ms")}
       check=${(ms) => ms > Date.now() + MINUTE_MS && t("ruling.future")} />
-    ${mayDivide(context) && html`<${CheckboxField} form=${form} name="#divided" label=${t("ruling.divided")} />`}
-    ${isDivided(context) ? html`<${Shares} ...${context} />` : !statesAccount(context) && total}
-    ${schema.properties.account && html`<${RuledAccount} ...${context} />`}
+    <${schema.properties.account ? RuledAccount : RuledMasses} ...${context} />
     ${reports.length > 0 && html`<${CheckboxesField} form=${form} name="denies" label=${t("field.denies")} hint=${t("ruling.denies.hint")} options=${reports} optional />`}
     ${schema.properties.lift_breaches && record.breaches.length > 0 && html`<${CheckboxField} form=${form} name="lift_breaches" label=${t("field.lift_breaches")} />`}
-    ${schema.properties.removed && !statesAccount(context) && html`<${Removals} ...${context} />`}
   `;
 }
 
@@ -135,6 +170,8 @@ function Terms(context) {
 
 /** @type {import("../records/profiles.js").FormDesign} */
 export const RULING = {
+  // A disputed truck stands at the line, so whatever is decided happens now.
+  initial: ({ record }) => (record.state === "disputed" ? { happened_ms: Date.now() } : {}),
   fields: { result: Terms, reason: {} },
   omit: ["happened_ms", "goods_g", "denies", "shares", "lift_breaches", "removed", "account", "loaded_g"],
   fixed(context) {

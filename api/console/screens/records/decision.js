@@ -22,7 +22,7 @@ const WARNED = "#warned";
 const VOLATILE = /^(position|position_count|batch_count|late_reports|sightings|consignment|write_offs|used|remaining)$/;
 const FRESHNESS_TIMEOUT_MS = 3_000;
 const REASON_FIELDS = ["reason", "reasons", "reason_code"];
-const IS_DESTRUCTIVE = /^(abort|reject|refuse|invalidate|withdraw|revoke|suspend|turn_back|give_up|cancel)/;
+const IS_DESTRUCTIVE = /^(abort|end$|reject|refuse|invalidate|withdraw|revoke|suspend|turn_back|give_up|cancel)/;
 
 const fingerprint = (record) => JSON.stringify(record, (name, value) => (VOLATILE.test(name) ? undefined : value));
 const offerOf = (view, kind) => view.possible.find((offer) => offer.kind === kind);

@@ -36,6 +36,7 @@ import { href } from "../../core/router.js";
  * @property {(props: any) => any} [Actions] links beside the title
  * @property {(item: any) => string} [headline] what happened, in one line and never in a participant's own words
  * @property {(view: any, offer: any) => boolean} [offers] whether to show a possible action
+ * @property {(view: any, offer: any) => boolean} [keeps] whether a special case is still needed beside its general form
  * @property {(view: any) => string[]} [suggested] events to put first, instead of those that the tasks name
  * @property {(view: any) => Promise<unknown>} [preload] fetches what the page and its forms need offline
  * @property {Record<string, FormDesign>} [forms] by event
@@ -76,16 +77,28 @@ export async function preloadRecord(contract, subject) {
 export const cachedView = (contract, subject, maxAge_ms = 0) =>
   cached(viewPath(contract, subject), () => fetchView(contract, subject), maxAge_ms);
 
+/** What to sign instead of a special case that the contract accepts only for the sake of earlier programs. */
+function generalForms(item, offer) {
+  const isKept = offer && profileOf(item.contract).keeps?.(item, offer);
+  return isKept ? [] : (offer?.superseded_by ?? []);
+}
+
 /** The events that a record waits for from the user. A task names them in a phrase, such as `resume or abort`. */
-export const eventsOfTasks = ({ tasks }) =>
-  tasks.filter(({ mine }) => mine).flatMap(({ event }) => event.split(/[^a-z_]+/));
+export function eventsOfTasks(item) {
+  const named = item.tasks.filter(({ mine }) => mine).flatMap(({ event }) => event.split(/[^a-z_]+/));
+  return named.flatMap((event) => {
+    const offer = item.possible.find(({ kind }) => eventOf(kind) === event);
+    const general = generalForms(item, offer);
+    return general.length ? general.map(({ kind }) => eventOf(kind)) : [event];
+  });
+}
 
 /** Sort the user's possible actions into those that are due, those that are due but refused, and the others. */
 export function actionsOf(item) {
   const { offers = () => true, suggested = eventsOfTasks } = profileOf(item.contract);
   const awaited = suggested(item);
   const rank = ({ kind }) => awaited.indexOf(eventOf(kind));
-  const possible = item.possible.filter((offer) => offers(item, offer));
+  const possible = item.possible.filter((offer) => offers(item, offer) && !generalForms(item, offer).length);
   const due = possible.filter((offer) => rank(offer) >= 0).sort((one, other) => rank(one) - rank(other));
   return {
     due: due.filter(({ refused }) => !refused),

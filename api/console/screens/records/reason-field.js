@@ -12,7 +12,7 @@ const MAX_REMARK_CHARS = 480;
 const USUAL_CODES = [
   [/\.(recognise|resume|resume_recognition|discharge)$/, ["checked", "inspection"]],
   [/^escort\.(answer|resolve)$/, ["checked", "equipment_fault", "natural_change", "quantity_differs", "seal_damaged"]],
-  [/^escort\.(rule|resolve_overdue|reroute|reach_border)$/, ["outage", "equipment_fault", "vehicle_fault"]],
+  [/^escort\.(rule|resolve_overdue|reroute|reach_border)$/, ["outage", "checked", "equipment_fault", "natural_change"]],
   [/\.(undo|reopen|correct\w*|amend)$/, ["data_error", "trader_request"]],
   [/^escort\./, ["seal_damaged", "goods_differ", "vehicle_fault", "document_missing"]],
   [/./, ["document_missing", "data_error", "goods_differ", "health"]],

@@ -184,7 +184,9 @@ export function SchemaFields({
   const pathOf = (name) => (path ? `${path}.${name}` : name);
   const required = schema.required ?? [];
   const alternatives = (schema.oneOf ?? []).flatMap((each) => each.required ?? []);
-  const names = Object.keys(schema.properties).filter((name) => !except.includes(name));
+  const names = Object.keys(schema.properties).filter(
+    (name) => !except.includes(name) && !schema.properties[name].deprecated,
+  );
   names.sort((one, other) => Number(other === "currency") - Number(one === "currency"));
   const isUsual = (name) => required.includes(name) || (!fold && [...alternatives, ...USUALLY_FILLED].includes(name));
   const field = (name) =>

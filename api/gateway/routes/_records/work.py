@@ -84,6 +84,7 @@ _POSSIBLE = {
     "schema": "/v1/schemas/escort.resume",
     "to": ["started", "at_border", "offered", "handed_over"],
     "refused": {"outcome_code": 302, "outcome": "movement_transition_not_allowed"},
+    "superseded_by": [],
 }
 _COUNTS = {"movements": {"started": 63, "held": 1}, "declarations": {"lodged": 4}, "counted_to": COUNT_LIMIT}
 _MOVEMENT = {"mrn": EXAMPLE_MRN, "state": "held", "pending": [{"event": "resume or abort", "by": "kz-kgd"}]}
@@ -394,6 +395,7 @@ def _document(each: AllowedAction) -> dict[str, Any]:
         "schema": f"/v1/schemas/{each.schema}",
         "to": list(each.to),
         "refused": None if each.refused is None else _refusal(each.refused),
+        "superseded_by": [{"kind": form.kind, "payload": dict(form.values)} for form in each.superseded_by],
     }
 
 

@@ -3,8 +3,10 @@
 import pytest
 
 from comity.contracts.catalogue import CONTRACTS
+from comity.contracts.escort.timeline import Removal, Supplement, _decode_supplement, encode_supplement
 from comity.contracts.queries.allowed_actions import schema_name
 from comity.contracts.reference.json_schema import payload_schemas
+from comity.ledger.cbor import decode
 from tests.contracts.escort.v4.post_support import (
     CN,
     FAR,
@@ -91,3 +93,11 @@ def test_the_actions_of_every_version_name_a_schema_that_exists():
     documents = payload_schemas()
     names = {schema_name(contract, event) for contract in CONTRACTS.values() for event in contract.schemas}
     assert names == documents.keys()
+
+
+def test_a_reader_of_version_5_takes_no_lost_or_seized_goods_for_delivered():
+    fates = ("delivered", "destroyed", "seized", "returned", "lost")
+    supplement = Supplement(removed=tuple(Removal("KZ-1", "", 1, fate, 0) for fate in fates))
+    raw = encode_supplement(supplement)
+    assert [each[3] for each in decode(raw)[4]] == ["delivered", *["destroyed"] * 4]
+    assert _decode_supplement(raw) == supplement

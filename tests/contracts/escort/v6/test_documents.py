@@ -2,6 +2,8 @@
 
 import pytest
 
+from comity.contracts.declaration.required_documents import declaration_coverage
+from comity.contracts.kernel.parameters import read_parameters
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.record import load_document
 from comity.contracts.official_documents.views import document_view
@@ -237,3 +239,11 @@ def test_a_crossing_for_which_the_document_had_no_room_at_its_time_is_a_breach(f
     farm.trip(farm.wheat(30), "discharged")
     farm.rule(first, "delivered", handed_over_ms=a_moment(farm), goods_g=30 * T)
     assert (farm.breaches(first), overdraft_tasks(farm, certificate)) == (["document"], [])
+
+
+def test_a_declaration_is_still_covered_by_a_certificate_that_names_one_of_its_trucks(farm):
+    own, ucr = farm.certificate(30, number="A"), farm.declare(30, hs=WHEAT, **cites("A"))
+    farm.do("document.present", KZ, own, {"mrn": farm.trip(ucr, "planned")})
+    working = WorkingSet(farm.state)
+    (coverage,) = declaration_coverage(working, read_parameters(farm.state.get), farm.now_ms, farm.declaration(ucr))
+    assert ([each.subject for each in coverage.documents], coverage.shortfalls) == ([own], ())
