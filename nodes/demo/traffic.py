@@ -539,7 +539,7 @@ class Trip:
         proposed = {each["authority"]: each for each in record["proposed_rulings"]}
         if record["decisions"][side.name] or side.name in proposed:
             return
-        if record["phase"] is None or any(record["decisions"].values()):  # an earlier contract version, or program
+        if not self.traffic.scenario.records_findings or any(record["decisions"].values()):
             kind, terms = "escort.resolve", dict[str, Any](decision="handed_over")
         else:
             times_ms = [each["terms"]["happened_ms"] for each in proposed.values()] or [int(time.time() * 1000)]

@@ -196,7 +196,7 @@ function suggested(view) {
   const events = isRoutine ? stepsOfDevices({ record, tasks }) : mine;
   const first = record.proposed_rulings.some(({ event }) => event === "rule")
     ? "rule"
-    : events.find((each) => each === "resolve" || each === "resume");
+    : ["resolve", "resume", "rule"].find((each) => events.includes(each));
   return [...new Set([...events.filter((each) => each === first), ...events])];
 }
 

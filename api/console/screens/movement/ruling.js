@@ -89,24 +89,30 @@ function recordedAccount({ form, record }) {
     }));
 }
 
+/** The form for the choices on which the recorded account depends. Entries made for another result would be wrong. */
+function refillingAccount(context) {
+  const { form } = context;
+  const set = (name, value) => {
+    form.set(name, value);
+    if (form.get("#restates")) form.set("account", recordedAccount(context));
+  };
+  return form.intercepted({ set });
+}
+
 /** An account that starts from the record leaves the officer only the difference to enter. */
 function RuledAccount(context) {
   const { form, schema, record } = context;
   const field = (name, props) =>
     html`<${SchemaField} form=${form} name=${name} schema=${schema.properties[name]} ...${props} />`;
-  const set = (name, value) => {
-    form.set(name, value);
-    if (value) form.set("account", recordedAccount(context));
-  };
   const stated_g = (form.get("account") ?? []).reduce((sum, each) => sum + (Number(each?.mass_g) || 0), 0);
   const total_g = Number(form.get("loaded_g")) || record.balance.loaded_g + record.balance.gained_g;
   return html`
-    <${CheckboxField} form=${form.intercepted({ set })} name="#restates" label=${t("ruling.restates")} />
+    <${CheckboxField} form=${refillingAccount(context)} name="#restates" label=${t("ruling.restates")} />
     ${
       form.get("#restates") &&
       html`
         ${field("account")}
-        <${Notice} id="ruled-total" tone=${stated_g === total_g ? "neutral" : "warning"}>${t("ruling.total", { stated: mass(stated_g), total: mass(total_g) })}<//>
+        <div id="ruled-total"><${Notice} tone=${stated_g === total_g ? "neutral" : "warning"}>${t("ruling.total", { stated: mass(stated_g), total: mass(total_g) })}<//></div>
         ${field("loaded_g", { optional: true })}
       `
     }
@@ -137,7 +143,7 @@ function OwnTerms(context) {
   const results = schema.properties.result.enum.map((value) => ({ value, label: valueName("result", value) }));
   const reports = schema.properties.denies ? datedReports(record) : [];
   return html`
-    <${RadioField} form=${form} name="result" label=${t("ruling.result")} options=${results} />
+    <${RadioField} form=${refillingAccount(context)} name="result" label=${t("ruling.result")} options=${results} />
     <${MomentField} form=${form} name="happened_ms" label=${t("field.happened_ms")}
       check=${(ms) => ms > Date.now() + MINUTE_MS && t("ruling.future")} />
     <${schema.properties.account ? RuledAccount : RuledMasses} ...${context} />
