@@ -46,6 +46,14 @@ def own_ports():
         yield
 
 
+@pytest.fixture(scope="session", autouse=True)
+def no_saved_settings():
+    """Keep a developer's own settings of `comity import` out of the tests."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("COMITY_SETTINGS", "no-such-settings.toml")
+        yield
+
+
 @pytest.fixture(autouse=True)
 def restore_log_settings():
     """Keep the log level that one test sets from hiding the lines that the next one expects."""

@@ -103,6 +103,7 @@ class Input:
     # Applies if the message also has a subject or a number.
     ignores_unknown_references: Annotated[bool, Key("ignore_unknown_references")] = False
     answers_by_first_reference: bool = False  # whether the lodged file's reference may answer any pending amendment
+    decides_on_newest_file: bool = False  # whether a reference that several files share means the newest accepted one
     openings: Path | None = None
     mappings: Path | None = None  # a folder of saved answers about spreadsheets
     sheet_fields: Mapping[str, str] = field(default_factory=dict)  # what spreadsheets lack, as `comity import --set`

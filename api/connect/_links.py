@@ -73,6 +73,12 @@ class Links:
                     "UPDATE inbox SET not_before_s = 0, attempts = 0 WHERE status = 'waiting' AND record = ?", UNLINKED
                 )
 
+    def forget(self, references: Collection[str]) -> None:
+        """Untie the references from their declaration, so that they can name another."""
+        with self._store.transaction():
+            for name in (each for each in self._closure(references) if each.startswith("reference:")):
+                self._store.run("DELETE FROM links WHERE reference = ? AND other NOT LIKE 'reference:%'", name)
+
     def add_version(self, ucr: str, version: int) -> None:
         reference = version_reference(ucr, version)
         if (

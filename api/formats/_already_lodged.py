@@ -1,27 +1,52 @@
-"""Decides whether an imported file is a declaration that is on the ledger already.
+"""Decides whether an imported file is a consignment that is on the ledger already.
+
+The rule rests on identifiers that the sender gave. A UCR, a customs number or a message's id decides alone. Otherwise
+two lodgings are different consignments if their invoices, waybills, vehicles or containers differ, and are the same if
+they share an invoice or a waybill, or are the same file. Equal goods prove nothing: then the user is asked. A rejected
+declaration is no match, so its consignment can be lodged again.
 
 The candidates are the declarations under the file's derived UCRs, and those with its fingerprints. The fingerprints
-find what was lodged with another secret: under an earlier key, or in the console. The command line, the gateway and
-the connector fetch candidates in their own ways, and all decide here.
+find what was lodged with another secret or by an earlier release. The command line, the gateway and the connector
+fetch candidates in their own ways, and all decide with `Search`.
 """
 
 from __future__ import annotations
 
+import datetime
+import enum
+import hashlib
 import re
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
 
-from comity.api.formats.importing import ImportResult
+from comity.api.formats import model
+from comity.api.formats._combining import number_key
+from comity.api.formats.errors import FormatError
+from comity.api.formats.importing import ImportOptions, ImportResult, import_file
+from comity.api.formats.interface import InputFile
 from comity.api.formats.lodging import differences
-from comity.api.formats.ucr import _is_of_another_secret
+from comity.api.formats.ucr import _is_of_another_secret, _successor
 from comity.contracts.declaration.private_fields import COMMITMENTS
+from comity.contracts.declaration.record import REJECTED
 from comity.contracts.queries._fingerprints import fingerprint
 
-# The fields from which a UCR is derived, as `differences` names them.
-_is_identifying = re.compile(
-    r"consignor|consignee|vehicles|documents|goods|goods/\d+/(hs|description|net_mass_g|gross_mass_g|quantities)"
-).fullmatch
+# The kinds of document that belong to one consignment, unlike a contract or a licence.
+CONSIGNMENT_DOCUMENTS = (model.INVOICE, model.WAYBILL, model.ROAD_WAYBILL, "road waybill", "rail waybill")
+_TRANSPORT = ("vehicles", "containers")
+# What a sheet's header adds to a content, as `differences` names it.
+_is_from_header = re.compile(r"vehicles|containers|delivery_terms|goods/\d+/origin").fullmatch
+_DAY_MS = 86_400_000
+
+Content = Mapping[str, Any]
+
+
+class Verdict(enum.Enum):
+    SAME = enum.auto()
+    OTHER = enum.auto()
+    UNKNOWN = enum.auto()
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,12 +54,16 @@ class Candidate:
     """A lodged declaration. Its content has the sealed fields and listed goods that the caller could get."""
 
     ucr: str
-    content: Mapping[str, Any]
+    content: Content
     number: str = ""  # under which customs accepted it
     is_own: bool = True  # false if somebody else lodged it
     is_amended: bool = False
     # The hashes of the readable files, by those of their sealed attachments, for the files that could be opened.
     opened_files: Mapping[bytes, bytes] = field(default_factory=dict)
+    status: str = ""
+    lodged_ms: int = 0  # zero if it is not known
+    is_named: bool = False  # the sender's own id of the file leads to it
+    original: Callable[[], bytes] = bytes  # opens the file that it was imported from; empty if that is not possible
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,42 +104,160 @@ def derived_subjects(result: ImportResult) -> tuple[str, ...]:
 
 def fingerprints(result: ImportResult) -> tuple[str, ...]:
     """Return those under which this file, or its draft, may have been lodged. There are none if a UCR was given."""
-    if not result.earlier_subjects or not result.ready:
+    # The console completes a sheet after its import.
+    if not result.earlier_subjects or not (result.ready or (result.sheets and not result.questions)):
         return ()
     content = result.payload["content"]
-    outlines = (fingerprint(content, by_number=False, with_documents=each) for each in (True, False))
+    outlines = [fingerprint(content, by_number=False, with_documents=each) for each in (True, False)]
+    if result.sheets:  # release 0.4.0 read no header
+        headless = content | {"documents": []}
+        outlines += (fingerprint(headless), fingerprint(headless | {"containers": []}))
     return tuple(dict.fromkeys((fingerprint(content), *outlines)))
 
 
-def candidate_subjects(result: ImportResult, find: Callable[[str], Iterable[str]]) -> Iterator[str]:
-    """Yield the derived UCRs, and then those that `find` returns for the fingerprints."""
-    yield from derived_subjects(result)
-    for each in fingerprints(result):
-        yield from find(each)
+class Search:
+    """Looks for a file's consignment: fetch each of `subjects`, and give those that exist to `consider`.
+
+    Afterwards, `match` is its declaration. If there is none, `doubt` is one that may be, and `subject` is the UCR to
+    lodge it under. `secret` is the one that the file's UCR was derived with.
+    """
+
+    def __init__(self, result: ImportResult, secret: bytes) -> None:
+        self._result, self._secret = result, secret
+        self.derived = list(dict.fromkeys(derived_subjects(result)))
+        self.subject = result.subject
+        self.match: Candidate | None = None
+        self.doubt: Candidate | None = None
+
+    def subjects(self, find: Callable[[str], Iterable[str]]) -> Iterator[str]:
+        """Yield the derived UCRs, and then those that `find` returns for the fingerprints, until one matches."""
+        seen: set[str] = set()
+        found = (ucr for each in fingerprints(self._result) for ucr in find(each))
+        while self.match is None:
+            ucr = next((each for source in (self.derived, found) for each in source if each not in seen), None)
+            if ucr is None:
+                return
+            seen.add(ucr)
+            yield ucr
+
+    def consider(self, candidate: Candidate, found_under: str = "") -> None:
+        is_derived = (found_under or candidate.ucr) in self.derived
+        verdict = compare(self._result, candidate, self._secret, is_derived=is_derived)
+        if verdict is Verdict.SAME:
+            self.match = candidate
+        elif verdict is Verdict.UNKNOWN:
+            self.doubt = self.doubt or candidate
+        elif candidate.ucr == self.subject:
+            self.subject = _successor(self.subject, self._secret)
+            self.derived.insert(0, self.subject)
 
 
-def is_doubtful_match(result: ImportResult, candidate: Candidate) -> bool:
-    """Return whether only the open fields tie the file to a candidate, whose sealed parties may be others."""
-    numbers = (candidate.number, candidate.content.get("original", {}).get("number"))
-    is_identified = candidate.ucr in derived_subjects(result) or (bool(result.number) and result.number in numbers)
-    return not is_identified and COMMITMENTS in candidate.content
+def compare(result: ImportResult, candidate: Candidate, secret: bytes, *, is_derived: bool) -> Verdict:
+    """Apply the rule. `is_derived` says that the candidate's UCR is one that this file would get."""
+    if not result.earlier_subjects:
+        return Verdict.SAME if candidate.ucr == result.subject else Verdict.OTHER
+    # Anybody can lodge under a UCR of release 0.3.0, or with the same fingerprint.
+    if candidate.status == REJECTED or not (candidate.is_own or candidate.ucr == result.subject):
+        return Verdict.OTHER
+    numbers = {candidate.number, candidate.content.get("original", {}).get("number")} - {"", None}
+    if result.number and numbers:
+        return Verdict.SAME if result.number in numbers else Verdict.OTHER
+    if candidate.is_named:
+        return Verdict.SAME
+    # With one secret, a national file's UCR changes only with its identifiers or goods, sealed ones included.
+    if not (is_derived or result.sheets or _is_of_another_secret(candidate.ucr, secret)):
+        return Verdict.OTHER
+    verdict = _by_identifiers(result, candidate, is_derived=is_derived)
+    # Sealed parties and vehicles may be others.
+    is_hidden = not is_derived and COMMITMENTS in candidate.content
+    return Verdict.UNKNOWN if verdict is Verdict.SAME and is_hidden else verdict
 
 
-def is_same_declaration(result: ImportResult, candidate: Candidate, secret: bytes) -> bool:
-    """Return whether the file is a version of the candidate. `secret` is the one that its UCR was derived with."""
-    if candidate.ucr == result.subject:
-        return True
-    if not candidate.is_own:  # anybody can lodge under a UCR of release 0.3.0, or with the same fingerprint
-        return False
-    number = candidate.number or candidate.content.get("original", {}).get("number")
-    if result.number and number:  # two customs numbers are two declarations, however alike
-        return result.number in (number, candidate.content.get("original", {}).get("number"))
-    if candidate.ucr in result.earlier_subjects:
-        return True
-    if not _is_of_another_secret(candidate.ucr, secret):  # then the same consignment would have had the same UCR
-        return False
-    if candidate.is_amended:
-        return True
+def _by_identifiers(result: ImportResult, candidate: Candidate, *, is_derived: bool) -> Verdict:
     ours, lodged = result.payload["content"], candidate.content
-    unseen = {} if "goods" in lodged else {name: ours.get(name, []) for name in ("goods", "documents")}
-    return not any(map(_is_identifying, differences(ours, {**lodged, **unseen})))
+    our_ids, their_ids = _identifiers(ours), _identifiers(lodged)
+    has_documents = bool(our_ids.keys() - set(_TRANSPORT))
+    is_headless = _is_headless(result, lodged)
+    if is_derived and has_documents and (candidate.is_amended or not (is_headless or their_ids.keys() & our_ids)):
+        return Verdict.SAME  # the UCR vouches for identifiers that are sealed, or were amended since
+    original = candidate.original() if is_headless or not has_documents else b""
+    is_same_file = bool(original) and hashlib.sha256(original).digest() == result.file_sha256
+    if original and is_headless:
+        their_ids = _identifiers_in(original) | their_ids
+    shared = our_ids.keys() & their_ids.keys()
+    if any(our_ids[kind].isdisjoint(their_ids[kind]) for kind in shared):
+        return Verdict.UNKNOWN if candidate.is_amended and not is_headless else Verdict.OTHER
+    if is_same_file:
+        return Verdict.SAME
+    if shared - set(_TRANSPORT):
+        return _by_details(ours, lodged, is_alike=all(our_ids[kind] == their_ids[kind] for kind in shared))
+    dates = _invoice_dates(ours).values()
+    if is_headless and candidate.lodged_ms and any(_ms(each) > candidate.lodged_ms + _DAY_MS for each in dates):
+        return Verdict.OTHER  # this invoice did not exist yet
+    has_other_buyer = not has_documents and _differ(ours, lodged, "consignee")
+    has_other_goods = "goods" in lodged and bool(_codes(ours)) and _codes(ours).isdisjoint(_codes(lodged))
+    return Verdict.OTHER if not is_derived and (has_other_buyer or has_other_goods) else Verdict.UNKNOWN
+
+
+def _by_details(ours: Content, lodged: Content, *, is_alike: bool) -> Verdict:
+    """Two lodgings share a document's number. It may also be a number that was used again, or another supplier's."""
+    their_dates = _invoice_dates(lodged)
+    dates = [(date, their_dates[number]) for number, date in _invoice_dates(ours).items() if number in their_dates]
+    if any(our[:4] != their[:4] for our, their in dates):
+        return Verdict.OTHER
+    is_alike = is_alike and all(our == their for our, their in dates) and not _differ(ours, lodged, "consignor")
+    return Verdict.SAME if is_alike else Verdict.UNKNOWN
+
+
+def _identifiers(content: Content) -> dict[str, set[str]]:
+    found = defaultdict(set)
+    for document in content.get("documents", ()):
+        if document["kind"] in CONSIGNMENT_DOCUMENTS:
+            found[document["kind"]].add(number_key(document["number"]))
+    found["vehicles"] = {number_key(each["id"]) for each in content.get("vehicles", ())}
+    found["containers"] = set(content.get("containers", ()))
+    return {kind: numbers for kind, numbers in found.items() if numbers}
+
+
+def _identifiers_in(original: bytes) -> dict[str, set[str]]:
+    with suppress(FormatError):
+        return _identifiers(import_file(InputFile(original), ImportOptions()).payload.get("content", {}))
+    return {}
+
+
+def _is_headless(result: ImportResult, lodged: Content) -> bool:
+    """Whether a sheet is compared with a lodging that has no invoice, as release 0.4.0 made them."""
+    is_sealed = any(each["name"].startswith("documents/") for each in lodged.get(COMMITMENTS, ()))
+    return bool(result.sheets) and not is_sealed and model.INVOICE not in _identifiers(lodged)
+
+
+def _invoice_dates(content: Content) -> dict[str, str]:
+    invoices = (each for each in content.get("documents", ()) if each["kind"] == model.INVOICE and "date" in each)
+    return {number_key(each["number"]): each["date"] for each in invoices}
+
+
+def _ms(date: str) -> int:
+    return (datetime.date.fromisoformat(date) - datetime.date(1970, 1, 1)).days * _DAY_MS
+
+
+def _differ(ours: Content, lodged: Content, party: str) -> bool:
+    return party in ours and party in lodged and number_key(ours[party]) != number_key(lodged[party])
+
+
+def _codes(content: Content) -> set[str]:
+    return {item["hs"][:6] for item in content["goods"] if "hs" in item}
+
+
+def changes(result: ImportResult, lodged: Content) -> list[str]:
+    """Return the fields in which a file differs from its declaration. A header that was not read then is no change."""
+    ours = result.payload["content"]
+    if not _is_headless(result, lodged):
+        return differences(ours, lodged)
+    others = [each for each in ours.get("documents", ()) if each["kind"] != model.INVOICE]
+    found = differences({**ours, "documents": others}, lodged)
+
+    def was_stated(name: str) -> bool:
+        _, *place = name.split("/")
+        return bool(lodged["goods"][int(place[0])].get(place[1]) if place else lodged.get(name))
+
+    return [name for name in found if not _is_from_header(name) or was_stated(name)]

@@ -1,27 +1,33 @@
-"""Combines a declaration with a goods list, an invoice or a packing list.
+"""Joins two lists of one consignment, whether they are files or sheets: usually an invoice and its packing list.
 
-The first file's values win, and the list fills its gaps. If both files have the same number of items, `_matching` pairs
-them. Otherwise the list is taken to be the more detailed one, and its items replace those of the first file. Figures
-that differ are always shown: as a warning if the first file is a declaration, and otherwise as a problem.
+The invoice is the list of items, and the rows of the other list are added up into them (`_matching`). Another invoice
+number, other goods or other quantities are a question that shows both sides. Other figures that differ are a problem.
+
+A declaration is different: its values win, with a warning. A list that has other items is taken to be the more
+detailed one, and replaces them.
 """
 
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Iterator
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
 from decimal import Decimal
 from itertools import zip_longest
 from typing import Any
 
 from comity.api._messages import Message, located
 from comity.api.formats._control_totals import figure_text
-from comity.api.formats._matching import ListedItem, match_items, questions_about
-from comity.api.formats._questions import FIGURE_NAMES
-from comity.api.formats.model import Address, Declaration, Item, Money, Party, Producer, Quantity, Valuation
+from comity.api.formats._matching import ListedItem, added_up, match_items, quantity_text, total_of, unmatched_products
+from comity.api.formats._questions import FIGURE_NAMES, Question, Reading
+from comity.api.formats.model import INVOICE, Address, Declaration, Item, Party, Producer, Quantity, Valuation
 from comity.api.formats.report import Report, ValueDisposition
 
+# With more unmatched products than this, one question replaces a question about each.
+_FEW_ITEMS = 5
 _MERGED_BY_FIELD = (Party, Address, Valuation, Producer)
 _FIGURES = {"packages": "packages", "net_mass_kg": "net_mass", "gross_mass_kg": "gross_mass", "value": "value"}
+_OF_HEADER = ("consignor", "consignee", "vehicles", "containers", "incoterm")
 _KILOGRAMS = {"KGM": 1, "TNE": 1000}
 # Goods are sold by a rounded mass, or by one that is corrected for moisture.
 _MASS_TOLERANCE = Decimal("0.02")
@@ -29,54 +35,253 @@ _MASS_TOLERANCE = Decimal("0.02")
 Conflict = tuple[str, Message]  # a field of the model, and how it differs
 
 
-def combine(first: Declaration, report: Report, listed: Declaration, list_report: Report, list_name: str) -> None:
+def combine(
+    first: Declaration,
+    report: Report,
+    listed: Declaration,
+    list_report: Report,
+    list_name: str,
+    *,
+    prefix: str | None = None,
+) -> None:
     """Complete `first` from `listed`, and move everything in the list's report into `report`."""
-    overruled: list[str] = []
-    conflicts = list(_total_conflicts(first, listed))
-    if len(first.items) == len(listed.items):
-        for index, other in _matched(first, report, listed, list_report).items():
-            conflicts += _merge_item(first.items[index], other, f"items[{index}]", overruled, list_report)
-    else:
-        if first.items:
-            report.warn(
-                Message("import.items_replaced", count=len(listed.items), file=list_name, replaced=len(first.items))
-            )
-        _keep_totals(first)
-        report.discard(["items"], f"replaced by the items of {list_name}")
-        first.items, report.articles = listed.items, list_report.articles
-    _merge_documents(first, listed, list_report)
-    _fill(first, listed, "", overruled, skip=("items", "documents"))
-    list_report.discard(overruled, "the first file has another value")
+    prefix = f"{list_name}:" if prefix is None else prefix
+    if list_report.mapping.get("lists", {}).get("second"):
+        report.warn(Message("sheet.list_unused", name=list_name))
+        for value in list_report.values:
+            value.report, value.path = report, prefix + value.path
+            value.fate, value.to, value.why = ValueDisposition.NOT_CARRIED, "", "the list is not used"
+        report.values += list_report.values
+        return
+    conflicts = _Join(first, report, listed, list_report, "" if prefix else list_name).run(list_name)
     for field, message in conflicts:
         if report.is_goods_list:
             report.problem(message, field, list_name)
         else:
             report.warn(located(f"{list_name}: {field}", message))
-    report.absorb(list_report, f"{list_name}:")
+    report.absorb(list_report, prefix)
 
 
-def _matched(first: Declaration, report: Report, listed: Declaration, list_report: Report) -> dict[int, Item]:
-    """Return the list's items by their position in the first file, and ask about those that are not found there."""
-    ours, theirs = (
-        [ListedItem(item, article or "") for item, article in zip_longest(each.items, own.articles)]
-        for each, own in ((first, report), (listed, list_report))
+def append_list(first: Declaration, report: Report, listed: Declaration, list_report: Report) -> None:
+    """Add the goods of another sheet, such as that of a second container."""
+    list_report.renumber_items({at: at + len(first.items) for at in range(len(listed.items))})
+    for field in _FIGURES:
+        setattr(first, field, total_of([getattr(first, field), getattr(listed, field)]))
+    first.items, report.articles = first.items + listed.items, report.articles + list_report.articles
+    first.vehicles = list(dict.fromkeys(first.vehicles + listed.vehicles))
+    first.containers += listed.containers
+    _merge_documents(first, listed, list_report)
+    _fill(first, listed, "", [], skip=("items", "documents", *_FIGURES))
+    report.absorb(list_report, "")
+    report.stated_totals = {}
+
+
+def invoice_numbers(declaration: Declaration) -> dict[str, str]:
+    """Return the numbers of the invoices, by their comparable form."""
+    return {number_key(each.number): each.number for each in declaration.documents if each.kind == INVOICE}
+
+
+def number_key(number: str) -> str:
+    return "".join(filter(str.isalnum, number.casefold()))
+
+
+def _has_values(declaration: Declaration, report: Report) -> bool:
+    return any(item.value for item in declaration.items) or any(
+        each.field.endswith("value") for each in report.problems
     )
-    answers = list_report.mapping
-    # The user gave the two files together, so a single item needs no name to be found.
-    same, same_order = answers.get("same", {}), bool(answers.get("order")) or len(ours) == 1
-    pairs = match_items(ours, theirs, same, same_order=same_order)
-    # A saved answer applies only to an item that is not found without it.
-    saved = answers.get("saved", {})
-    names = [each.item.description for at, each in enumerate(theirs) if at not in pairs]
-    if recalled := {name: saved[f"same.{name}"] for name in names if f"same.{name}" in saved}:
-        shown = "; ".join(f"same.{name} = {our}" for name, our in recalled.items())
-        list_report.warn(Message("sheet.saved_applied", answers=f"{shown:.600}"))
-        pairs = match_items(ours, theirs, recalled | same, same_order=same_order)
-    for question in questions_about(ours, theirs, pairs, ""):
-        list_report.ask(question)
-    list_report.discard([f"items[{at}]" for at in range(len(theirs)) if at not in pairs], "not found in the first file")
-    list_report.renumber_items(pairs)
-    return {our: listed.items[their] for their, our in sorted(pairs.items(), key=lambda pair: pair[1])}
+
+
+class _Join:
+    def __init__(
+        self, first: Declaration, report: Report, listed: Declaration, list_report: Report, place: str
+    ) -> None:
+        self._first, self._report, self._listed, self._list_report = first, report, listed, list_report
+        self._place = place
+        self._mapping = list_report.mapping
+        self._answers = self._mapping.get("lists", {})
+        self._is_packing_list = not _has_values(listed, list_report)
+        self._total_conflicts = list(_total_conflicts(first, listed))
+        # The reports of the list that has the items, and of the one whose rows are added up.
+        self._of_items, self._of_rows = report, list_report
+        if report.is_goods_list and not self._is_packing_list and not _has_values(first, report):
+            first.items, listed.items = listed.items, first.items
+            report.articles, list_report.articles = list_report.articles, report.articles
+            self._of_items, self._of_rows = list_report, report
+        self._ours, self._theirs = (
+            [ListedItem(item, article or "") for item, article in zip_longest(each.items, own.articles)]
+            for each, own in ((first, report), (listed, list_report))
+        )
+
+    def run(self, list_name: str) -> list[Conflict]:
+        first, listed, report = self._first, self._listed, self._report
+        # An answer to an open question about a row may still add an item.
+        is_open = any(
+            key.startswith("rows.")
+            for question in (*report.questions, *self._list_report.questions)
+            for reading in question.readings
+            for key in reading.answers
+        )
+        conflicts = self._total_conflicts
+        is_other_invoice = self._compare_invoices(conflicts)
+        pairs = self._pairs()
+        is_complete = len(pairs) == len(self._theirs) and len(set(pairs.values())) == len(self._ours)
+        has_other_items = len(first.items) != len(listed.items) and not (is_complete and self._is_packing_list)
+        if not first.items or (has_other_items and not report.is_goods_list):
+            self._replace_items(list_name)
+        else:
+            if not is_complete and not is_open and not is_other_invoice:
+                self._ask_about_unmatched(pairs)
+            conflicts += self._merge_items(pairs, may_ask=not is_open and not is_other_invoice)
+        overruled: list[str] = []
+        _merge_documents(first, listed, self._list_report)
+        # A declaration has its own parties, transport and terms.
+        header: tuple[str, ...] = () if report.is_goods_list else _OF_HEADER
+        header += ("incoterm_place",) if header or first.incoterm not in ("", listed.incoterm) else ()
+        _fill(first, listed, "", overruled, skip=("items", "documents", *header))
+        self._list_report.discard([*overruled, *header], "the first file has another value")
+        return [] if is_other_invoice and report.is_goods_list else conflicts
+
+    def _ask(self, message: Message, readings: list[Reading]) -> None:
+        unused = Reading(Message("sheet.leave_list_out"), {"lists.second": "none"})
+        self._list_report.ask(Question(message, self._place, [*readings, unused]))
+
+    def _compare_invoices(self, conflicts: list[Conflict]) -> bool:
+        """Return whether it is in doubt that both lists are of one consignment."""
+        ours, theirs = invoice_numbers(self._first), invoice_numbers(self._listed)
+        if not ours or not theirs:
+            return False
+        if ours.keys() & theirs.keys():
+            for each in self._listed.documents:
+                each.number = ours.get(number_key(each.number), each.number)
+            return False
+        message = Message("sheet.ask_invoice", first=list(ours.values()), got=list(theirs.values()))
+        self._listed.documents = []
+        self._list_report.discard(["documents"], "the first file has another invoice")
+        if self._answers.get("invoice") or self._mapping.get("sheets"):
+            return False
+        if not self._report.is_goods_list:
+            conflicts.append(("documents", message))
+            return False
+        self._ask(message, [Reading(Message("sheet.same_consignment"), {"lists.invoice": "same"})])
+        return True
+
+    def _pairs(self) -> dict[int, int]:
+        ours, theirs, same = self._ours, self._theirs, self._mapping.get("same", {})
+        pairs = match_items(ours, theirs, same)
+        # A saved answer applies only to an item that is not found without it.
+        saved = self._mapping.get("saved", {})
+        names = [
+            name for at, each in enumerate(theirs) if at not in pairs for name in (each.label, each.item.description)
+        ]
+        if recalled := {name: saved[f"same.{name}"] for name in names if f"same.{name}" in saved}:
+            shown = "; ".join(f"same.{name} = {our}" for name, our in recalled.items())
+            self._list_report.warn(Message("sheet.saved_applied", answers=f"{shown:.600}"))
+            pairs = match_items(ours, theirs, recalled | same)
+        if len(ours) == 1 and self._has_only_one_product(pairs):
+            return dict.fromkeys(range(len(theirs)), 0)
+        rest, products = self._unpaired(pairs), unmatched_products(theirs, pairs)
+        if len(products) != len(rest):
+            products = [[their] for their in range(len(theirs)) if their not in pairs]
+        if self._mapping.get("order") and len(products) == len(rest):
+            pairs |= {their: our for rows, our in zip(products, rest, strict=True) for their in rows}
+        return pairs
+
+    def _has_only_one_product(self, pairs: dict[int, int]) -> bool:
+        """The list may call the only item by another name, or by none, if something else ties the two together."""
+        rows, ours = [each.item for each in self._theirs], self._ours[0].item
+        if not self._report.is_goods_list:
+            return len(rows) == 1
+        if not any(each.label for each in self._theirs):
+            return True
+        if ours.quantities and quantity_text(rows) == quantity_text([ours]):
+            return True
+        has_same_invoice = bool(invoice_numbers(self._first).keys() & invoice_numbers(self._listed).keys())
+        return has_same_invoice and not pairs and len(unmatched_products(self._theirs, pairs)) == 1
+
+    def _unpaired(self, pairs: dict[int, int]) -> list[int]:
+        return sorted(set(range(len(self._ours))) - set(pairs.values()))
+
+    def _ask_about_unmatched(self, pairs: dict[int, int]) -> None:
+        if self._answers.get("unmatched"):
+            return
+        rest = [self._ours[at] for at in self._unpaired(pairs)]
+        products = [[self._theirs[at] for at in rows] for rows in unmatched_products(self._theirs, pairs)]
+        keep = Reading(Message("sheet.keep_unmatched"), {"lists.unmatched": "keep"})
+        choices = rest or self._ours
+        labels = [each.label for each in self._ours]
+        can_name = all(rows[0].label for rows in products) and all(labels.count(each.label) == 1 for each in choices)
+        if 0 < len(products) <= _FEW_ITEMS and len(choices) <= 2 * _FEW_ITEMS and can_name:
+            for rows in products:
+                readings = [
+                    Reading(Message("text.plain", text=_shown([each])), {f"same.{rows[0].label}": each.label})
+                    for each in choices
+                ]
+                self._ask(Message("sheet.ask_item", name=_shown(rows)), [*readings, keep])
+            return
+        if len(products) != len(rest):
+            products = [[each] for at, each in enumerate(self._theirs) if at not in pairs]
+        readings = [keep]
+        if len(products) == len(rest):
+            shown = (f"{_shown([our])} = {_shown(rows)}" for our, rows in zip(rest, products, strict=True))
+            readings.insert(0, Reading(Message("sheet.same_order", pairs=_some(list(shown))), {"order": "same"}))
+        sides = [_some([_shown(rows) for rows in side]) for side in ([[each] for each in rest], products)]
+        self._ask(Message("sheet.ask_order", first=sides[0], got=sides[1]), readings)
+
+    def _merge_items(self, pairs: dict[int, int], *, may_ask: bool) -> list[Conflict]:
+        of_rows, rows = self._of_rows, defaultdict(list)
+        for their, our in pairs.items():
+            rows[our].append(self._theirs[their].item)
+        unmatched = [f"items[{at}]" for at in range(len(self._theirs)) if at not in pairs]
+        of_rows.discard(unmatched, "not found among the items")
+        of_rows.renumber_items(pairs)
+        conflicts: list[Conflict] = []
+        overruled: list[str] = []
+        differing = []
+        for index in sorted(rows):
+            item, other, path = self._first.items[index], added_up(rows[index]), f"items[{index}]"
+            if self._report.is_goods_list and any(_contradicted(item, each) for each in other.quantities):
+                if self._answers.get("quantities") == "second":
+                    item.quantities = other.quantities
+                    self._of_items.discard([f"{path}.quantities"], "the other list's quantity is used")
+                else:
+                    ours = quantity_text([item]) or figure_text(item.net_mass_kg or 0, "kg")
+                    differing.append(f"{self._ours[index].label:.60}: {ours} / {quantity_text([other])}")
+                    other = dataclasses.replace(other, quantities=[])
+                    overruled.append(f"{path}.quantities")
+            conflicts += _merge_item(item, other, path, overruled, of_rows)
+        for their, our in pairs.items() if self._report.is_goods_list else ():
+            self._report.articles[our] = self._report.articles[our] or self._theirs[their].article
+        of_rows.discard(overruled, "the first file has another value")
+        if differing and may_ask and not self._answers.get("quantities"):
+            readings = [
+                Reading(Message("sheet.first_quantities"), {"lists.quantities": "first"}),
+                Reading(Message("sheet.second_quantities"), {"lists.quantities": "second"}),
+            ]
+            self._ask(Message("sheet.ask_quantities", pairs=_some(differing)), readings)
+        return conflicts
+
+    def _replace_items(self, list_name: str) -> None:
+        first, listed, report = self._first, self._listed, self._report
+        if first.items:
+            count, replaced = len(listed.items), len(first.items)
+            report.warn(Message("import.items_replaced", count=count, file=list_name, replaced=replaced))
+        _keep_totals(first)
+        report.discard(["items"], f"replaced by the items of {list_name}")
+        first.items, report.articles = listed.items, self._list_report.articles
+
+
+def _shown(rows: Sequence[ListedItem]) -> str:
+    figure = quantity_text(each.item for each in rows)
+    if not figure and (mass := total_of([each.item.gross_mass_kg for each in rows])):
+        figure = figure_text(mass, "kg")
+    return f"{rows[0].label!r:.80}" + (f" ({figure})" if figure else "")
+
+
+def _some(texts: list[str]) -> Message:
+    shown, more = "; ".join(texts[: 2 * _FEW_ITEMS]), len(texts) - 2 * _FEW_ITEMS
+    if more > 0:
+        return Message("import.and_more", first=shown, count=more)
+    return Message("text.plain", text=shown) if texts else Message("text.none")
 
 
 def _keep_totals(first: Declaration) -> None:
@@ -89,13 +294,8 @@ def _keep_totals(first: Declaration) -> None:
 
 def _total(declaration: Declaration, field: str) -> Any:
     """Return a figure of the whole: the stated one, or else the sum if every item has its own."""
-    stated, figures = getattr(declaration, field), [getattr(item, field) for item in declaration.items]
-    if stated is not None or not figures or None in figures:
-        return stated
-    if field != "value":
-        return sum(figures)
-    currencies = {each.currency for each in figures}
-    return Money(sum(each.amount for each in figures), currencies.pop()) if len(currencies) == 1 else None
+    stated = getattr(declaration, field)
+    return total_of([getattr(item, field) for item in declaration.items]) if stated is None else stated
 
 
 def _total_conflicts(first: Declaration, listed: Declaration) -> Iterator[Conflict]:

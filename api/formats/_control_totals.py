@@ -6,6 +6,7 @@ They are computed from the payload, so they are the same for every format and in
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any
@@ -72,7 +73,36 @@ def control_totals(content: object, stated: Mapping[str, str] | None) -> tuple[C
             of_items += f" ({len(figures)}/{len(goods)})"
         declared = _sum(name, [content.get(field)])
         totals.append(ControlTotal(name, declared, of_items, declared if stated is None else stated.get(name, "")))
-    return tuple(totals)
+    return (*totals, ControlTotal("quantity", "", _quantities(goods), (stated or {}).get("quantity", "")))
+
+
+def _quantities(goods: list[dict[str, Any]]) -> str:
+    """Add up the first quantity of each item, by unit."""
+    sums: dict[str, Decimal] = {}
+    count = 0
+    for item in goods:
+        with suppress(LookupError, TypeError, ArithmeticError, ValueError):
+            amount, unit = Decimal(item["quantities"][0]["amount"]), str(item["quantities"][0]["unit"])
+            if amount.is_finite():
+                sums[unit], count = sums.get(unit, Decimal(0)) + amount, count + 1
+    text = " + ".join(figure_text(amount, unit) for unit, amount in sorted(sums.items()))
+    return f"{text} ({count}/{len(goods)})" if 0 < count < len(goods) else text
+
+
+def item_lines(content: object) -> list[tuple[str, ...]]:
+    """Return the tariff code, quantity, gross mass, value and name of each item, to show."""
+    goods = content.get("goods") if isinstance(content, dict) else None
+    return [
+        (
+            str(item.get("hs", "")),
+            _quantities([item]),
+            _sum("gross_mass", [item.get("gross_mass_g")]),
+            _sum("value", [item.get("value")]),
+            " | ".join(str(item[name]) for name in ("description", "specification") if name in item),
+        )
+        for item in (goods if isinstance(goods, list) else ())
+        if isinstance(item, dict)
+    ]
 
 
 def _sum(name: str, figures: list[Any]) -> str:

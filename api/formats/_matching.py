@@ -1,19 +1,22 @@
-"""Finds which item of one list is which item of another: by article, by name or by tariff code, never by position."""
+"""Finds which rows of one list belong to which item of another: by article, name or tariff code, never by position.
+
+Any number of rows belong to the only item that has their article or name, as pallets do. Weaker evidence, such as a
+tariff code or an equal quantity, pairs only one product with one item.
+"""
 
 from __future__ import annotations
 
 import re
 import unicodedata
 from collections import defaultdict
-from collections.abc import Callable, Hashable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from decimal import Decimal
+from typing import Any
 
-from comity.api._messages import Message
-from comity.api.formats._questions import Question, Reading
-from comity.api.formats.model import Item
+from comity.api.formats._control_totals import figure_text
+from comity.api.formats.model import Item, Money, Quantity
 
-# With more unmatched items than this, one question about their order replaces a question about each.
-_FEW_ITEMS = 5
 _SHORTEST_ABBREVIATION = 3
 
 
@@ -25,6 +28,11 @@ class ListedItem:
     @property
     def name(self) -> tuple[str, ...]:
         return _words(self.item.description)
+
+    @property
+    def label(self) -> str:
+        """Names the product in questions and answers."""
+        return " | ".join(filter(None, (self.item.description, self.item.specification, self.article)))
 
 
 def _words(text: str) -> tuple[str, ...]:
@@ -39,12 +47,17 @@ def _both(first: Hashable, second: Hashable) -> Hashable:
     return (first, second) if first and second else None
 
 
-# From the most reliable. A key pairs two items only if no other unpaired item of either list has it.
-_KEYS: tuple[Callable[[ListedItem], Hashable], ...] = (
+_Key = Callable[[ListedItem], Hashable]
+# From the most reliable.
+_NAMES: tuple[_Key, ...] = (
     lambda each: _words(each.article),
-    lambda each: _both(_words(each.article), _quantity(each)),
+    lambda each: tuple(sorted(_words(each.label))),
     lambda each: _both(each.name, _words(each.item.specification)),
     lambda each: each.name,
+)
+_HINTS: tuple[_Key, ...] = (
+    *_NAMES,
+    lambda each: _both(_words(each.article), _quantity(each)),
     lambda each: _both(each.name, _quantity(each)),
     lambda each: each.item.hs or next(iter(each.item.tariff_codes.values()), ""),
     lambda each: each.item.hs6,
@@ -52,37 +65,70 @@ _KEYS: tuple[Callable[[ListedItem], Hashable], ...] = (
 )
 
 
-def match_items(
-    first: Sequence[ListedItem], other: Sequence[ListedItem], same: Mapping[str, str], *, same_order: bool = False
-) -> dict[int, int]:
-    """Return the position in `first` of each item of `other` that can be found there. The lists are equally long.
+def match_items(first: Sequence[ListedItem], other: Sequence[ListedItem], same: Mapping[str, str]) -> dict[int, int]:
+    """Return the position in `first` of each row of `other` that can be found there.
 
-    `same` and `same_order` are the user's answers: other names of items, and that the rest are in the same order.
+    `same` has the user's answers: for a label or a name in `other`, the one in `first`.
     """
-    ours, theirs, pairs = dict(enumerate(first)), dict(enumerate(other)), {}
+    pairs: dict[int, int] = {}
+    renamed = {_words(name): _words(our_name) for name, our_name in same.items()}
+
+    def answered(each: ListedItem) -> Hashable:
+        return renamed.get(_words(each.label)) or renamed.get(each.name)
+
+    keys: list[tuple[_Key, _Key]] = [(lambda each: _words(each.label), answered), (lambda each: each.name, answered)]
+    for our_key, their_key in (*keys, *((key, key) for key in _NAMES)):
+        candidates = _grouped(dict(enumerate(first)), our_key)
+        for their, row in enumerate(other):
+            found = candidates.get(their_key(row), [])
+            if their not in pairs and len(found) == 1 and (their_key is answered or _may_be(first[found[0]], row)):
+                pairs[their] = found[0]
+    rows = {their: [their] for their in range(len(other)) if their not in pairs}
+    pairs |= _one_to_one(first, other, rows.values(), set(pairs.values()), keys)
+    return pairs | _one_to_one(first, other, unmatched_products(other, pairs), set(pairs.values()), keys)
+
+
+def _may_be(ours: ListedItem, theirs: ListedItem) -> bool:
+    return not (ours.article and theirs.article) or _words(ours.article) == _words(theirs.article)
+
+
+def unmatched_products(other: Sequence[ListedItem], pairs: Mapping[int, int]) -> list[list[int]]:
+    """Return the rows that have no pair, grouped by product."""
+    rest = {their: row for their, row in enumerate(other) if their not in pairs}
+    return list(_grouped(rest, lambda each: (_words(each.label),)).values())
+
+
+def _one_to_one(
+    first: Sequence[ListedItem],
+    other: Sequence[ListedItem],
+    groups: Iterable[list[int]],
+    taken: set[int],
+    answers: list[tuple[_Key, _Key]],
+) -> dict[int, int]:
+    """Pair a group of rows with an item if no other unpaired one on either side has their key."""
+    rows = {group[0]: group for group in groups}
+    ours = {our: each for our, each in enumerate(first) if our not in taken}
+    theirs = {at: replace(other[at], item=added_up([other[each].item for each in rows[at]])) for at in rows}
+    pairs: dict[int, int] = {}
 
     def pair(their: int, our: int) -> None:
-        pairs[their] = our
+        pairs.update(dict.fromkeys(rows[their], our))
         del theirs[their], ours[our]
 
-    renamed = {_words(name): _words(our_name) for name, our_name in same.items()}
-    keys = [(lambda each: each.name, lambda each: renamed.get(each.name)), *((key, key) for key in _KEYS)]
-    for our_key, their_key in keys:
+    for our_key, their_key in (*answers, *((key, key) for key in _HINTS)) if ours else ():
         candidates = _grouped(ours, our_key)
         for key, group in _grouped(theirs, their_key).items():
             found = candidates.get(key, [])
             # Among equal rows, such as pallets, every pairing gives the same items.
-            if len(found) == len(group) and (_are_equal(found, first) or _are_equal(group, other)):
+            if len(found) == len(group) and (_are_equal(found, ours) or _are_equal(group, theirs)):
                 for their, our in zip(group, found, strict=True):
                     pair(their, our)
     for their, our in _abbreviated(ours, theirs):
         pair(their, our)
-    if same_order:
-        pairs |= dict(zip(theirs, ours, strict=True))
     return pairs
 
 
-def _grouped(items: Mapping[int, ListedItem], key: Callable[[ListedItem], Hashable]) -> dict[Hashable, list[int]]:
+def _grouped(items: Mapping[int, ListedItem], key: _Key) -> dict[Hashable, list[int]]:
     groups = defaultdict(list)
     for position, listed in items.items():
         if found := key(listed):
@@ -90,7 +136,7 @@ def _grouped(items: Mapping[int, ListedItem], key: Callable[[ListedItem], Hashab
     return groups
 
 
-def _are_equal(positions: list[int], items: Sequence[ListedItem]) -> bool:
+def _are_equal(positions: list[int], items: Mapping[int, ListedItem]) -> bool:
     return all(items[position] == items[positions[0]] for position in positions[1:])
 
 
@@ -110,21 +156,32 @@ def _abbreviated(ours: Mapping[int, ListedItem], theirs: Mapping[int, ListedItem
     return [(a, b) for a, b in single if abbreviates(theirs[a], ours[b]) or abbreviates(ours[b], theirs[a])]
 
 
-def questions_about(
-    first: Sequence[ListedItem], other: Sequence[ListedItem], pairs: Mapping[int, int], place: str
-) -> list[Question]:
-    """Ask about the items of `other` that `match_items` did not find."""
-    paired = set(pairs.values())
-    ours = [each.item.description for position, each in enumerate(first) if position not in paired]
-    theirs = [each.item.description for position, each in enumerate(other) if position not in pairs]
-    if len(ours) > _FEW_ITEMS or any(len(set(map(_words, names)) - {()}) < len(names) for names in (ours, theirs)):
-        message = Message("sheet.ask_order", count=len(theirs), name=f"{theirs[0]!r:.60}")
-        return [Question(message, place, [Reading(Message("sheet.same_order"), {"order": "same"})])] if theirs else []
-    return [
-        Question(
-            Message("sheet.ask_item", name=f"{name!r:.60}"),
-            place,
-            [Reading(Message("text.plain", text=f"{our:.60}"), {f"same.{name}": our}) for our in ours],
-        )
-        for name in theirs
-    ]
+def total_of(figures: Sequence[Any]) -> Any:
+    """Return the sum of masses, counts or amounts, or None if one is missing or the currencies differ."""
+    if not figures or any(each is None for each in figures):
+        return None
+    if not isinstance(figures[0], Money):
+        return sum(figures)
+    currencies = {each.currency for each in figures}
+    return Money(sum(each.amount for each in figures), currencies.pop()) if len(currencies) == 1 else None
+
+
+def added_up(rows: Sequence[Item]) -> Item:
+    """Return one item for the rows of a product. It has a figure only if every row has, and a text if all agree."""
+    if len(rows) == 1:
+        return rows[0]
+    by_unit = [{each.unit: each.amount for each in row.quantities} for row in rows]
+    sums = {each: total_of([row.get(each.unit) for row in by_unit]) for each in rows[0].quantities}
+    figures = ("packages", "net_mass_kg", "gross_mass_kg", "value")
+    fields = {name: total_of([getattr(row, name) for row in rows]) for name in figures}
+    fields |= {name: "" for name in ("specification", "origin") if len({getattr(row, name) for row in rows}) > 1}
+    quantities = [Quantity(total, each.unit, each.kind) for each, total in sums.items() if total is not None]
+    return replace(rows[0], quantities=quantities, **fields)
+
+
+def quantity_text(items: Iterable[Item]) -> str:
+    """Return the sum of the items' first quantities, for each unit."""
+    sums: dict[str, Decimal] = defaultdict(Decimal)
+    for quantity in (item.quantities[0] for item in items if item.quantities):
+        sums[quantity.unit] += quantity.amount
+    return " + ".join(figure_text(amount, unit) for unit, amount in sorted(sums.items()))

@@ -10,10 +10,12 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from decimal import Decimal
+from functools import partial
 from typing import Any
 
 from comity.api._messages import Message
 from comity.api.formats import model, registry
+from comity.api.formats._already_lodged import CONSIGNMENT_DOCUMENTS
 from comity.api.formats._profile_file import parse_profile, profile_text
 from comity.api.formats._profiles.completion import is_counterpart
 from comity.api.formats._profiles.profile import (
@@ -44,7 +46,14 @@ _NUMBER = re.compile(r"(?:[0-9]{1,3}(?: [0-9]{3})+(?![0-9])|[0-9]+)(?:[.,][0-9]+
 # Smaller numbers in a description are grades and sizes as often as counts.
 _LEAST_FIGURE = 10
 _SHOWN_SOURCES = 5
-_CONSIGNMENT_DOCUMENTS = (model.INVOICE, model.WAYBILL, model.ROAD_WAYBILL, "road waybill", "rail waybill")
+# A number of packages in a text, such as `in 5 boxes` or `паллет: 2`. The words are model-written.
+_PACKAGES = r"box|carton|ctn|pallet|bags?\b|package|drum|короб|ящик|пал+ет|поддон|мешк|мешок|мест|упаков"
+_COUNT = re.compile(
+    rf"(?i)(?<![\d.,])(\d+)(?:-?\w{{0,2}} (?:\w+ )??(?:{_PACKAGES})| ?个?[箱件袋托桶])|(?:{_PACKAGES})\w*: ?(\d+)"
+)
+_MARKS = "MarkNo"
+# An importer may correct a mass or a value slightly.
+_TOLERANCE = Decimal("0.02")
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,9 +65,16 @@ class LearnedProfile:
 
 
 def learn_profile(
-    file: InputFile, export: Declaration, tables: CodeTables, earlier: Profile | None = None
+    file: InputFile,
+    export: Declaration,
+    tables: CodeTables,
+    earlier: Profile | None = None,
+    pairs: Sequence[tuple[int, int]] = (),
 ) -> LearnedProfile:
-    """Return a new profile, or `earlier` with what this consignment adds. Raises FormatError."""
+    """Return a new profile, or `earlier` with what this consignment adds. Raises FormatError.
+
+    `pairs` has numbers of the export's items, each with that of the item which declares it in the file.
+    """
     report = Report()
     found, filed = registry.read(file, ReadOptions(tables), report)
     for problem in report.problems:
@@ -69,7 +85,11 @@ def learn_profile(
         raise FormatError("bad_option", Message("profile.sealed"), found=export.ucr)
     if not _answers(filed, export):
         raise FormatError("bad_option", Message("profile.not_answer", ucr=export.ucr), found=file.name)
-    learner = _Learner(found.profile, export, filed, filed.number or file.name)
+    for side, items in enumerate((export.items, filed.items)):
+        if not all(1 <= pair[side] <= len(items) for pair in pairs) or len(dict(pairs)) < len(pairs):
+            raise FormatError("bad_option", Message("profile.bad_pair", ours=len(export.items), filed=len(filed.items)))
+    stated = {ours - 1: its - 1 for ours, its in pairs}
+    learner = _Learner(found.profile, export, filed, filed.number or file.name, stated)
     importer, *sections = learner.sections(file.data)
     profile = Profile(file.name, found.name, importer, tuple(sections))
     if earlier is not None:
@@ -109,7 +129,7 @@ def _answers(filed: Declaration, export: Declaration) -> bool:
 
 def _document_numbers(declaration: Declaration) -> set[str]:
     """Return the numbers of the documents that belong to one consignment, unlike a contract or a licence."""
-    return {each.number for each in declaration.documents if each.kind in _CONSIGNMENT_DOCUMENTS}
+    return {each.number for each in declaration.documents if each.kind in CONSIGNMENT_DOCUMENTS}
 
 
 def _masses(declaration: Declaration) -> list[Decimal]:
@@ -117,7 +137,10 @@ def _masses(declaration: Declaration) -> list[Decimal]:
 
 
 class _Learner:
-    def __init__(self, form: ProfileForm, export: Declaration, filed: Declaration, source: str) -> None:
+    def __init__(
+        self, form: ProfileForm, export: Declaration, filed: Declaration, source: str, pairs: Mapping[int, int]
+    ) -> None:
+        self._stated_pairs = pairs
         self._form = form
         self._export = export
         self._filed = filed
@@ -148,6 +171,8 @@ class _Learner:
             text = texts.get(name, "") if slot.scope == scope else ""
             if text and slot.digits and not re.fullmatch(f"[0-9]{{{slot.digits}}}", text):
                 self.notes.append(Message("profile.code_left_out", name=name, count=slot.digits, got=f"{text:.40}"))
+            elif name == _MARKS and (figure := _NUMBER.search(text)):
+                self.notes.append(Message("profile.mark_left_out", name=name, figure=figure[0]))
             elif text:
                 values[name] = text
         return Section(
@@ -157,7 +182,7 @@ class _Learner:
     def _documents(self) -> Iterator[Section]:
         """Yield the date of the contract, which outlasts a consignment, and the code of the waybill."""
         theirs = self._export.documents
-        for ours, its in _pairs(theirs, self._filed.documents, [lambda each: each.number]):
+        for ours, its in _pairs(theirs, self._filed.documents, lambda a, b: bool(a.number) and a.number == b.number):
             document, filed = theirs[ours], self._filed.documents[its]
             if document.kind == model.CONTRACT and filed.date:
                 facts = {"supplier": self._facts["supplier"], **document_facts(document)}
@@ -168,13 +193,7 @@ class _Learner:
 
     def _products(self, filed_values: Sequence[Mapping[str, str]]) -> Iterator[Section]:
         items = self._export.items
-        keys: list[Callable[[Item], Hashable]] = [
-            lambda item: item.hs6,
-            lambda item: item.value and item.net_mass_kg and (item.hs6, item.value, item.net_mass_kg),
-            lambda item: item.value and (item.hs6, item.value),
-            lambda item: item.net_mass_kg and (item.hs6, item.net_mass_kg),
-        ]
-        paired = dict(_pairs(items, self._filed.items, keys))
+        paired = _item_pairs(items, self._filed.items) | dict(self._stated_pairs)
         alike: dict[Hashable, list[tuple[int, Section]]] = defaultdict(list)
         for index, item in enumerate(items):
             texts = self._lasting(filed_values[paired[index]], paired[index]) if index in paired else {}
@@ -197,28 +216,40 @@ class _Learner:
         for name, text in texts.items():
             is_words = any(map(str.isalpha, text))
             numbers = {Decimal(each.replace(" ", "").replace(",", ".")) for each in _NUMBER.findall(text)}
-            if is_words and numbers & figures:
-                figure = model.plain(min(numbers & figures))
+            own = numbers & figures or {Decimal(before or after) for before, after in _COUNT.findall(text)}
+            if is_words and own:
+                figure = model.plain(min(own))
                 self.notes.append(Message("profile.figure_left_out", item=index + 1, name=name, figure=figure))
             else:
                 lasting[name] = text
         return lasting
 
 
-def _pairs(
-    left: Sequence[Any], right: Sequence[Any], keys: Sequence[Callable[[Any], Hashable]]
-) -> Iterator[tuple[int, int]]:
-    """Yield the positions of two entries that alone on their sides have some key. Order is no evidence."""
-    found: set[tuple[int, int]] = set()
-    for key in keys:
-        sides: dict[Hashable, tuple[list[int], list[int]]] = defaultdict(lambda: ([], []))
-        for side, entries in enumerate((left, right)):
-            for position, entry in enumerate(entries):
-                sides[key(entry)][side].append(position)
-        found |= {(a[0], b[0]) for value, (a, b) in sides.items() if value and len(a) == len(b) == 1}
-    # If the keys disagree, as when the value points to one item and the mass to another, neither is believed.
+def _item_pairs(ours: Sequence[Item], filed: Sequence[Item]) -> dict[int, int]:
+    """Pair the only items of a code, and otherwise those whose figures agree. Order is no evidence."""
+    codes = [Counter(item.hs6 for item in items) for items in (ours, filed)]
+
+    def are_alike(tolerance: Decimal, a: Item, b: Item) -> bool:
+        if not a.hs6 or a.hs6 != b.hs6:
+            return False
+        if codes[0][a.hs6] == codes[1][a.hs6] == 1:
+            return True
+        figures = [(a.net_mass_kg, b.net_mass_kg)]
+        if a.value and b.value and a.value.currency == b.value.currency:
+            figures.append((a.value.amount, b.value.amount))
+        agree = [abs(x - y) <= x * tolerance for x, y in figures if x and y]
+        # A part of one product may weigh as much as another, so one figure counts only if every item is declared.
+        return all(agree) and len(agree) >= (1 if codes[0][a.hs6] == codes[1][a.hs6] else 2)
+
+    close, exact = (dict(_pairs(ours, filed, partial(are_alike, each))) for each in (_TOLERANCE, Decimal(0)))
+    return close | exact
+
+
+def _pairs(left: Sequence[Any], right: Sequence[Any], are_alike: Callable[[Any, Any], bool]) -> list[tuple[int, int]]:
+    """Return the positions of two entries that are alike, if neither is like any other."""
+    found = [(a, b) for a, ours in enumerate(left) for b, its in enumerate(right) if are_alike(ours, its)]
     lefts, rights = Counter(a for a, _ in found), Counter(b for _, b in found)
-    return ((a, b) for a, b in sorted(found) if lefts[a] == rights[b] == 1)
+    return [(a, b) for a, b in found if lefts[a] == rights[b] == 1]
 
 
 def _is_complete(section: Section) -> bool:

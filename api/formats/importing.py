@@ -6,6 +6,7 @@ Nothing here signs, sends or keeps anything.
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any, Protocol
@@ -21,11 +22,13 @@ from comity.api.formats._overrides import apply_overrides
 from comity.api.formats._questions import Question
 from comity.api.formats._to_content import ContentBuilder, filled
 from comity.api.formats.errors import FormatError
-from comity.api.formats.interface import InputFile, ReadOptions
-from comity.api.formats.model import Declaration
+from comity.api.formats.interface import Format, InputFile, ReadOptions
+from comity.api.formats.model import Declaration, Document
 from comity.api.formats.report import Report
+from comity.api.formats.tabular._codes import supply_codes
 from comity.api.formats.tabular._saved import answers_of, layout_id
-from comity.api.formats.ucr import _keyed_ucrs, derived_ucrs
+from comity.api.formats.tabular._supplier import supplier_fields, with_supplier
+from comity.api.formats.ucr import _invoice_ucrs, _keyed_ucrs, derived_ucrs
 from comity.api.formats.wco import importer as wco
 from comity.api.formats.wco.xml_reader import XmlRefused
 from comity.contracts.declaration.goods_list import check_full_content, fold_if_large
@@ -100,6 +103,7 @@ class ImportResult:
     questions: tuple[Question, ...] = ()
     sheets: tuple[Mapping[str, Any], ...] = ()
     mappings_to_save: tuple[Mapping[str, Any], ...] = ()
+    file_sha256: bytes = b""
 
     @property
     def ready(self) -> bool:
@@ -157,18 +161,14 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
         return _import_wco(file, options)
     report = Report()
     cited = [cited_goods(raw, options.read.previous, report) for raw in options.cites]
-    reading = replace(options.read, countries=_lodging_countries(options, report))
-    found, declaration = registry.read(file, reading, report, options.format)
-    if not found.goods_only:
-        report.stated_totals = stated_totals(declaration)
-    for goods in options.goods:
-        _add_goods(declaration, report, goods, replace(options.read, sheet=options.goods_sheet or options.read.sheet))
-    if unused := [key for key, used in report.answers_used.items() if not used]:
-        report.warn(Message("sheet.unused_answers", answers=f"{'; '.join(unused):.600}"))
-    apply_overrides(declaration, options.overrides, report)
+    found, declaration, own_documents = _read_files(file, options, report)
     used = _add_document_hashes(declaration, options, report)
     declaration.documents += [each.document for each in cited]
-    subject, *earlier = _subjects(declaration, options, report)
+    # Release 0.4.0 read no header, and derived its UCRs from the rest.
+    headless = replace(declaration, documents=[*own_documents, *(each.document for each in cited)])
+    for name in {"vehicles", "containers"} - options.overrides.keys() if found.goods_only else ():
+        setattr(headless, name, [])
+    subject, *earlier = _subjects(declaration, headless, found.goods_only, options, report)
     builder = ContentBuilder(report, options.read.tables)
     date = declaration.date and declaration.date.isoformat()
     content = builder.build(declaration) | {"original": filled(format=found.name, number=declaration.number, date=date)}
@@ -211,7 +211,29 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
         questions=tuple(report.questions),
         sheets=tuple(report.sheets),
         mappings_to_save=tuple(report.mappings_to_save),
+        file_sha256=hashlib.sha256(file.data).digest(),
     )
+
+
+def _read_files(file: InputFile, options: ImportOptions, report: Report) -> tuple[Format, Declaration, list[Document]]:
+    """Read a file with its goods lists and the given fields. Also return the documents that no sheet has added."""
+    reading = with_supplier(options.read, options.overrides.get("consignor.name", ""))
+    reading = replace(reading, countries=_lodging_countries(options, report), has_other_files=bool(options.goods))
+    found, declaration = registry.read(file, reading, report, options.format)
+    own_documents = [] if found.goods_only else list(declaration.documents)
+    if not found.goods_only:
+        report.stated_totals = stated_totals(declaration)
+    for goods in options.goods:
+        supplier = next((each.get("supplier", "") for each in report.mappings_to_save), declaration.consignor.name)
+        own = replace(reading, sheet=options.goods_sheet or reading.sheet)
+        _add_goods(declaration, report, goods, with_supplier(own, supplier))
+    if options.goods:
+        supply_codes(declaration.items, options.read.columns.get("codes", {}), report)
+    if unused := [key for key, used in report.answers_used.items() if not used]:
+        report.warn(Message("sheet.unused_answers", answers=f"{'; '.join(unused):.600}"))
+    given = supplier_fields(declaration, options.read.columns, options.overrides, report) if found.goods_only else {}
+    apply_overrides(declaration, given | dict(options.overrides), report)
+    return found, declaration, own_documents
 
 
 def _lodging_countries(options: ImportOptions, report: Report) -> Sequence[str]:
@@ -295,17 +317,21 @@ def _add_document_hashes(declaration: Declaration, options: ImportOptions, repor
     return frozenset(used)
 
 
-def _subjects(declaration: Declaration, options: ImportOptions, report: Report) -> tuple[str, ...]:
+def _subjects(
+    declaration: Declaration, headless: Declaration, is_sheet: bool, options: ImportOptions, report: Report
+) -> tuple[str, ...]:
     given = options.ucr or declaration.ucr
     if not given:
         if options.amendment_reason and not declaration.number:
             report.problem(Message("import.no_ucr_to_amend"), "subject")
         basis = "customs number" if declaration.number else "parties, transport, documents and goods"
-        report.note(f"the UCR is derived from the {basis}")
+        by_invoice = _invoice_ucrs(declaration) if is_sheet and not declaration.number else ()
+        report.note(f"the UCR is derived from the {'consignor, invoice and transport' if by_invoice else basis}")
+        unkeyed = by_invoice or derived_ucrs(declaration)
         if options.ucr_secret:
-            return _keyed_ucrs(declaration, options.ucr_secret)
+            return _keyed_ucrs(unkeyed, headless, options.ucr_secret)
         report.note("do not lodge under this UCR, which can be guessed: an import with a key derives a private one")
-        return derived_ucrs(declaration)
+        return unkeyed
     if declaration.ucr not in ("", given):
         report.note("ucr: given with the import")
         report.discard(["ucr"], "replaced by a value that was given with the import")

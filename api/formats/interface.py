@@ -49,6 +49,7 @@ class ReadOptions:
     previous: PreviousLeg = field(default_factory=PreviousLeg)  # for crossing certificates
     # Where the declaration can be lodged, as far as the user or the network says. For files that name no country.
     countries: Sequence[str] = ()
+    has_other_files: bool = False  # that are about the same consignment, and are read with the same mapping
 
 
 @dataclass(frozen=True, slots=True)

@@ -245,7 +245,8 @@ class Report:
         for problem in other.problems:
             self.problem(problem.message, problem.field, prefix + problem.path, problem.line)
         self.questions += [replace(each, path=prefix + each.path) for each in other.questions]
-        self.sheets += other.sheets
+        for sheet in other.sheets:
+            self.sheets.append(sheet | {"header": [each | {"path": prefix + each["path"]} for each in sheet["header"]]})
         self.answers_used |= {
             key: used or self.answers_used.get(key, False) for key, used in other.answers_used.items()
         }

@@ -17,7 +17,8 @@ from dataclasses import replace
 from decimal import Decimal
 from typing import Any
 
-from comity.api.formats.model import Declaration, plain
+from comity.api.formats._combining import number_key
+from comity.api.formats.model import INVOICE, Declaration, plain
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.cbor import encode
 from comity.ledger.errors import Misuse
@@ -40,13 +41,36 @@ def derived_ucrs(declaration: Declaration) -> tuple[str, ...]:
     return (_ucr(declaration, "number", declaration.number), by_content) if declaration.number else (by_content,)
 
 
-def _keyed_ucrs(declaration: Declaration, secret: bytes) -> tuple[str, ...]:
-    """Return the UCR to lodge under, and then all others under which this secret or release 0.3.0 may have lodged."""
+def _invoice_ucrs(declaration: Declaration) -> tuple[str, ...]:
+    """Return the unkeyed UCR of a sheet that names its invoice. Another truck changes it, and other goods do not."""
+    # Some suppliers count from 1 again each year.
+    invoices = [
+        [number_key(each.number), each.date and each.date.year]
+        for each in declaration.documents
+        if each.kind == INVOICE
+    ]
+    transport = sorted(map(number_key, (*(each.id for each in declaration.vehicles), *declaration.containers)))
+    basis = [number_key(declaration.consignor.name), sorted(invoices, key=str), transport]
+    return (_ucr(declaration, "invoice", basis),) if invoices else ()
+
+
+def _keyed(ucr: str, secret: bytes, purpose: str = "ucr") -> str:
+    body = "".join(re.findall("^[A-Z]{2}-", ucr)) + _mac(secret, purpose, ucr)[:_HASH_CHARS]
+    return body + _mac(secret, "tag", body)[:_TAG_CHARS]
+
+
+def _successor(ucr: str, secret: bytes) -> str:
+    """Return the UCR to use if this one is taken: by a rejected declaration, or by another consignment."""
+    return _keyed(ucr, secret, "successor")
+
+
+def _keyed_ucrs(own: tuple[str, ...], declaration: Declaration, secret: bytes) -> tuple[str, ...]:
+    """Return the UCR to lodge under, and then all others under which this secret or release 0.3.0 may have lodged.
+
+    `own` are the unkeyed UCRs of today, and `declaration` is the file as earlier releases read it.
+    """
     unkeyed = derived_ucrs(declaration)
-    keyed = []
-    for ucr in unkeyed:
-        body = ucr[:-_HASH_CHARS] + _mac(secret, "ucr", ucr)[:_HASH_CHARS]
-        keyed.append(body + _mac(secret, "tag", body)[:_TAG_CHARS])
+    keyed = [_keyed(ucr, secret) for ucr in (*own, *unkeyed)]
     items = [
         replace(item, quantities=[each for each in item.quantities if each.unit not in _UNITS_SINCE_0_4])
         for item in declaration.items

@@ -265,6 +265,7 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "stop": "nodes.cli.offline:stop",
     },
     "nodes.cli.declarations.imports": {
+        "InputFile": "api.formats.interface:InputFile",
         "LodgedDeclaration": "api.formats._already_lodged:Candidate",
     },
     "nodes.cli.official_documents.reading": {

@@ -62,9 +62,7 @@ def test_a_declarant_corrects_a_file_attaches_an_invoice_signs_amends_and_copies
     page.fill("[name='content.value.amount']", "5200")
     page.click("[data-add='content.containers']")
     page.fill("[name='content.containers.0']", "csqu 3054384")
-    page.click("[data-add='content.documents']")
-    page.select_option("[name='content.documents.0.kind']", "invoice")
-    page.fill("[name='content.documents.0.number']", "17")
+    expect(page.locator("[name='content.documents.0.number']")).to_have_value("17")
     upload(page, "[name='content.documents.0.file']", "invoice.pdf", INVOICE)
     ucr = page.input_value("[name=subject]")
     page.click("[data-review]")
@@ -156,7 +154,7 @@ def test_a_sheets_question_is_answered_and_a_column_corrected_once_for_the_suppl
     sheet = b"Description,HS code,CTNS,T.G.W.,Amount (USD)\nKettle,851679,50,610,3000\nToaster,851672,20,300,1600\n"
     page = computers.enter(corridor, "declarant", link={"to": "lodge"})
     upload(page, "#import", "march.csv", sheet + b"TOTAL,,70,910,4600\n")
-    expect(page.locator(".readings li").last).to_contain_text("gross mass 910000 kg")
+    expect(page.locator(".readings li").last).to_contain_text("Gross mass 910000 kg")
     expect(page.locator(".goods-row [name$=hs]")).to_have_value("")
     page.locator(".readings").get_by_role("button", name="kg").click()
     expect(page.locator("[data-total=gross_mass] td")).to_have_text(["910 kg"] * 3)
@@ -170,6 +168,32 @@ def test_a_sheets_question_is_answered_and_a_column_corrected_once_for_the_suppl
     page.click("#forget-answers")
     expect(page.locator(".readings li")).to_have_count(2)
     expect(page.locator(".goods-row [name$=hs]")).to_have_value("")
+
+
+def test_an_invoice_with_its_packing_list_is_lodged_once_and_the_next_one_too(corridor, computers):
+    header = "Seller: Urzhar Mills;;;\nBuyer: Tacheng Bakery;;;\nInvoice No: {};;;\n"
+    invoice = header + "Goods;HS code;Qty (pcs);Amount (USD)\nSieve;960400;90;900\nTray;732393;40;800\n"
+    packing = header + "Goods;Qty (pcs);CTNS;G.W. (kg)\nSieve;60;6;121\nTray;40;10;150\nSieve;30;3;65\n"
+    page = computers.enter(corridor, "declarant", link={"to": "lodge"})
+
+    def drop(number):
+        files = {"invoice.csv": invoice.format(number).encode(), "packing.csv": packing.format(number).encode()}
+        page.set_input_files("#import", [{"name": n, "mimeType": "text/csv", "buffer": b} for n, b in files.items()])
+        expect(page.locator(".sheet-header").first).to_contain_text(f"{number} A3")
+        return page.input_value("[name=subject]"), files
+
+    ucr, files = drop("UM-1")
+    sign(page)
+    content = opened(corridor, ucr)
+    assert [item["gross_mass_g"] for item in content["goods"]] == [186_000, 150_000]
+    assert (content["consignor"], content["documents"][0]["number"]) == ("Urzhar Mills", "UM-1")
+    assert documents(corridor, ucr) == files
+
+    page.click("main a[href='#/lodge']")
+    assert drop("UM-1")[0] == ucr
+    expect(page.locator(".remarks")).to_contain_text(f"already lodged as {ucr}")
+    assert drop("UM-2")[0] != ucr
+    expect(page.locator(".remarks li")).to_have_count(0)
 
 
 def test_a_warning_and_a_refusal_of_the_importer_are_shown_in_the_readers_language(corridor, computers):

@@ -116,6 +116,19 @@ def check_large_declaration(url):
     assert (written["draft"].count("<csdo:CommodityCode>"), ">999.25<" in written["draft"]) == (999, True)
 
 
+def check_repeat_consignment(url):
+    def submit(number, *options):
+        for name in ("invoice.csv", "pallet-list.csv"):
+            Path(name).write_bytes((PAGE.parent / "examples" / name).read_bytes().replace(b"TS-0412", number))
+        files = ("invoice.csv", "pallet-list.csv", "--settings", "import.toml")
+        return json.loads(run("import", *files, "--json", "--submit", *options).stdout)["documents"][0]["state"]
+
+    given = ("mass_unit=kg", "codes.K-170=851679", "codes.T-200=851672")
+    first = [url, *DECLARANT, *POLICY, "--out", "sent", "--mappings", "suppliers", "--save-settings"]
+    first += ["--set=dispatch_country=KZ", "--set=destination_country=CN", *(f"--answer={each}" for each in given)]
+    assert [submit(b"TS-1", *first), submit(b"TS-2"), submit(b"TS-1")] == ["final", "final", "already_lodged"]
+
+
 def check_routes(url):
     with connect(url, "kz/declarant/agro", parse_key_location("declarant.key", Path())) as client:
         assert [file["kind"] for file in client.documents(wheat_ucr())].count("document") == 3
@@ -133,5 +146,5 @@ async def test_the_page_can_be_followed(tmp_path, monkeypatch):
         gateway_of(network, "kz-kgd") as url,
     ):
         steps = (set_up, follow_the_page, check_second_imports, check_amendment_and_archive, check_routes)
-        for step in (*steps, check_large_declaration):
+        for step in (*steps, check_large_declaration, check_repeat_consignment):
             await asyncio.to_thread(step, url)

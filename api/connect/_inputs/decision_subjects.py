@@ -41,12 +41,15 @@ def with_subject(
     stated: object = None,
     *,
     by_first_reference: bool = False,
+    by_newest_file: bool = False,
 ) -> Intent:
     """Return the intent with the version and amendment that it is about, if the contract in force takes them.
 
     `own_versions` is how many versions the earlier steps of the same message have made. `stated` is the version in the
     message, for a statement that has no such field. With `by_first_reference`, the reference of the lodged file stands
-    for whichever amendment is pending. Raises BadMessageError and NotYetError.
+    for whichever amendment is pending. With `by_newest_file`, a reference that several files share stands for the
+    newest that the ledger has accepted, or for the pending amendment in an answer. Raises BadMessageError and
+    NotYetError.
     """
     payload, kind, key = dict(intent.payload), intent.kind, intent.key
     takes_version = kind.startswith("declaration.") and "version" in fields_of(kind)
@@ -65,6 +68,10 @@ def with_subject(
     if linked.unknown_reference and _needs_reference(records, record, kind, payload):
         raise NotYetError(f"no file or draft of {key} has the reference {linked.unknown_reference:.200} yet", UNLINKED)
     statements = statements_of(records, linked.files)
+    newest = record.additions.amendment_statement if kind in _ANSWERS else record.content_statement
+    # A file that never reached the ledger may be the one that was decided on.
+    if by_newest_file and newest in statements and None not in statements:
+        statements = {newest}
     if statements and record.content_statement is not None:
         (_name_amendment if kind in _ANSWERS else _name_version)(payload, record, statements, key)
     if kind in _ANSWERS and "amendment" not in payload:
@@ -137,7 +144,10 @@ def statements_of(records: Records, files: Collection[ExportFile]) -> set[bytes 
 def _name_version(payload: dict[str, Any], record: Declaration, statements: set[bytes | None], key: str) -> None:
     if len(statements) > 1:
         if "version" not in payload:
-            raise BadMessageError(f"its reference names {len(statements)} different files of {key}: give the version")
+            raise BadMessageError(
+                f"its reference names {len(statements)} different files of {key}: give the version, "
+                "or set `decides_on_newest_file = true`"
+            )
     elif statements == {record.content_statement}:
         payload.setdefault("version", record.version)
     elif statements <= {None, record.additions.amendment_statement}:

@@ -19,20 +19,13 @@ from comity.api.connect._inputs.decision_subjects import statements_of
 from comity.api.connect._inputs.documents import read_options, references_in
 from comity.api.connect._inputs.identity import Identity
 from comity.api.connect._links import DeclarationLink, ExportFile, Links
-from comity.api.formats._already_lodged import (
-    Candidate,
-    candidate_subjects,
-    compare_files,
-    derived_subjects,
-    is_same_declaration,
-)
+from comity.api.formats._already_lodged import Candidate, Search, changes, compare_files, derived_subjects
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError
 from comity.api.formats.importing import ImportOptions, ImportResult, import_file
 from comity.api.formats.interface import InputFile
-from comity.api.formats.lodging import differences
 from comity.api.formats.wco.importer import AMEND, LODGE
-from comity.contracts.declaration.record import Content, Declaration
+from comity.contracts.declaration.record import REJECTED, Content, Declaration
 from comity.contracts.kernel.machine import SYSTEM
 from comity.ledger.tlog.entry import Genesis
 
@@ -76,12 +69,15 @@ class ExportPlanner:
     def intents(self, source: Input, file: InputFile, identity: Identity) -> Iterator[Intent | UnchangedFile]:
         result, references = self._read(source, file), references_in(file)
         derived = derived_subjects(result)
-        by_content = (*derived, *self._links.aliased(derived))
-        by_id = self._links.received_under(references)[0] if source.has_unique_ids else []
+        aliased = self._links.aliased(derived)
+        by_content, linked = (*derived, *aliased), self._links.received_under(references)[0]
+        by_id = linked if source.has_unique_ids else []
         # A change of the goods changes the derived UCR, so the id must find the declaration. A given UCR is final.
-        earlier = (*by_content[1:], *by_id) if result.earlier_subjects else ()
-        lodged = self._lodged(source, replace(result, earlier_subjects=earlier), identity)
-        ucr = result.subject if lodged is None else lodged.ucr
+        lodged, ucr = self._lodged(source, result, identity, (*aliased, *by_id) if result.earlier_subjects else ())
+        if linked and ucr not in linked and all(map(self._is_rejected, linked)):
+            self._links.forget(references)  # the id now stands for the declaration that replaces the rejected one
+            by_id = []
+        result = replace(result, subject=ucr) if lodged is None else result
         has_only_its_id = ucr in by_id and ucr not in by_content
         intent = identity.intent(result.kind, ucr)
         received = ExportFile(self._records.cti(intent), lodged is not None)
@@ -90,7 +86,7 @@ class ExportPlanner:
             self._check_references(references, received, result, lodged, has_only_its_id)
         # Before anything else can fail: an answer to a file that is refused here must not decide on another.
         # But while an earlier file under this id is being lodged, this one may yet become its amendment.
-        if lodged is not None or is_signed or set(by_id) <= {ucr}:
+        if set(by_id) <= {ucr} or ((lodged is not None or is_signed) and not self._is_rejected(ucr)):
             self._links.add(references, DeclarationLink(ucr, result.number, files=(received,)))
         if is_signed:
             if ucr not in by_content:
@@ -167,25 +163,39 @@ class ExportPlanner:
             raise BadMessageError(f"{problems}. `comity import --report` shows the whole report")
         return result
 
-    def _lodged(self, source: Input, result: ImportResult, identity: Identity) -> Declaration | None:
-        """Return the declaration that this file is a version of."""
-        for ucr in candidate_subjects(result, partial(find_by_fingerprint, self._client)):
-            key, is_derived = f"declaration/{ucr}", ucr in derived_subjects(result)
+    def _lodged(
+        self, source: Input, result: ImportResult, identity: Identity, named: Collection[str]
+    ) -> tuple[Declaration | None, str]:
+        """Return the declaration that this file is a version of, and its UCR or else the one to lodge it under."""
+        search = Search(result, self._ucr_secret)
+        search.derived += named
+        for ucr in search.subjects(partial(find_by_fingerprint, self._client)):
+            key = f"declaration/{ucr}"
             record: Declaration | None = self._records.get(key)
             if record is None:
-                if not is_derived:
+                if ucr not in search.derived:
                     raise NotYetError(f"{ucr} may be the same declaration, and has not been read yet", key)
                 continue
             if self._records.is_signed(identity.intent(result.kind, ucr)):  # known even after a loss of `data`
-                return record
+                return record, ucr
             content: Mapping[str, Any] = record.content.payload()
             is_own = self._is_own(source, result, record)
-            if is_own and not is_derived:
+            if is_own and ucr not in search.derived:
                 content = self._opener.open(ucr, record.content.payload(), record.content_statement).content
             candidate = Candidate(ucr, content, record.number, is_own, record.version > 1)
-            if is_same_declaration(result, candidate, self._ucr_secret):
-                return record
-        return None
+            search.consider(replace(candidate, status=record.status, lodged_ms=record.lodged_ms, is_named=ucr in named))
+        if search.match is not None:
+            return self._records.get(f"declaration/{search.match.ucr}"), search.match.ucr
+        if search.doubt is not None:
+            raise BadMessageError(
+                f"{search.doubt.ucr} may be this consignment, but no invoice, waybill or customs number confirms it. "
+                "If it is another, name its own invoice in the file, or lodge it with `comity import --ucr`"
+            )
+        return None, search.subject
+
+    def _is_rejected(self, ucr: str) -> bool:
+        record: Declaration | None = self._records.get(f"declaration/{ucr}")
+        return record is not None and record.status == REJECTED
 
     def _is_own(self, source: Input, result: ImportResult, record: Declaration) -> bool:
         """Whether the file's declarant lodged the record, or customs have accepted it under the file's number."""
@@ -203,7 +213,7 @@ class ExportPlanner:
                 f"{lodged.ucr} is already lodged, and cannot be compared with this file: {opened.note}"
             )
         files = compare_files(result.payload["content"], Candidate(lodged.ucr, opened.content))
-        return [*files.fields, *differences(result.payload["content"], opened.content)]
+        return [*files.fields, *changes(result, opened.content)]
 
 
 def _is_amended(lodged: Declaration) -> bool:

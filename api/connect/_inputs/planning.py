@@ -86,12 +86,30 @@ class Planner:
         linked = self._links.resolve(references, given)
         ucr = linked.ucr or self._records.ucr_of(linked.number)
         if ucr:
+            self._check_repeat(references, replace(linked, ucr=ucr))
             is_known = source.ignores_unknown_references or self._links.are_known(references)
             return replace(linked, ucr=ucr, unknown_reference="" if is_known else min(references, default=""))
         if not references and not linked.number:
             raise BadMessageError("expected a subject, a reference or a customs number, got none")
         named = ", ".join(filter(None, (linked.number, *sorted(references))))
         raise NotYetError(f"no declaration is known by {named:.200}: if `data` was lost, send its file again", UNLINKED)
+
+    def _check_repeat(self, references: Collection[str], linked: DeclarationLink) -> None:
+        """Stop the reference of a file that was taken for a repeat, once it has come with another customs number."""
+        repeats = {each.cti for each in linked.files if each.same_as}
+        record = self._records.get(f"declaration/{linked.ucr}") if repeats else None
+        if (
+            record is None
+            or record.home != self._records.authority
+            or any(each.cti not in repeats for each in linked.files)
+        ):
+            return
+        if record.number and linked.number not in ("", record.number):
+            self._links.add(references, DeclarationLink(number=linked.number))
+            raise BadMessageError(
+                f"its file was taken for a repeat of {linked.ucr}, whose number is {record.number}, but it has the "
+                f"number {linked.number}: if it is another consignment, send its file with that number and a new id"
+            )
 
     # ---- decisions
 
@@ -132,9 +150,15 @@ class Planner:
                 unbound = replace(intent, payload=_payload(step, values, source.defaults, record))
                 if "number" in values:
                     self._check_number(unbound, record, str(values["number"]), steps)
-                by_first = source.answers_by_first_reference
                 yield with_subject(
-                    self._records, self._links, unbound, linked, own_versions, stated, by_first_reference=by_first
+                    self._records,
+                    self._links,
+                    unbound,
+                    linked,
+                    own_versions,
+                    stated,
+                    by_first_reference=source.answers_by_first_reference,
+                    by_newest_file=source.decides_on_newest_file,
                 )
 
     def _check_number(self, intent: Intent, record: Any, text: str, steps: Sequence[CodeStep]) -> None:

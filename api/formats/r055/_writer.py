@@ -52,6 +52,7 @@ class _Writer:
         self._own = declaration.country in schema.MEMBER_STATES
         self._direction = self._draft_direction()
         self._notes: dict[Message, None] = {}
+        self._asked_about: set[str] = set()
         self._item_containers = {number for item in declaration.items for number in item.containers}
         self._documents = self._documents_by_item()
 
@@ -406,12 +407,17 @@ class _Writer:
         code = document.national_code if self._own else ""
         code = code or self._tables.get(schema.DOCUMENT_TABLE).only_code(document.kind)
         name = f"{document.kind or 'document'} {document.number}"
-        what = Message("export.eaeu_document_code", document=name)
+        # R.055 repeats a document under every item, but what it lacks is asked for once.
+        is_first = name not in self._asked_about
+        self._asked_about.add(name)
+        what = Message("export.eaeu_document_code", document=name) if is_first else None
         node.add("csdo:DocKindCode", code, what, **self._list("documents"))
         code = code or node.in_profile("DocKindCode")
         node.add("csdo:DocName", document.name or ("" if code or self._own else document.kind))
         node.add("csdo:DocId", document.number)
-        node.add("csdo:DocCreationDate", document.date, Message("export.document_date", document=name))
+        node.add(
+            "csdo:DocCreationDate", document.date, Message("export.document_date", document=name) if is_first else None
+        )
         node.add("csdo:DocValidityDate", document.valid_until)
 
     def _country(self, node: Node, name: str, country: str, needed: Message) -> None:

@@ -2,7 +2,8 @@
 
 A file becomes a grid of cells (`_workbook`, `_xls`, `_ods`, `_csv`). `_headings` finds the table, and `_vocabulary`
 proposes what its words mean. `_columns` and `_rows` decide by the sheet's arithmetic, or ask. `_listing` reads the
-values, `_notes` the text around the table, and `_reader` builds the declaration.
+values, `_header` and `_notes` the text around the table, and `_plausibility` checks the result. `_sheets` builds the
+declaration.
 Formulas are never evaluated.
 """
 

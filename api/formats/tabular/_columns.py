@@ -53,8 +53,12 @@ class _Assignment:
         self._mapping = mapping
         self._names = names
         self._hidden = table.sheet.hidden_columns
+        # The first row adds up nothing, so there the word may be part of a name, as in `Total station`.
         self._total_rows = {
-            row for row in table.body if any(words.mentions_total(cell.text) for cell in table.sheet.rows[row].values())
+            row
+            for row in table.body
+            for cell in table.sheet.rows[row].values()
+            if words.mentions_total(cell.text) and (row != table.body[0] or words.is_total_phrase(cell.text))
         }
         self._proposals: dict[int, words.Proposal] = {}  # of the columns that are still undecided
         self._stated: set[str] = set(mapping.columns)
@@ -71,6 +75,9 @@ class _Assignment:
         figures += [table.columns[name][0] for name in (*SUMMED, "unit_price") if name in table.columns]
         table.mark = self._mapping.decimal or decimal_mark(cell for at in figures for cell in table.column(at).values())
         self._take_texts()
+        self._take_size()
+        table.tare = next((at for at in self._proposals if words.is_tare_heading(table.heading(at))), 0)
+        self._proposals.pop(table.tare, None)
         prices = [column for column, each in self._proposals.items() if each.meaning == "unit_price"]
         self._confirm_quantity(prices)
         for name in _FACTORS:
@@ -133,15 +140,33 @@ class _Assignment:
             else:
                 self._ask_which(name, columns)
 
+    def _take_size(self) -> None:
+        """A size is the goods' own, and not a carton's, if it tells items of one name apart."""
+        table = self._table
+        column = next((at for at in self._proposals if words.is_size_heading(table.heading(at))), 0)
+        if column and "description" in table.columns and "specification" not in {*table.columns, *self._stated}:
+            names, sizes = table.column(table.columns["description"][0]), table.column(column)
+            pairs = {(names[row].text, cell.text) for row, cell in sizes.items() if row in names}
+            if len(pairs) > len(dict(pairs)):
+                table.columns["specification"] = [column]
+                del self._proposals[column]
+
     def _confirm_quantity(self, prices: list[int]) -> None:
-        """A column whose heading says too little is the quantity if the price times it is the value."""
-        if "quantity" in self._stated or self._named("quantity"):
+        """Whatever its heading, a column is the quantity if the price times it is the value, or else is its rival."""
+        values, named = self._table.columns.get("value") or self._named("value"), self._named("quantity")
+        if "quantity" in self._stated or len(values) != 1:
             return
-        values = self._table.columns.get("value") or self._named("value")
-        for column in self._unnamed("quantity") if len(values) == 1 else ():
-            if any(self._is_product(values[0], price, column) for price in prices[:_SAMPLE_COLUMNS]):
-                self._proposals[column] = words.Proposal("quantity", frozenset({"quantity"}))
-                return
+
+        def gives_value(column: int) -> bool:
+            return any(self._is_product(values[0], price, column) for price in prices[:_SAMPLE_COLUMNS])
+
+        if any(map(gives_value, named[:_SAMPLE_COLUMNS])):
+            return
+        # Goods may also be priced by their mass or by the package.
+        unread = (at for at, each in self._proposals.items() if not each.meaning and at not in self._hidden)
+        others = (at for at in unread if not self._proposals[at].figures & {*MASSES} and self._has_figures(at))
+        if column := next(filter(gives_value, islice(others, _SAMPLE_COLUMNS)), 0):
+            self._proposals[column] = words.Proposal("quantity", frozenset({"quantity"}))
 
     def _take_figure(self, name: str) -> None:
         named = self._named(name)
@@ -320,6 +345,8 @@ class _Assignment:
             if same_as in could_be or (same_as and not proposal.figures) or not self._has_figures(column):
                 continue
             if names := [name for name in SUMMED if name in could_be and name not in self._stated]:
+                if not proposal.figures:  # it may also be the better source of a figure that another column gives
+                    names = [name for name in SUMMED if name not in self._stated]
                 self._ask_what(
                     column, names, [Reading(FIGURE_NAMES[each], table.answer(column, each)) for each in names]
                 )

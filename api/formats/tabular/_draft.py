@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from typing import Any
 
 from comity.api.formats._questions import overlaid
 from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.report import Report
+from comity.api.formats.tabular._codes import line_key, product_key
 from comity.api.formats.tabular._grid import column_letters
 from comity.api.formats.tabular._headings import Table
 from comity.api.formats.tabular._listing import Line
@@ -30,13 +32,21 @@ _EXAMPLES = {
 }
 
 
-def draft_mapping(file: InputFile, options: ReadOptions) -> str:
-    """Return a mapping in TOML for the user to edit: the columns found, and a line for each missing tariff code."""
-    sheets, given, saved = open_sheets(file, options, Report())
-    # Saved answers to questions stay out of the draft, in which they would hold for any file.
-    settings = overlaid({key: value for key, value in meanings_of(saved).items() if key != "saved"}, given)
+def draft_mapping(file: InputFile, options: ReadOptions, others: Sequence[InputFile] = ()) -> str:
+    """Return a mapping in TOML for the user to edit: the columns found, and a line for each missing tariff code.
+
+    With `others`, it is one mapping for all the files of a consignment.
+    """
+    settings: dict[str, Any] = {}
+    tables = []
+    for each in (file, *others):
+        sheets, given, saved = open_sheets(each, options, Report())
+        # Saved answers to questions stay out of the draft, in which they would hold for any file.
+        own = overlaid({key: value for key, value in meanings_of(saved).items() if key != "saved"}, given)
+        tables += find_tables(sheets, parse_mapping(own), options.tables, bool(others))
+        settings = overlaid(own, settings)
+    tables.sort(key=lambda table: "value" not in table.columns)  # the invoice has the items
     mapping = parse_mapping(settings)
-    tables = find_tables(sheets, mapping, options.tables)
     lines = [_DRAFT_START]
     for key, example in _EXAMPLES.items():
         lines.append(f"{key} = {quoted(settings[key])}" if key in settings else f"# {key} = {quoted(example)}")
@@ -52,12 +62,16 @@ def draft_mapping(file: InputFile, options: ReadOptions) -> str:
         else:
             choices = [each.label(at) for each in tables for at in (each.columns | each.undecided).get(name, ())]
             lines.append(f'# {name} = ""' + (f"  # found: {quoted(', '.join(choices))}" if choices else ""))
-    lines += ["", "# Tariff codes for items that have none in the sheet, by article or by description.", "[codes]"]
+    lines += [
+        "",
+        "# Tariff codes for items that have none in the sheet, by article or description, and specification.",
+        "[codes]",
+    ]
     lines += [f"{quoted(key)} = {quoted(code)}" for key, code in settings.get("codes", {}).items() if code.strip()]
     if tables and "description" in tables[0].columns:
         lines += _missing_codes(tables[0], mapping)
-    others = {key: each for key, each in settings.items() if isinstance(each, dict) and key not in ("columns", "codes")}
-    return "\n".join(lines) + "\n" + as_toml(others).rstrip("\n") + ("\n" if others else "")
+    rest = {key: each for key, each in settings.items() if isinstance(each, dict) and key not in ("columns", "codes")}
+    return "\n".join(lines) + "\n" + as_toml(rest).rstrip("\n") + ("\n" if rest else "")
 
 
 def _reference(table: Table, column: int) -> str:
@@ -78,8 +92,8 @@ def _missing_codes(table: Table, mapping: ColumnMapping) -> Iterator[str]:
     seen = set(mapping.codes)
     for row in sort_rows(table, mapping):
         line = Line(row, table)
-        key = line.text("article") or line.text("description")
-        known = lookup_key(key) in seen or lookup_key(line.text("description")) in mapping.codes
+        key, by_name = line_key(line), product_key(line.text("description"), line.text("specification"))
+        known = lookup_key(key) in seen or lookup_key(by_name) in mapping.codes
         if row.role is Role.ITEM and "tariff_code" not in row.cells and key and not known:
             seen.add(lookup_key(key))
             comment = f"  # {quoted(line.text('description')[:60])}" if line.text("article") else ""

@@ -55,10 +55,13 @@ class Sheet:
     rows: dict[int, dict[int, Cell]] = field(default_factory=dict)
     hidden_rows: set[int] = field(default_factory=set)
     hidden_columns: set[int] = field(default_factory=set)
+    struck: set[tuple[int, int]] = field(default_factory=set)  # the row and column of each struck-out cell
     widths: dict[int, int] = field(default_factory=dict)  # CSV only: how many fields each row has
     characters: int = 0  # in this sheet and the ones before it
 
-    def add(self, row: int, column: int, text: str, kind: Kind, number_format: str = "") -> None:
+    def add(
+        self, row: int, column: int, text: str, kind: Kind, number_format: str = "", is_struck: bool = False
+    ) -> None:
         self.characters += len(text)
         if self.characters > MAX_TOTAL_CHARS:
             raise FormatError("too_large", Message("sheet.too_much_text", limit=MAX_TOTAL_CHARS))
@@ -68,6 +71,8 @@ class Sheet:
             raise FormatError("too_many", Message("sheet.too_many_cells", limit=MAX_CELLS))
         value = self.report.add(self.place(row, column), row, text)
         self.rows.setdefault(row, {})[column] = Cell(row, column, kind, value, number_format)
+        if is_struck:
+            self.struck.add((row, column))
 
     def place(self, row: int, column: int) -> str:
         """Name a cell as a spreadsheet does: `Invoice!C7`."""
@@ -80,6 +85,15 @@ class Sheet:
             for row, cells in self.rows.items()
         }
         return replace(self, report=report, rows=rows)
+
+    def move_to(self, report: Report) -> None:
+        """Give the sheet a report of its own, as if it were another file."""
+        for cells in self.rows.values():
+            for cell in cells.values():
+                cell.value.report = report
+        report.values += (each for each in self.report.values if each.report is report)
+        self.report.values = [each for each in self.report.values if each.report is not report]
+        self.report = report
 
     def merge(self, top: int, left: int, bottom: int, right: int) -> None:
         if first := self.rows.get(top, {}).get(left):

@@ -21,6 +21,15 @@ MAX_COLUMNS = 256
 _NUMERIC = re.compile(r"[\d\s.,]*\d[\d\s.,]*")
 
 
+@dataclass(frozen=True, slots=True)
+class HeaderValue:
+    """What a sheet says about the whole consignment, such as the invoice's number."""
+
+    field: str
+    text: str
+    cell: Cell
+
+
 @dataclass(slots=True)
 class Table:
     """The goods table of a sheet. Only `description` may have several columns, whose texts are joined."""
@@ -34,8 +43,12 @@ class Table:
     mark: str = ""  # the decimal mark, if it is known
     roles: dict[int, str] = field(default_factory=dict)  # by row
     repeated_rows: list[int] = field(default_factory=list)  # items that have the name of the one above
+    tare: int = 0  # the column, if there is one
+    is_nameless: bool = False  # a packing list that only numbers its packages
+    header: list[HeaderValue] = field(default_factory=list)
     has_price_only: bool = False  # and no amounts
     is_only: bool = True  # no other sheet of the file is read
+    completes_another: bool = False  # another sheet or file is read with it
     packages: dict[int, Decimal] = field(default_factory=dict)  # how many each row has
     evidence: dict[str, str] = field(default_factory=dict)  # by the key of an answer, what the sheet says about it
     keys: set[str] = field(default_factory=set)  # of the answers that name one of its rows or columns
@@ -161,7 +174,16 @@ def _continues_headings(sheet: Sheet, row: int, mapping: ColumnMapping, *, above
     units = [text.strip("()（） ") for text in texts]
     if any(re.search(r"\d\d|^\W*\d", text) for text in texts):
         return False
-    return score >= 2 or any(words.as_mass_unit(unit) or words.as_currency(unit) for unit in units)
+    if score >= 2 or _divides_heading(sheet, row):
+        return True
+    return any(words.as_mass_unit(unit) or words.as_currency(unit) for unit in units)
+
+
+def _divides_heading(sheet: Sheet, row: int) -> bool:
+    """Whether the row only has cells below headings that span several columns. CSV keeps only the empty cells."""
+    above, columns = sheet.rows[row - 1], sheet.rows[row]
+    is_divided = (at + 1 in columns and at + 1 not in above if at in above else at - 1 in columns for at in columns)
+    return min(columns) > min(above) and all(is_divided)
 
 
 def _headings(sheet: Sheet, rows: list[int]) -> dict[int, list[Cell]]:
@@ -172,7 +194,8 @@ def _headings(sheet: Sheet, rows: list[int]) -> dict[int, list[Cell]]:
         for column, cell in sorted(cells.items())[:MAX_COLUMNS]:
             headings.setdefault(column, []).append(cell)
             # A group heading also stands above the next columns. CSV keeps no merges, only the empty cells.
-            last = cell.last_column or (column + 1 if words.is_group_heading(cell.text) else column)
+            is_group = words.is_group_heading(cell.text) or (column in below and _divides_heading(sheet, row + 1))
+            last = cell.last_column or (column + 1 if is_group else column)
             for other in range(column + 1, min(last, column + MAX_COLUMNS) + 1):
                 if other in below and other not in cells:
                     headings.setdefault(other, []).append(cell)

@@ -12,9 +12,10 @@ from comity.api._messages import Message, located, message_of
 from comity.api.formats._control_totals import figure_text
 from comity.api.formats._questions import Question, Reading
 from comity.api.formats.errors import FormatError
-from comity.api.formats.model import MAX_ITEMS, Money, Quantity
+from comity.api.formats.model import MAX_ITEMS, Money, Quantity, plain
 from comity.api.formats.tabular import _vocabulary as words
 from comity.api.formats.tabular._grid import Cell, Kind
+from comity.api.formats.tabular._header import read_header
 from comity.api.formats.tabular._headings import Table
 from comity.api.formats.tabular._mapping import MASSES, NOT_READ, SUMMED, ColumnMapping
 from comity.api.formats.tabular._notes import Notes
@@ -67,7 +68,8 @@ class Line:
     second_quantities: list[Quantity] = field(default_factory=list)
 
     def text(self, name: str) -> str:
-        return "; ".join(dict.fromkeys(cell.text for cell in self.row.cells.get(name, ())))
+        text = "; ".join(dict.fromkeys(cell.text for cell in self.row.cells.get(name, ())))
+        return " ".join((text, *(row.own[name].text for row in self.row.continued if name in row.own))).strip()
 
     def place(self, name: str) -> str:
         """Name the cell of this column, or that of the description if the table has no such column."""
@@ -98,6 +100,7 @@ class _TableReader:
         self._names = names
         self._report = table.sheet.report
         self._rows = sort_rows(table, mapping)
+        table.header = read_header(table)
         self._mark = table.mark
         self._has_doubts = any(row.role is Role.DOUBT for row in self._rows)
         self._asked: set[str] = set()
@@ -115,7 +118,7 @@ class _TableReader:
             message = Message("sheet.too_many_items", limit=MAX_ITEMS, got=items)
             raise FormatError("too_many", message, where=self._table.sheet.name)
         self._notes.ask_about_scale()
-        self._notes.ask_about_unexplained()
+        self._notes.ask_about_rates()
         lines: list[Line] = []
         for row in self._rows:
             if row.role is Role.ITEM:
@@ -139,7 +142,7 @@ class _TableReader:
             )
         if len(self._currencies) > 1:
             self._report.warn(Message("sheet.mixed_currencies", got=sorted(self._currencies)))
-        if self._table.has_price_only and self._table.is_only:
+        if self._table.has_price_only and not self._table.completes_another:
             self._report.warn(Message("sheet.price_without_value"))
         sums = {name: self._shown(name, self._whole(name)) for name, each in self._sums.items() if each.count}
         stated = {name: self._shown(name, each.stated) for name, each in self._sums.items() if each.stated is not None}
@@ -198,8 +201,15 @@ class _TableReader:
             cell.value.fault("" if isinstance(error, _MissingUnit) else to, message_of(error.message))
         if isinstance(error, _MissingUnit):
             self._without_unit.add(name)
-            question = Message("sheet.ask_unit", column=self._table.label(cell.column), what=error.what)
-            self._offer(error.setting, cell, message_of(error.message) if error.found else question, error.found)
+            column = self._table.label(cell.column)
+            question = Message("sheet.ask_unit", column=column, what=error.what)
+            if error.found:
+                question = Message("sheet.ask_which_unit", column=column, what=error.what, got=tuple(error.found))
+            elif error.setting == "mass_unit":
+                figure = self._table.numbers(cell.column).get(cell.row, Decimal(0))
+                kg, t = (f"{Decimal(plain(figure * factor)):,f} kg" for factor in (1, 1000))
+                question = Message("sheet.ask_mass_unit", column=column, kg=kg, t=t)
+            self._offer(error.setting, cell, question, error.found)
             self._sums[name].add_item(self._table.numbers(cell.column).get(cell.row, Decimal(0)))
         elif message_of(error.message).code == "sheet.ambiguous_number":
             self._offer("decimal", cell, message_of(error.message))
@@ -227,7 +237,7 @@ class _TableReader:
             self._report.problem(message, path=f"row {row.number}", line=row.number)
 
     def _text(self, line: Line, name: str, to: str) -> str:
-        for cell in line.row.cells[name]:
+        for cell in (*line.row.cells[name], *(row.own[name] for row in line.row.continued if name in row.own)):
             require_value(cell)
             cell.value.take(to)
         return line.text(name)
@@ -283,6 +293,8 @@ class _TableReader:
         if name in MASSES:
             if not written and (beside := row.cell(f"{name}_unit")):
                 written = beside.value.derive(to, "the unit of the mass")
+            if name == "gross_mass" and self._mapping.tare == "vehicle" and self._table.tare:
+                number -= self._tare(row, to)
             return number * words.KILOGRAMS[self._mass_unit(cell, written)], "kg"
         if row.role not in (Role.ITEM, Role.SECOND_QUANTITY):
             return number, ""
@@ -293,6 +305,13 @@ class _TableReader:
         if number != number.to_integral_value() or re.search(r"\d", written):
             raise UnparsableInput(Message("sheet.packages", got=f"{cell.text!r:.40}"))
         return number, ""
+
+    def _tare(self, row: Row, to: str) -> Decimal:
+        cell = self._table.column(self._table.tare).get(row.number)
+        if cell is None:
+            raise UnparsableInput(Message("sheet.no_tare"))
+        cell.value.derive(to, "the vehicle's mass, which is subtracted")
+        return read_number(cell, self._mark)[0]
 
     def _stated(self, cell: Cell, find: Callable[[str], set[str]]) -> set[str]:
         """Return the units or currencies that a cell's number format and its heading name."""
@@ -307,6 +326,8 @@ class _TableReader:
     def _mass_unit(self, cell: Cell, written: str) -> str:
         if written and not words.as_mass_unit(written):
             raise UnparsableInput(Message("sheet.mass", got=f"{cell.text!r:.40}"))
+        if self._mapping.masses in words.KILOGRAMS:
+            return self._mapping.masses
         units = {words.as_mass_unit(written)} if written else self._stated(cell, words.mass_units_in)
         if not written and not units & self._notes.mass_units:
             units = units | self._notes.mass_units

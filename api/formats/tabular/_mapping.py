@@ -23,10 +23,11 @@ MASSES = ("net_mass", "gross_mass")
 NOT_READ = "none"
 # Begins a key that names a column or row by its place, as `#F` and `#Invoice!7` do.
 POSITION = "#"
-_ROLES = ("item", "total", "charge", "tare", "total_with_tare", "skip")
+_ROLES = ("item", "total", "charge", "tare", "total_with_tare", "skip", "continuation", "same_goods")
 MASS_UNITS = ("kg", "t", "g", "lb", "jin")
 _SCALES = ("1000", "10000", "1000000")
 _ENCODINGS = tuple(page.lower() for page in (*CODE_PAGES, "KZ1048"))
+_LIST_ANSWERS = {"invoice": "same", "unmatched": "keep", "quantities": "first|second", "second": NOT_READ}
 _ROW = "a row number, or 0 for none"
 _ROWS = "a list of row numbers, such as [27, 28]"
 
@@ -53,6 +54,13 @@ class ColumnMapping:
     same: Mapping[str, str] = field(default_factory=dict)  # names in a second list, and theirs in the first
     order: str = ""  # `same`: items that cannot be matched are in the same order in both lists
     sheets: str = ""  # whether sheets that look alike list the `same` goods or `more`
+    lists: Mapping[str, str] = field(default_factory=dict)  # how to join two lists that disagree
+    consignment: str = ""  # the invoice or consignee whose rows are read, or `all`
+    masses: str = ""  # the unit of all masses, whatever the sheet says; `stated` confirms the sheet's
+    tare: str = ""  # whether a column of tare is that of the `vehicle` or the `packaging`
+    supplier: str = ""  # the seller, as its sheets name it
+    buyer: str = ""  # likewise: the one whom the consignee's `fields` describe
+    fields: Mapping[str, str] = field(default_factory=dict)  # of the declaration, as `comity import --set` names them
     # Of a saved mapping: what the sheet said and added up to when the answers were given.
     basis: Mapping[str, str] = field(default_factory=dict)
     # Saved answers, by their keys. They raise and settle questions, and decide nothing else.
@@ -82,7 +90,19 @@ def parse_mapping(values: Mapping[str, Any]) -> ColumnMapping:
     for name in multiply:
         allowed = (*MASSES, "quantity", "value")
         table.expect(name in allowed, f"multiply.{name}", " or ".join(allowed), name)
+    lists = table.strings("lists")
+    for name, answer in lists.items():
+        table.expect(name in _LIST_ANSWERS, f"lists.{name}", f"one of {', '.join(_LIST_ANSWERS)}", name)
+        choices = _LIST_ANSWERS[name].split("|")
+        table.expect(answer in choices, f"lists.{name}", " or ".join(choices), answer)
     return ColumnMapping(
+        lists=lists,
+        consignment=table.text("consignment", ""),
+        masses=table.matching("masses", "|".join((*MASS_UNITS, "stated")), 'a unit of mass or "stated"').lower(),
+        tare=table.matching("tare", "vehicle|packaging", '"vehicle" or "packaging"').lower(),
+        supplier=table.text("supplier", ""),
+        buyer=table.text("buyer", ""),
+        fields=table.strings("fields"),
         sheet=table.text("sheet", ""),
         encoding=table.matching("encoding", "|".join(_ENCODINGS), " or ".join(_ENCODINGS)).lower(),
         heading_row=heading_row,

@@ -34,15 +34,13 @@ _IN = re.compile(r"\b(?:in|в) (\S+(?: \S+)?)")
 _OTHER_MONEY = re.compile(r"\b(rate|bank|account|a/c|iban|курс\w*|банк\w*|р/с|иик)\b|汇率|银行|账[号户]")
 _UNIT = re.compile(r"\b(units?|uom|qty|quantit\w+|ед|единиц\w+|кол-во|количеств\w+)\b|单位|数量")
 _EACH = re.compile(
-    r"\b(per|each|max\w*|кажд\w+|одно\w+)\b|[每单][箱件袋包]|\bпо \d|/ ?(ctn|bag|box|pc|меш|кор|[箱件袋])"
+    r"\b(per|each|max\w*|кажд\w+|одно\w+)\b|[每单][箱件袋包]|\bпо \d|\bза 1\b|/ ?(ctn|bag|box|pc|меш|кор|[箱件袋])"
 )
 # What a note may speak of, and the figures that it would then be about.
 _SUBJECTS = (
     (re.compile(rf"{_WEIGHT.pattern}|салма"), MASSES),
     (re.compile(r"\b(qty|quantit\w+|кол-во|количеств\w+)\b|数量"), ("quantity",)),
-    (re.compile(r"\b(prices?|amounts|values|цен[аы]|суммы)\b|[单总]价|价格|金额"), ("value",)),
 )
-_TERMS_OR_WORDS = re.compile(r"\b(terms?|incoterms|fob|cif|cfr|cpt|cip|dap|fca|exw|say|words|прописью)\b|大写|条款")
 # The number of a paragraph, and the one of `per 1 drum`, are no figures.
 _NO_FIGURE = re.compile(r"^\D{0,12}\d[.)、](?!\d)|(?<=per )1\b|(?<=за )1\b")
 _PACKAGES = re.compile(r" ?(?:(?:cartons?|ctns?|packages?|pkgs?|мест[оа]?|короб\w+)\b|箱)")
@@ -53,7 +51,6 @@ _SCALE = re.compile(
     r"|(?<!\d)['’(]000\b|\b000['’]?s\b|(?<![\d ]) ?\b[x×] ?1,?000\b"
     r"|(?:单位|[(:]) ?(?:人民币)?(?:百万|万|千)(?=[美欧港]?元|坚戈|卢布|[吨个件只])"
 )
-_INVOICE_NUMBER = re.compile(r"(?:invoice|инвойс\w*|сч[её]т\w*|发票)\W*(?:no|nr|number|号码?)?\W*([a-z/-]*\d[\w/-]*)")
 _DOLLARS = frozenset({"AUD", "CAD", "HKD", "NZD", "SGD", "TWD"})
 # For the usual meaning of a sign: the words that spell it out, and the other currencies that have the sign.
 _SIGNS = {
@@ -97,7 +94,8 @@ class Notes:
                 note.cells[-1].value.derive("value", "names the currency")
             # The unit of `1470 kg` is that figure's own.
             bare = Note(note.cells, re.sub(r"\d[\d.,]*[ |]*\w*", " ", note.text))
-            units |= bare.find(words.mass_units_in)
+            if all(each.cell not in note.cells for each in table.header):  # a plate may begin with G or T
+                units |= bare.find(words.mass_units_in)
             if _WEIGHT.search(note.text) and not _NUMBER.search(note.text):
                 self.mass_units |= bare.find(words.mass_units_in)
         table.evidence["currency"] = " ".join(sorted(self._mentioned))
@@ -111,7 +109,9 @@ class Notes:
 
     def _wording(self) -> str:
         """Return a digest of the words around the table that are not understood. Numbers do not count."""
-        texts = (cell.text for note in self._notes for cell in note.cells if not words.is_total_label(cell.text))
+        understood = {each.cell for each in self._table.header}
+        cells = (cell for note in self._notes for cell in note.cells if cell not in understood)
+        texts = (cell.text for cell in cells if not words.is_total_label(cell.text))
         found = {word for text in texts for word in re.findall(r"[^\W\d_]+", text[:_MAX_NOTE_CHARS].casefold())}
         found = {word for word in found if words.unexplained(word, "")}
         return hashlib.sha256(" ".join(sorted(found)).encode()).hexdigest()[:16] if found else ""
@@ -130,10 +130,6 @@ class Notes:
             if own and table.stated_role(row, self._mapping) != Role.SKIP:
                 text = " | ".join(cell.text[:_MAX_NOTE_CHARS] for cell in own)[:_MAX_NOTE_CHARS]
                 yield Note(own, unicodedata.normalize("NFKC", text).casefold())
-
-    @property
-    def invoice_numbers(self) -> set[str]:
-        return {number for note in self._notes for number in _INVOICE_NUMBER.findall(note.text)}
 
     def currency_candidates(self, found: set[str], spelling: str) -> set[str]:
         """Return what a figure's currency may be, given what its cell and heading say, and how they spell it."""
@@ -168,25 +164,24 @@ class Notes:
                 if readings:
                     self._ask(note, Message("sheet.ask_scale", text=_shown(note)), readings)
 
-    def ask_about_unexplained(self) -> None:
-        """Ask about text that speaks of weights, quantities or prices, and is neither a figure nor a known unit."""
+    def ask_about_rates(self) -> None:
+        """Ask about text which says that a column is for one package or piece, unless a total adds the column up."""
         table = self._table
+        totals = [row for row, role in table.roles.items() if role == Role.TOTAL]
         for note in self._notes:
             text = _NO_FIGURE.sub(" ", note.text)
-            if table.roles.get(note.row, Role.TEXT) != Role.TEXT or _NUMBER.search(text) or _SCALE.search(text):
+            if table.roles.get(note.row, Role.TEXT) != Role.TEXT or _NUMBER.search(text):
                 continue
-            if _TERMS_OR_WORDS.search(text) and not _EACH.search(text):
-                continue
+            clauses = [each for each in re.split(r"[;。；]", note.text) if _EACH.search(each)]
             for subject, figures in _SUBJECTS:
-                clauses = (each for each in re.split(r"[;。；]", text) if subject.search(each))
-                names = [name for name in figures if name in table.columns]
-                if not names or not any(words.unexplained(each, names[0]) for each in clauses):
-                    continue
+                names = [name for name in figures if name in table.columns and any(map(subject.search, clauses))]
+                names = [name for name in names if table.numbers(table.columns[name][0]).keys().isdisjoint(totals)]
                 for key in (f"multiply.{name}" for name in names):
                     table.evidence[key] = f"{table.evidence.get(key, '')} {text}".strip()[:_MAX_NOTE_CHARS]
-                if names := [name for name in names if name not in self._mapping.multiply]:
+                names = [name for name in names if name not in self._mapping.multiply]
+                if names and (readings := readings_per_unit(table, names)):
                     message = Message("sheet.ask_text", text=_shown(note), names=tuple(FIGURE_NAMES[n] for n in names))
-                    self._ask(note, message, [reading_per_line(names), *readings_per_unit(table, names)])
+                    self._ask(note, message, [reading_per_line(names), *readings])
 
     def check_totals(self, totals: dict[str, Any], sums: Mapping[str, Decimal]) -> None:
         """Compare the figures in the text with `totals`, or add the tare that the user says one of them gives."""

@@ -30,11 +30,12 @@ _PLAIN = re.compile(r"\d{1,15}(\.(\d\d?|\d{4,20}))?", re.ASCII)
 _SCIENTIFIC = re.compile(r"\d(?:[.,]\d{1,14})?[Ee][+-]?\d\d?", re.ASCII)
 _NEGATIVE = re.compile(r"([^\d(−–-]{0,4})[−–-] ?(.+)|\((.+)\)")
 _PLACEHOLDERS = frozenset(("-", "--", "–", "—", "/", "\\", "n/a", "нет", "无", "foc", "f.o.c.", "free of charge"))
+_NO_MARKS = frozenset(("n/m", "no marks", "б/м", "无唛头"))
 
 
 def is_placeholder(text: str) -> bool:
     """Whether the text only says that there is no value."""
-    return text.casefold() in _PLACEHOLDERS
+    return text.casefold() in _PLACEHOLDERS or text.casefold() in _NO_MARKS
 
 
 def split_number(text: str) -> tuple[str, str] | None:

@@ -44,7 +44,7 @@ def read_sheets(data: bytes, report: Report) -> list[Sheet]:
 
 def _sheets(archive: LimitedArchive, report: Report) -> list[Sheet]:
     sheets: list[Sheet] = []
-    hidden_styles = set()
+    hidden_styles, struck_styles = set(), set()
     sheet, row, column = Sheet("", report), 1, 1
     for event, element in iterparse(archive.open("content.xml"), events=("start", "end")):
         is_hidden = element.get(f"{_TABLE}visibility", "visible") != "visible"
@@ -58,6 +58,8 @@ def _sheets(archive: LimitedArchive, report: Report) -> list[Sheet]:
         elif element.tag == f"{_STYLE}style":
             if any(each.get(f"{_TABLE}display") == "false" for each in element):
                 hidden_styles.add(element.get(f"{_STYLE}name"))
+            if any(each.get(f"{_STYLE}text-line-through-style", "none") != "none" for each in element):
+                struck_styles.add(element.get(f"{_STYLE}name"))
         elif element.tag == f"{_TABLE}table-column":
             end = column + _count(element, "columns-repeated")
             sheet.hidden_columns.update(range(column, min(end, MAX_ROW_CELLS)) if is_hidden else ())
@@ -67,6 +69,9 @@ def _sheets(archive: LimitedArchive, report: Report) -> list[Sheet]:
             cells = list(_cells(element, sheet))
             for each in range(row, end) if cells else ():
                 _add_row(sheet, each, cells, is_hidden=is_hidden)
+                sheet.struck |= {
+                    (each, at) for at, cell, _ in cells if cell.get(f"{_TABLE}style-name") in struck_styles
+                }
             row = end
             element.clear()
     return sheets

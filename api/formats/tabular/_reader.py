@@ -4,25 +4,25 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
-from decimal import Decimal
+from dataclasses import replace
 from typing import Any
 
-from comity.api._messages import Message, message_of
-from comity.api.formats._control_totals import figure_text
-from comity.api.formats._matching import ListedItem, match_items, questions_about
-from comity.api.formats._questions import FIGURE_NAMES, Question, Reading, overlaid, with_answers
+from comity.api._messages import Message
+from comity.api.formats._questions import FIGURE_NAMES, overlaid, with_answers
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError, require
 from comity.api.formats.interface import InputFile, ReadOptions
-from comity.api.formats.model import MAX_ITEMS, Declaration, Item, Money
+from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
 from comity.api.formats.tabular import _csv
+from comity.api.formats.tabular._codes import supply_codes
 from comity.api.formats.tabular._columns import assign_columns
 from comity.api.formats.tabular._grid import Sheet
+from comity.api.formats.tabular._header import CONSIGNOR, read_header, texts_of
 from comity.api.formats.tabular._headings import MAX_ROWS_TO_HEADING, Table, find_table
-from comity.api.formats.tabular._listing import FIELDS, Line, Listing, read_listing
+from comity.api.formats.tabular._listing import Listing, read_listing
 from comity.api.formats.tabular._mapping import SUMMED, ColumnMapping, lookup_key, parse_mapping
-from comity.api.formats.tabular._numbers import CODE_LENGTHS
+from comity.api.formats.tabular._plausibility import check_masses
 from comity.api.formats.tabular._saved import (
     Values,
     answers_of,
@@ -34,15 +34,15 @@ from comity.api.formats.tabular._saved import (
     settled,
     to_save,
 )
+from comity.api.formats.tabular._sheets import join_sheets
 from comity.api.formats.tabular._units import Names
 from comity.api.formats.tabular._view import sheet_view
 from comity.api.formats.tabular._vocabulary import multiplier_in
-from comity.ledger.parsing.codes import code_digits
-from comity.ledger.parsing.text import UnparsableInput
 
 _ZIP = b"PK\x03\x04"
 _OPEN_DOCUMENT = b"opendocument.spreadsheet"
 _WRITE_MAPPING = Message("sheet.write_mapping")
+_SHOWN_ELSEWHERE = ("codes", "saved", "fields", "supplier", "buyer")
 _OUTSIDE = "outside the goods table"
 _COMPOUND_FILE = b"\xd0\xcf\x11\xe0"
 # The names of the stream that has the sheets. Word files and encrypted `.xlsx` files are compound files too.
@@ -61,37 +61,38 @@ def detect(file: InputFile) -> bool:
 
 def read(file: InputFile, options: ReadOptions, report: Report) -> Declaration:
     sheets, given, saved = open_sheets(file, options, report)
-    values = _with_saved(sheets, given, saved, options.tables)
+    values = _with_saved(sheets, given, saved, options)
     stated = answers_of(given)
     applied = {key: text for key, text in answers_of(values).items() if key not in stated}
     # Another supplier may use the same headings, so the answers that decide figures are always shown.
-    if shown := [f"{key} = {text}" for key, text in applied.items() if not key.startswith(("codes.", "saved."))]:
+    if shown := [f"{key} = {text}" for key, text in applied.items() if key.partition(".")[0] not in _SHOWN_ELSEWHERE]:
         report.warn(Message("sheet.saved_applied", answers=f"{'; '.join(shown):.600}"))
-    tables, whole = _read_tables(sheets, values, options.tables, report)
-    _try_readings(sheets, values, options.tables, report)
-    report.is_goods_list = True
-    report.stated_totals = whole.stated
-    report.articles = [line.text("article") for line in whole.lines]
+    tables, whole, declaration = _read_tables(sheets, values, options, report)
+    _try_readings(sheets, values, options, report)
     report.sheets += map(sheet_view, tables)
-    report.mapping = values
     used = {key for table in tables for key in table.keys}
-    report.answers_used = {key: lookup_key(key) in used for key in stated if key.startswith(("rows.", "headings."))}
+    report.answers_used |= {key: lookup_key(key) in used for key in stated if key.startswith(("rows.", "headings."))}
     basis = renewed_basis(saved, answers_of(values), basis_of(tables, whole) | {"sheet": _names(sheets)})
-    report.mappings_to_save.append(to_save(overlaid(saved, given), tables, basis))
-    totals = {FIELDS[name]: total for name, total in whole.totals.items()}
-    return Declaration(items=[_item(line) for line in whole.lines], **totals)
+    kept = overlaid(saved, {**given, "codes": {}})
+    kept["supplier"] = declaration.consignor.name or kept.get("supplier", "")
+    report.mappings_to_save.append(to_save(kept, tables, basis))
+    if not options.has_other_files:  # otherwise the items are known only when the files are joined
+        supply_codes(declaration.items, given.get("codes", {}), report, whole.lines if len(tables) == 1 else ())
+    return declaration
 
 
 def open_sheets(file: InputFile, options: ReadOptions, report: Report) -> tuple[list[Sheet], Values, Values]:
-    """Return the sheets of a file, the mapping that is given for it, and the one that is saved for its headings."""
+    """Return the sheets of a file, the mapping that is given for it, and the one that is saved for its supplier."""
     given = {**options.columns, **({"sheet": options.sheet} if options.sheet else {})}
     parse_mapping(given)
     # The console keeps its answers itself, and sends them under `saved`.
     sent = with_answers({}, given.pop("saved", {}))
     parse_mapping(sent)
     try:
-        sheets = read_sheets(file, parse_mapping(overlaid(meanings_of(sent), given)), report)
-        saved = sent or find_saved(options.saved, sheets)
+        mapping = parse_mapping(overlaid(meanings_of(sent), given))
+        sheets = read_sheets(file, mapping, report)
+        seller = _seller(sheets, mapping) if options.saved else ""
+        saved = sent or find_saved(options.saved, sheets, seller or mapping.supplier)
     except FormatError as error:
         saved = _saved_with_encoding(file, options) if error.code == "encoding" else {}
         if not saved:
@@ -100,7 +101,16 @@ def open_sheets(file: InputFile, options: ReadOptions, report: Report) -> tuple[
     return sheets, given, saved
 
 
-def _with_saved(sheets: list[Sheet], given: Values, saved: Values, codes: CodeTables) -> dict[str, Any]:
+def _seller(sheets: list[Sheet], mapping: ColumnMapping) -> str:
+    for sheet in (each for each in sheets if each.rows and not each.hidden):
+        # Headings that only the saved mapping explains are not found yet.
+        table = find_table(sheet, mapping) or Table(sheet, [min(max(sheet.rows), MAX_ROWS_TO_HEADING)], {})
+        for name in texts_of(read_header(table), CONSIGNOR):
+            return name
+    return ""
+
+
+def _with_saved(sheets: list[Sheet], given: Values, saved: Values, options: ReadOptions) -> dict[str, Any]:
     """Return the given mapping, with the saved answers to those questions that the file raises again."""
     values, earlier = overlaid(meanings_of(saved), given), saved.get("basis", {})
     if saved.get("sheet") and earlier.get("sheet") in (None, _names(sheets)):
@@ -109,7 +119,8 @@ def _with_saved(sheets: list[Sheet], given: Values, saved: Values, codes: CodeTa
     basis: dict[str, str] = {}
     while "saved" in values:  # an answer may bring up the next question
         trial = Report()
-        tables, whole = _read_tables([each.copy(trial) for each in sheets], with_answers(values, answers), codes, trial)
+        copies = [each.copy(trial) for each in sheets]
+        tables, whole, _ = _read_tables(copies, with_answers(values, answers), options, trial)
         basis = basis_of(tables, whole)
         found = settled(trial.questions, saved, basis)
         if not (new := found.keys() - answers.keys() - answers_of(given).keys()):
@@ -122,7 +133,7 @@ def _with_saved(sheets: list[Sheet], given: Values, saved: Values, codes: CodeTa
 def _saved_with_encoding(file: InputFile, options: ReadOptions) -> Mapping[str, Any]:
     for saved in (each for each in options.saved if each.get("encoding")):
         with suppress(FormatError):
-            if find_saved([saved], read_sheets(file, parse_mapping(saved), Report())):
+            if find_saved([saved], read_sheets(file, parse_mapping(saved), Report()), ""):
                 return saved
     return {}
 
@@ -144,41 +155,59 @@ def read_sheets(file: InputFile, mapping: ColumnMapping, report: Report) -> list
 
 
 def _read_tables(
-    sheets: list[Sheet], values: Mapping[str, Any], codes: CodeTables, report: Report
-) -> tuple[list[Table], Listing]:
+    sheets: list[Sheet], values: Mapping[str, Any], options: ReadOptions, report: Report
+) -> tuple[list[Table], Listing, Declaration]:
     mapping = parse_mapping(values)
+    report.is_goods_list, report.mapping = True, dict(values)
     for value in report.values:
         value.skip(_OUTSIDE)
-    tables = find_tables(sheets, mapping, codes)
+    if options.has_other_files:
+        mapping = _with_own_columns(sheets, mapping, options.tables, report)
+    tables = find_tables(sheets, mapping, options.tables, options.has_other_files)
     _check_columns(tables, sheets, mapping)
+    names, listings = Names(mapping, options.tables), []
     for table in tables:
+        if table is not tables[0]:
+            table.sheet.move_to(Report())
         _account_for_columns(table)
-    listings = [each for table in tables if (each := read_listing(table, mapping, Names(mapping, codes))).lines]
-    for question in (question for table in tables for question in table.questions):
-        report.ask(question)
-    if not listings and not report.questions:
+        listing = read_listing(table, mapping, names)
+        check_masses(table, listing.lines, mapping, len(texts_of(table.header, "vehicles")))
+        for question in table.questions:
+            table.sheet.report.ask(question)
+        listings += [listing] if listing.lines else []
+    if not listings and not any(table.sheet.report.questions for table in tables):
         raise FormatError("malformed", Message("sheet.no_items"), where=tables[0].sheet.name)
     for sheet in sheets:
         if sheet.rows and all(table.sheet is not sheet for table in tables):
             report.warn(Message("sheet.hidden_unread" if sheet.hidden else "sheet.unread", name=repr(sheet.name)))
-    whole = _combined(listings, mapping, report) if listings else Listing([], {}, {}, {})
-    for notes in whole.notes if not report.questions else ():
-        notes.check_totals(whole.totals, whole.figures)
-    if "gross_mass" in whole.totals:
-        whole.sums["gross_mass"] = figure_text(whole.totals["gross_mass"], "kg")
-    _supply_codes(whole.lines, mapping, report)
-    return tables, whole
+    whole, declaration = join_sheets(tables, listings, mapping, names, report)
+    return tables, whole, declaration
 
 
-def _try_readings(sheets: list[Sheet], values: Mapping[str, Any], codes: CodeTables, report: Report) -> None:
-    """Give each candidate reading the totals that the import would have with that answer."""
-    readings = [reading for question in report.questions for reading in question.readings]
-    for reading in readings[: _CELLS_TO_TRY // len(report.values)]:
-        trial = Report()
-        with suppress(FormatError):
-            copies = [sheet.copy(trial) for sheet in sheets]
-            sums = _read_tables(copies, with_answers(values, reading.answers), codes, trial)[1].sums
-            parts = (Message("sheet.figure", name=FIGURE_NAMES[name], figure=text) for name, text in sums.items())
+def _with_own_columns(sheets: list[Sheet], mapping: ColumnMapping, codes: CodeTables, report: Report) -> ColumnMapping:
+    """Leave out the columns that this file lacks: one mapping serves an invoice and its packing list."""
+    if not any(mapping.columns.values()):
+        return mapping
+    found = {name for table in find_tables(sheets, mapping, codes) for name in table.columns}
+    report.answers_used |= {f"columns.{name}": name in found for name, stated in mapping.columns.items() if stated}
+    return replace(mapping, columns={name: at for name, at in mapping.columns.items() if name in found or not at})
+
+
+def _try_readings(sheets: list[Sheet], values: Mapping[str, Any], options: ReadOptions, report: Report) -> None:
+    """Give each candidate reading those totals in which it differs from the other readings of its question."""
+    budget = _CELLS_TO_TRY // len(report.values)
+    for question in report.questions:
+        tried = []
+        for reading in question.readings[: max(budget, 0)]:
+            trial = Report()
+            with suppress(FormatError):
+                copies = [sheet.copy(trial) for sheet in sheets]
+                tried.append((reading, _read_tables(copies, with_answers(values, reading.answers), options, trial)[1]))
+        budget -= len(question.readings)
+        differing = [name for name in FIGURE_NAMES if len({each.sums.get(name) for _, each in tried}) > 1]
+        for reading, listing in tried if differing else ():
+            figures = {name: listing.sums.get(name, Message("text.none")) for name in differing}
+            parts = (Message("sheet.figure", name=FIGURE_NAMES[name], figure=text) for name, text in figures.items())
             reading.totals = Message("text.plain", text=tuple(parts))
 
 
@@ -195,12 +224,27 @@ def _names(sheets: Iterable[Sheet]) -> str:
     return ", ".join(repr(sheet.name) for sheet in sheets)
 
 
-def find_tables(sheets: list[Sheet], mapping: ColumnMapping, codes: CodeTables) -> list[Table]:
+def find_tables(
+    sheets: list[Sheet], mapping: ColumnMapping, codes: CodeTables, has_other_files: bool = False
+) -> list[Table]:
     found = [table for sheet in _chosen(sheets, mapping.sheet) if (table := find_table(sheet, mapping))]
     for table in found:
         table.is_only = len(found) == 1
+        table.completes_another = has_other_files or not table.is_only
         assign_columns(table, mapping, Names(mapping, codes))
+    if has_other_files or any("description" in table.columns and "gross_mass" not in table.columns for table in found):
+        for table in (each for each in found if "description" not in each.columns and "gross_mass" in each.columns):
+            _name_rows_by_number(table)
     return [table for table in found if "description" in table.columns] or found[:1]
+
+
+def _name_rows_by_number(table: Table) -> None:
+    """A packing list need not repeat the invoice's names. Its articles or the numbers of its packages mark the rows."""
+    figures = {table.columns[name][0] for name in SUMMED if name in table.columns}
+    others = table.columns.get("article") or sorted(table.headings.keys() - figures)[:1]
+    if others and "value" not in table.columns:
+        table.columns["description"], table.is_nameless = others, True
+        table.columns.setdefault("line_number", others)
 
 
 def _check_columns(tables: list[Table], sheets: list[Sheet], mapping: ColumnMapping) -> None:
@@ -240,116 +284,3 @@ def _account_for_columns(table: Table) -> None:
     report.note(where + "columns read: " + ", ".join(f"{table.label(at)} as {read_as[at]}" for at in sorted(read_as)))
     if unread:
         report.note(f"{where}columns not read: {', '.join(map(table.label, sorted(unread))):.1000}")
-
-
-def _combined(listings: list[Listing], mapping: ColumnMapping, report: Report) -> Listing:
-    """Combine sheets that list the same items, as an invoice and its packing list do."""
-    names = _names(each.lines[0].table.sheet for each in listings)
-    alike: dict[frozenset[str], list[Listing]] = {}
-    for each in listings:
-        alike.setdefault(frozenset(each.lines[0].table.columns.keys() & SUMMED), []).append(each)
-    numbers = [found for each in listings if (found := each.notes[0].invoice_numbers)]
-    if not mapping.sheets and (len(alike) < len(listings) or (numbers and not set.intersection(*numbers))):
-        readings = [Reading(Message("sheet.same_goods"), {"sheets": "same"})]
-        if len(alike) < len(listings):
-            readings.append(Reading(Message("sheet.more_goods"), {"sheets": "more"}))
-        report.ask(Question(Message("sheet.ask_sheets", names=names), listings[1].lines[0].table.sheet.name, readings))
-        return listings[0]
-    first, *others = [_added(each, report) for each in alike.values()] if mapping.sheets == "more" else listings
-    for other in others:
-        ours, theirs = (
-            [ListedItem(_item(line), line.text("article")) for line in each.lines] for each in (first, other)
-        )
-        if len(ours) != len(theirs):
-            if report.questions:
-                continue  # an answer may add the missing item
-            raise FormatError("malformed", Message("sheet.different_sheets", names=names))
-        report.note(f"the sheets {names} are combined")
-        pairs = match_items(ours, theirs, mapping.same, same_order=bool(mapping.order))
-        sheet = other.lines[0].table.sheet
-        for name in {line.table.sheet.name for line in other.lines}:
-            report.renumber_items(pairs, f"{name}!")
-        first.figures, first.notes = other.figures | first.figures, first.notes + other.notes
-        for question in questions_about(ours, theirs, pairs, sheet.name):
-            report.ask(question)
-        for their, index in pairs.items():
-            _complete(first.lines[index], other.lines[their], index)
-        first.sums, first.stated = other.sums | first.sums, other.stated | first.stated
-        for name, total in other.totals.items():
-            if first.totals.setdefault(name, total) != total:
-                report.problem(Message("sheet.totals_differ", names=names), FIELDS[name])
-    return first
-
-
-def _added(listings: list[Listing], report: Report) -> Listing:
-    """Return one list of the goods of several sheets, such as one for each container."""
-    whole = Listing([], {}, {}, {})
-    for each in listings:
-        for notes in each.notes if not report.questions else ():
-            notes.check_totals(each.totals, each.figures)
-        moved = {at: at + len(whole.lines) for at in range(len(each.lines))}
-        report.renumber_items(moved, f"{each.lines[0].table.sheet.name}!")
-        whole.lines += each.lines
-    if len(whole.lines) > MAX_ITEMS:
-        raise FormatError("too_many", Message("sheet.too_many_items", limit=MAX_ITEMS, got=len(whole.lines)))
-    whole.sums["items"] = str(len(whole.lines))
-    quantities = [line.values.get("quantity") for line in whole.lines]
-    if all(quantities) and len(units := {each.unit for each in quantities if each}) == 1:
-        whole.sums["quantity"] = figure_text(sum((each.amount for each in quantities if each), Decimal(0)), units.pop())
-    for name in (name for name in SUMMED if all(name in each.totals for each in listings)):
-        parts = [each.totals[name] for each in listings]
-        if name != "value":
-            whole.totals[name] = sum(parts)
-        elif len({part.currency for part in parts}) == 1:
-            whole.totals[name] = Money(sum(part.amount for part in parts), parts[0].currency)
-        else:
-            continue
-        whole.sums[name] = figure_text(whole.totals[name], "kg" if name.endswith("mass") else "")
-    return whole
-
-
-def _complete(line: Line, same: Line, index: int) -> None:
-    line.second_quantities = line.second_quantities or same.second_quantities
-    for name, value in same.values.items():
-        if line.values.setdefault(name, value) == value:
-            continue
-        if name in ("description", "specification"):
-            same.row.cells[name][0].value.skip(f"the text of {line.place(name)} is used")
-        else:
-            message = Message("sheet.sheets_differ", place=line.place(name))
-            same.row.cells[name][0].value.fault(f"items[{index}].{FIELDS[name]}", message)
-
-
-def _supply_codes(lines: list[Line], mapping: ColumnMapping, report: Report) -> None:
-    """Give items without a tariff code the one that the mapping has for their article or description."""
-    advice = Message("sheet.add_code", advice=_WRITE_MAPPING)
-    if not mapping.codes and not any("tariff_code" in line.values or "tariff_code" in line.row.cells for line in lines):
-        # Not a problem yet: a declaration that this list completes may have the codes.
-        report.note(f"the sheet has no tariff codes. For each item that needs one, {advice}")
-        return
-    for index, line in enumerate(lines):
-        if "tariff_code" in line.values or "tariff_code" in line.row.cells:
-            continue
-        to = f"items[{index}].hs"
-        key = next((name for name in ("article", "description") if lookup_key(line.text(name)) in mapping.codes), "")
-        if not key:
-            report.problem(Message("sheet.no_code", advice=advice), to, line.place("tariff_code"), line.row.number)
-            continue
-        try:
-            line.values["tariff_code"] = code_digits(mapping.codes[lookup_key(line.text(key))], CODE_LENGTHS)
-        except UnparsableInput as error:
-            raise FormatError(
-                "bad_table", message_of(error.message), found="mapping", where=f"codes.{line.text(key):.60}"
-            ) from error
-        if key == "article":
-            line.row.cells[key][0].value.derive(to, "selects the tariff code in the mapping")
-
-
-def _item(line: Line) -> Item:
-    values = line.values
-    fields: dict[str, Any] = {FIELDS[name]: [value] if name == "quantity" else value for name, value in values.items()}
-    item = Item(**fields)
-    item.quantities += line.second_quantities
-    if len(item.hs) == max(CODE_LENGTHS):
-        item.tariff_codes["CN"], item.tariff_extensions["CN"], item.hs = item.hs[:10], item.hs[10:], ""
-    return item

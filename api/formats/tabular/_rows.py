@@ -9,16 +9,19 @@ from __future__ import annotations
 
 import enum
 import re
+from bisect import bisect
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from decimal import Decimal
+from itertools import pairwise
 
 from comity.api._messages import Message
 from comity.api.formats._questions import Question, Reading
 from comity.api.formats.errors import FormatError
 from comity.api.formats.tabular import _vocabulary as words
 from comity.api.formats.tabular._grid import Cell
+from comity.api.formats.tabular._header import labelled_columns
 from comity.api.formats.tabular._headings import Table, heading_score
 from comity.api.formats.tabular._mapping import MASSES, NOT_READ, POSITION, SUMMED, ColumnMapping, lookup_key
 from comity.api.formats.tabular._numbers import is_placeholder
@@ -28,6 +31,8 @@ _STARTS_AS_NUMBER = re.compile(r"\W*(?:[A-Za-z]{2,3}\W*)?\d")
 _ZERO = re.compile(r"0([.,]0+)?")
 _MAX_PARTS = 20  # rows that are tried as the breakdown of one item
 _COLONS = (":", "：")
+_COLUMN_NUMBER = re.compile(r"(\d\d?)[a-zа-я]?")
+_UNFINISHED = re.compile(r"(?i)(\b(of|for|with|and|in|для|из|с|и|в)|[,，、(-])$")
 _MARKS = ("line_number", "unit_price", "tariff_code", "origin")
 _NAMING = ("description", "article", "specification")
 # What a row without a name takes over from the item above it, once it is known to be an item.
@@ -43,6 +48,8 @@ class Role(enum.StrEnum):
     TARE = "tare"  # the mass of pallets, which belongs to the whole
     TOTAL_WITH_TARE = "total_with_tare"
     SKIP = "skip"
+    CONTINUATION = "continuation"  # the rest of the name above
+    SAME_GOODS = "same_goods"  # an item with the name of the one above
     SECOND_QUANTITY = "second_quantity"  # of the item above, in another unit
     TEXT = "text"
     DOUBT = "doubt"
@@ -55,6 +62,8 @@ ROLE_NAMES = {
     Role.TARE: Message("sheet.row_tare"),
     Role.TOTAL_WITH_TARE: Message("sheet.row_total_with_tare"),
     Role.SKIP: Message("sheet.is_not_read"),
+    Role.CONTINUATION: Message("sheet.row_continuation"),
+    Role.SAME_GOODS: Message("sheet.row_same_goods"),
     Role.SECOND_QUANTITY: Message("sheet.row_second_quantity"),
     Role.DOUBT: Message("sheet.row_doubt"),
 }
@@ -74,6 +83,7 @@ class Row:
     alternative: Role = Role.TOTAL  # what a doubtful row is, if it is no item
     exclusion: Message | None = None  # why an item may not belong to the consignment
     second_quantities: list[Row] = field(default_factory=list)
+    continued: list[Row] = field(default_factory=list)  # the rows in which its name goes on
 
     def cell(self, name: str) -> Cell | None:
         return self.cells[name][0] if name in self.cells else None
@@ -94,12 +104,24 @@ def sort_rows(table: Table, mapping: ColumnMapping) -> list[Row]:
     """Return the rows that have a role. Record in the report why each other row is not read."""
     rows = list(_rows(table, mapping))
     decided = {row.number: role for row in rows if (role := _stated_role(table, row, mapping))}
+    decided = _of_other_consignments(table, rows, mapping) | decided
+    same_goods = {number for number, role in decided.items() if role is Role.SAME_GOODS}
+    decided |= dict.fromkeys(same_goods, Role.ITEM)
     stated = set(decided)
-    _Sorter(decided).sort(rows)
+    _Sorter(table, decided).sort(rows)
+    if struck := _struck_out(table, rows, stated):
+        _Sorter(table, decided := decided | struck).sort(rows)
     if confirmed := _confirmed_by_last_total(rows):
-        _Sorter(decided | confirmed).sort(rows)
+        _Sorter(table, decided | confirmed).sort(rows)
     _doubt_total_above(rows, stated)
+    unsure = _continue_names(rows)
     _doubt_unconfirmed_items(table, rows, stated, mapping)
+    for row, following in unsure:
+        if following.role in (Role.ITEM, Role.TOTAL):
+            row.role = _doubt(row, Role.CONTINUATION)
+    for row in rows if "value" in table.columns or not table.completes_another else ():
+        if row.role is Role.ITEM and row.number not in stated and row.name and not words.names_goods(row.name):
+            row.role = _doubt(row, Role.SAME_GOODS)
     _recall_answers(table, rows, stated, mapping)
     kept: list[Row] = []
     item: Row | None = None
@@ -107,12 +129,19 @@ def sort_rows(table: Table, mapping: ColumnMapping) -> list[Row]:
         if row.role is Role.SKIP:
             table.sheet.skip_row(row.number, "the mapping skips this row")
         elif row.role is Role.TEXT:
-            _skip_text(table, row, follows_item=bool(kept) and kept[-1].role is Role.ITEM)
+            table.sheet.skip_row(row.number, "text outside the goods items")
+        elif row.role is Role.CONTINUATION:
+            (item or row).continued.append(row)
         elif row.role is Role.SECOND_QUANTITY and item is not None:
             item.second_quantities.append(row)
         else:
             if row.role is Role.ITEM:
-                if item and not row.label and (row.number in stated or row.figures == item.figures):
+                if item and row.number in same_goods:
+                    row.cells.pop("description", None)
+                    _repeat_name(table, row, item)
+                    if not item.figures:  # it only named the goods of the rows below
+                        kept = [each for each in kept if each is not item]
+                elif item and not row.label and (row.number in stated or row.figures == item.figures):
                     _repeat_name(table, row, item)
                 item = row
             kept.append(row)
@@ -179,6 +208,9 @@ def _cells(table: Table, number: int, merged: dict[int, Cell]) -> dict[str, list
                 cell = merged[column]
             if cell is None:
                 continue
+            if name in _REPEATED and column in merged and words.is_ditto(cell.text):
+                cell.value.skip("repeats the cell above")
+                cell = merged[column]
             merged[column] = cell
             if is_placeholder(cell.text):
                 cell.value.skip("stands for no value")
@@ -188,8 +220,10 @@ def _cells(table: Table, number: int, merged: dict[int, Cell]) -> dict[str, list
 
 
 def _numbers_the_columns(texts: dict[int, str]) -> bool:
-    """Official forms have a row `1 2 3 ...` below their headings."""
-    return len(texts) > 2 and list(texts.values()) == [str(number) for number in range(1, len(texts) + 1)]
+    """Official forms have a row such as `1 1a 2 3` below their headings."""
+    numbers = [int(found[1]) for text in texts.values() if (found := _COLUMN_NUMBER.fullmatch(text))]
+    is_rising = numbers == sorted(numbers) and len(set(texts.values())) == len(texts)
+    return len(numbers) == len(texts) > 2 and numbers[0] == 1 and is_rising
 
 
 def _starts_another_table(texts: list[str], mapping: ColumnMapping) -> bool:
@@ -202,7 +236,8 @@ def _starts_another_table(texts: list[str], mapping: ColumnMapping) -> bool:
 class _Sorter:
     """Gives each row its role, from the top, and keeps the sums that a total would have to equal."""
 
-    def __init__(self, decided: Mapping[int, Role]) -> None:
+    def __init__(self, table: Table, decided: Mapping[int, Role]) -> None:
+        self._has_other_list = table.completes_another
         self._decided = decided
         self._sums = {name: RunningSum() for name in SUMMED}
         self._items: list[Row] = []
@@ -214,7 +249,7 @@ class _Sorter:
     def sort(self, rows: list[Row]) -> None:
         for row in rows:
             row.role = self._decided.get(row.number) or self._role(row)
-            if row.role not in (Role.TEXT, Role.SKIP):
+            if row.role not in (Role.TEXT, Role.SKIP, Role.CONTINUATION):
                 self._previous = row
             if row.role is Role.ITEM:
                 self._items.append(row)
@@ -247,6 +282,8 @@ class _Sorter:
             return Role.TOTAL if is_sure or not row.name else _doubt(row, Role.TOTAL)
         if "tariff_code" in row.marks:
             is_subtotal = words.mentions_total(row.name) and self._items_added_up(row)
+            if is_subtotal and words.is_total_phrase(row.name):
+                return Role.TOTAL
             return _doubt(row, Role.TOTAL) if is_subtotal else Role.ITEM
         if not row.figures:
             return Role.ITEM if self._is_item_without_figures(row) else Role.TEXT
@@ -283,7 +320,11 @@ class _Sorter:
         """Recognise charges and tare: rows that lack the figures which goods have."""
         label, figures = row.label, row.figures.keys()
         if "value" in figures and not figures & {*MASSES, "packages"} and words.mentions_charge(label):
-            return Role.CHARGE if words.is_charge_label(label) else _doubt(row, Role.CHARGE)
+            if words.is_charge_label(label):
+                return Role.CHARGE
+            # A `Freight lift` that is no item is missing from the packing list, which is a question of its own.
+            if not (self._has_other_list and (row.figures.get("quantity") or 0) > 1):
+                return _doubt(row, Role.CHARGE)
         if "gross_mass" in figures and not figures & {"net_mass", "value"} and words.is_tare_label(label):
             is_sure = bool(self._filled["net_mass"] or self._filled["value"])  # otherwise pallets may be the goods
             return Role.TARE if is_sure else _doubt(row, Role.TARE)
@@ -297,6 +338,9 @@ class _Sorter:
             return Role.CHARGE if below_total else _doubt(row, Role.CHARGE)
         if "gross_mass" in figures and lacks_others and label not in self._names:
             return _doubt(row, Role.TARE)
+        others_have_codes = bool(self._items) and self._filled["tariff_code"] == len(self._items)
+        if lacks_others and not row.marks and (others_have_codes or words.mentions_charge(label)):
+            return _doubt(row, Role.SKIP) if label not in self._names else None
         return None
 
     def _named_role(self, row: Row) -> Role:
@@ -424,9 +468,6 @@ def _parts(items: list[Row]) -> Iterator[tuple[Row, Message]]:
 def _in_sections(rows: list[Row], items: list[Row]) -> Iterator[tuple[Row, Message]]:
     """Yield the items below a row of text, if such rows divide the list."""
     texts = {row.number: " ".join(row.texts) for row in rows if row.role is Role.TEXT and row.label}
-    if len(items) > 1 and all(row.number + 1 in texts for row in items):  # each name goes on in a second row
-        below = {row.number + 1 for row in items}
-        texts = {number: text for number, text in texts.items() if number not in below or text.endswith(_COLONS)}
     if not any(items[0].number < number < items[-1].number for number in texts):
         return
     heading = ""
@@ -439,7 +480,7 @@ def _in_sections(rows: list[Row], items: list[Row]) -> Iterator[tuple[Row, Messa
 
 def _with_remarks(table: Table, items: list[Row], mapping: ColumnMapping) -> Iterator[tuple[Row, Message]]:
     """Yield the items that words in an unread column single out."""
-    read = {column for columns in table.columns.values() for column in columns}
+    read = {column for columns in table.columns.values() for column in columns} | {*labelled_columns(table).values()}
     for column in sorted(table.cells.keys() - read) if table.heading_rows else ():
         heading, cells = table.heading(column), table.column(column)
         texts = [(row, cells[row.number].text) for row in items if row.number in cells]
@@ -457,11 +498,72 @@ def _repeat_name(table: Table, row: Row, above: Row) -> None:
     table.repeated_rows.append(row.number)
 
 
-def _skip_text(table: Table, row: Row, *, follows_item: bool) -> None:
-    table.sheet.skip_row(row.number, "text outside the goods items")
-    for cell in row.cells.get("description", ()) if follows_item else ():
-        if cell.row == row.number and not cell.text.endswith(_COLONS):
-            table.sheet.report.warn(Message("sheet.no_figures", path=cell.value.path, text=f"{cell.text!r:.60}"))
+def _continue_names(rows: list[Row]) -> list[tuple[Row, Row]]:
+    """Find the rows of text in which an item's name goes on. Return the unsure ones, each with the row that follows.
+
+    Text directly below a name continues it if every item has such text, or if the wording runs on. Otherwise it may
+    also head a section. It does so in a list that begins with one, and below the table it is a footer.
+    """
+    items = [row for row in rows if row.role is Role.ITEM]
+    below: list[tuple[Row, Row]] = []
+    for above, row in pairwise(rows):
+        is_name = "description" in row.own and len(row.texts) == len(row.own.keys() & set(_NAMING))
+        follows = above.number + 1 == row.number and (above.role is Role.ITEM or (below and below[-1][1] is above))
+        is_text = row.role is Role.TEXT and is_name and not row.name.endswith(_COLONS)
+        if follows and is_text and not words.names_load(row.name) and not words.mentions_total(row.name):
+            below.append((above, row))
+    if not below:
+        return []
+    with_figures = [row for row in rows if row.figures]
+    has_sections = rows[0].role is Role.TEXT and not words.names_load(" ".join(rows[0].texts))
+    all_have = sum(above.role is Role.ITEM for above, _ in below) == len(items) and not has_sections
+    unsure = []
+    for above, row in below:
+        at = bisect(with_figures, row.number, key=lambda each: each.number)
+        following = with_figures[at] if at < len(with_figures) else None
+        runs_on = above.role is not Role.TEXT and (row.name[0].islower() or bool(_UNFINISHED.search(above.name)))
+        if runs_on or (all_have and (following or (len(items) > 1 and above.role is Role.ITEM))):
+            row.role = Role.CONTINUATION
+        elif following and not has_sections:
+            unsure.append((row, following))
+    return unsure
+
+
+def _struck_out(table: Table, rows: list[Row], stated: set[int]) -> dict[int, Role]:
+    """Leave out the struck-out items if the last total does. Otherwise doubt them: a formula adds them up too."""
+    items = [row for row in rows if row.role is Role.ITEM and row.number not in stated] if table.sheet.struck else []
+    cells = {row.number: (row.own[name] for name in row.own.keys() & {"description", *SUMMED}) for row in items}
+    struck = [
+        row for row in items if any((row.number, each.column) in table.sheet.struck for each in cells[row.number])
+    ]
+    numbers = {row.number for row in struck}
+    total = next((row for row in reversed(rows) if row.role is Role.TOTAL), None)
+    rest = [row for row in rows if row.role in (Role.ITEM, Role.CHARGE, Role.TARE) and row.number not in numbers]
+    if struck and total and _adds_up(total, rest):
+        return dict.fromkeys(numbers, Role.SKIP)
+    for row in struck:
+        row.alternative, row.exclusion = Role.SKIP, Message("sheet.is_struck")
+    return dict.fromkeys(numbers, Role.DOUBT)
+
+
+def _of_other_consignments(table: Table, rows: list[Row], mapping: ColumnMapping) -> dict[int, Role]:
+    """If a column names several invoices or consignees, ask for one, and leave out the others and the totals."""
+    labelled = labelled_columns(table)
+    for column in (labelled[name] for name in ("number", "consignee", "buyer") if name in labelled):
+        cells, owners, owner = table.column(column), {}, ""
+        for row in (row for row in rows if row.figures and not any(map(words.is_total_label, row.texts))):
+            owner = owners[row.number] = cells[row.number].text if row.number in cells else owner
+        names = list(dict.fromkeys(filter(None, owners.values())))
+        if len(names) < 2 or mapping.consignment == "all":
+            continue
+        if (chosen := lookup_key(mapping.consignment)) in map(lookup_key, names):
+            others = (row for row in rows if row.figures and lookup_key(owners.get(row.number, "")) != chosen)
+            return {row.number: Role.SKIP for row in others}
+        readings = [Reading(Message("sheet.only_rows_of", name=each), {"consignment": each}) for each in names[:20]]
+        readings.append(Reading(Message("sheet.one_consignment"), {"consignment": "all"}))
+        table.ask(Message("sheet.ask_consignment", column=table.label(column), count=len(names)), column, readings)
+        break
+    return {}
 
 
 def _questions(table: Table, rows: list[Row]) -> Iterator[Question]:
@@ -469,7 +571,8 @@ def _questions(table: Table, rows: list[Row]) -> Iterator[Question]:
     groups: dict[tuple[str, Role], list[Row]] = {}
     for row in rows:
         if row.role is Role.DOUBT:
-            groups.setdefault((row.exclusion or row.label, row.alternative), []).append(row)
+            label = "" if row.alternative is Role.SAME_GOODS else row.exclusion or row.label
+            groups.setdefault((label, row.alternative), []).append(row)
     gross = sum(row.figures.get("gross_mass") or 0 for row in rows if row.role is Role.ITEM)
     for (label, alternative), group in groups.items():
         numbers = ", ".join(str(row.number) for row in group[:20]) + ("…" if len(group) > 20 else "")
@@ -479,6 +582,13 @@ def _questions(table: Table, rows: list[Row]) -> Iterator[Question]:
             keys = [f"rows.{table.row_position(row.number)}" for row in group]
             choices = [Reading(ROLE_NAMES[role], dict.fromkeys(keys, role.value)) for role in (Role.ITEM, Role.SKIP)]
             yield Question(Message("sheet.ask_included", rows=numbers, why=why), place, choices)
+            continue
+        if alternative in (Role.CONTINUATION, Role.SAME_GOODS):
+            keys = [f"rows.{table.row_position(row.number)}" for row in group]
+            roles = [alternative, *([Role.ITEM] if alternative is Role.SAME_GOODS else []), Role.SKIP]
+            code = "sheet.ask_name" if alternative is Role.SAME_GOODS else "sheet.ask_continuation"
+            choices = [Reading(ROLE_NAMES[role], dict.fromkeys(keys, role.value)) for role in roles]
+            yield Question(Message(code, rows=numbers, text=f"{group[0].name!r:.60}"), place, choices)
             continue
         shown = f"{numbers} ({label:.40})" if label else numbers
         roles = [Role.ITEM, alternative]

@@ -1,4 +1,8 @@
-"""Saved mappings: a supplier's answers, which are found again by the heading rows of its sheets."""
+"""Saved mappings: a supplier's answers, which are found again by its name or by the heading rows of its sheets.
+
+A supplier's file has what holds for all its sheets, and under `[[layouts]]` the answers for each kind of sheet. A file
+without layouts is the mapping of one kind of sheet.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from comity.api._messages import Message, message_of
-from comity.api.formats._questions import Question
+from comity.api.formats._questions import Question, overlaid
 from comity.api.formats.errors import FormatError
 from comity.api.formats.model import plain
 from comity.api.formats.tabular._grid import Sheet, column_letters
@@ -23,9 +27,10 @@ from comity.ledger.parsing.toml_text import TomlText
 
 MAX_MAPPING_BYTES = 1024 * 1024
 # What is true of one file only. A row number that is remembered would drop an item of the next.
-_FOR_ONE_FILE = ("skip_rows", "heading_row", "order", "sheets", "saved")
+_FOR_ONE_FILE = ("skip_rows", "heading_row", "order", "sheets", "saved", "lists", "consignment")
 # These say what words mean, and hold wherever the words are. Any other saved answer only settles a question.
-_MEANINGS = ("encoding", "columns", "headings", "codes", "units", "countries")
+_OF_SUPPLIER = ("supplier", "buyer", "fields", "codes", "units", "countries")
+_MEANINGS = ("encoding", "columns", "headings", *_OF_SUPPLIER)
 _SETTINGS = ("currency", "mass_unit", "unit", "decimal")
 # Nearer to the earlier figures than to a thousand times more or less.
 _SAME_MAGNITUDE = 30
@@ -87,7 +92,7 @@ def out_of_scale(answers: Iterable[str], earlier: Mapping[str, str], basis: Mapp
             # The other reading differs by the packages of a line, so the middle between the two is the root of that.
             per_line = Decimal(basis.get("packages", 0)) / max(int(basis["items"]), 1)
             return change(key.removeprefix("multiply."), "packages") > max(per_line, Decimal(2)).sqrt()
-        names = {"mass_unit": MASSES, "decimal": SUMMED, "currency": ("value",)}.get(key, ())
+        names = {"mass_unit": MASSES, "masses": MASSES, "decimal": SUMMED, "currency": ("value",)}.get(key, ())
         return any(change(name, "items") > _SAME_MAGNITUDE for name in names)
 
     return set(filter(is_far, answers))
@@ -116,15 +121,24 @@ def to_save(values: Values, tables: Sequence[Table], basis: Mapping[str, str]) -
     return {key: value for key, value in kept.items() if value}
 
 
-def find_saved(saved: Sequence[Values], sheets: Iterable[Sheet]) -> Values:
-    """Return the saved mapping whose heading rows are all in these sheets, or an empty one."""
+def find_saved(saved: Sequence[Values], sheets: Iterable[Sheet], supplier: str) -> Values:
+    """Return the saved mapping whose heading rows are all in these sheets. Another supplier's is never used."""
+    own = [each for each in saved if supplier and name_key(each.get("supplier", "")) == name_key(supplier)]
+    shared = {key: value for each in own for key, value in each.items() if key in _OF_SUPPLIER}
+    saved = [each for each in saved if not supplier or not each.get("supplier")] + own
     tops = ((sheet, row) for sheet in (sheets if saved else ()) for row in sorted(sheet.rows)[:MAX_ROWS_TO_HEADING])
     rows = {lookup_key(_row_text(sheet, row)) for sheet, row in tops}
     found = [each for each in saved if each.get("match") and rows.issuperset(map(lookup_key, each["match"]))]
+    found = [each for each in found if each.get("supplier")] or found
     closest = [each for each in found if len(each["match"]) == max(len(other["match"]) for other in found)]
     if any(each != closest[0] for each in closest):
         raise FormatError("bad_table", Message("sheet.two_saved", count=len(closest)), found="mapping")
-    return closest[0] if closest else {}
+    return overlaid(closest[0] if closest else {}, shared)
+
+
+def name_key(name: str) -> str:
+    """Ignore the punctuation of a company's name too."""
+    return "".join(filter(str.isalnum, lookup_key(name)))
 
 
 def answers_of(values: Values) -> dict[str, str]:
@@ -137,7 +151,24 @@ def answers_of(values: Values) -> dict[str, str]:
 def layout_id(values: Values) -> str:
     """Return a name for the headings of a saved mapping, or an empty string if the table has none."""
     rows = "\n".join(map(lookup_key, values.get("match", ())))
-    return rows and hashlib.sha256(rows.encode()).hexdigest()[:16]
+    return rows and hashlib.sha256((rows + name_key(values.get("supplier", ""))).encode()).hexdigest()[:16]
+
+
+def files_to_save(mappings: Sequence[Values], saved: Sequence[Values]) -> dict[str, str]:
+    """Return the texts that keep the mappings of one import, by the names of their files."""
+    supplier = next((each["supplier"] for each in mappings if each.get("supplier")), "")
+    if not (key := name_key(supplier)):
+        return {f"{layout_id(each)}.toml": as_toml(each) for each in mappings if layout_id(each) and len(each) > 1}
+    shared: dict[str, Any] = {}
+    layouts = {}
+    for each in (*(each for each in saved if name_key(each.get("supplier", "")) == key), *reversed(mappings)):
+        own = {name: value for name, value in each.items() if name not in _OF_SUPPLIER}
+        layouts[layout_id(own)] = own
+        shared = overlaid(shared, {name: value for name, value in each.items() if name in _OF_SUPPLIER})
+    shared |= {name: mappings[0].get(name, empty) for name, empty in (("fields", {}), ("buyer", ""))}
+    parts = [f"\n[[layouts]]\n{as_toml(own, 'layouts.')}" for name, own in layouts.items() if name]
+    name = f"{key:.40}-{hashlib.sha256(key.encode()).hexdigest()[:8]}.toml"
+    return {name: as_toml({name: value for name, value in shared.items() if value}) + "".join(parts)}
 
 
 def load_saved(folder: Path) -> list[Values]:
@@ -149,18 +180,23 @@ def load_saved(folder: Path) -> list[Values]:
                 data = file.read(MAX_MAPPING_BYTES + 1)
             if len(data) > MAX_MAPPING_BYTES:
                 raise FormatError("bad_table", Message("import.file_too_large", limit=MAX_MAPPING_BYTES))
-            saved.append(TomlText(data).values)
-            parse_mapping(saved[-1])
+            values = dict(TomlText(data).values)
+            layouts = values.pop("layouts", None) or [{}]
+            if not isinstance(layouts, list) or not all(isinstance(each, dict) for each in layouts):
+                raise FormatError("bad_table", Message("profile.not_section", scope="layouts"))
+            for layout in layouts:
+                saved.append(overlaid(values, layout))
+                parse_mapping(saved[-1])
         except (OSError, UnparsableInput, FormatError) as error:
             raise FormatError("bad_table", message_of(str(error)), found=str(path)) from error
     return saved
 
 
-def as_toml(values: Values) -> str:
+def as_toml(values: Values, prefix: str = "") -> str:
     lines = [f"{key} = {quoted(value)}" for key, value in values.items() if not isinstance(value, dict)]
     for key, table in values.items():
         if isinstance(table, dict) and table:
-            lines += ["", f"[{key}]", *(f"{quoted(name)} = {quoted(text)}" for name, text in table.items())]
+            lines += ["", f"[{prefix}{key}]", *(f"{quoted(name)} = {quoted(text)}" for name, text in table.items())]
     return "\n".join(lines) + "\n"
 
 

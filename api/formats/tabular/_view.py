@@ -6,6 +6,7 @@ from typing import Any
 
 from comity.api.formats._questions import text_json
 from comity.api.formats.tabular._grid import column_letters
+from comity.api.formats.tabular._header import FIELD_NAMES
 from comity.api.formats.tabular._headings import Table
 from comity.api.formats.tabular._mapping import NOT_READ
 from comity.api.formats.tabular._rows import ROLE_NAMES, Role
@@ -15,7 +16,7 @@ _SHOWN_COLUMNS, _SHOWN_ITEMS, _SHOWN_OTHER_ROWS, _SHOWN_CHARS = 60, 8, 20, 60
 
 
 def sheet_view(table: Table) -> dict[str, Any]:
-    """Return the columns, the first items, and the rows with figures that are no items."""
+    """Return the header, the columns, the first items, and the rows with figures that are no items."""
     meanings = {column: name for name, columns in table.columns.items() for column in columns}
     columns = sorted(table.headings.keys() | table.cells.keys())[:_SHOWN_COLUMNS]
     items = [row for row, role in table.roles.items() if role == Role.ITEM]
@@ -45,6 +46,15 @@ def sheet_view(table: Table) -> dict[str, Any]:
                 "cells": texts(row),
             }
             for row in sorted(items[:_SHOWN_ITEMS] + others[-_SHOWN_OTHER_ROWS:])
+        ],
+        "header": [
+            {
+                "field": each.field,
+                "name": text_json(FIELD_NAMES[each.field]),
+                "text": each.text,
+                "path": each.cell.value.path,
+            }
+            for each in table.header[:_SHOWN_COLUMNS]
         ],
         "items": len(items),
         "meanings": {name: text_json(text) for name, text in MEANINGS.items()},

@@ -91,19 +91,20 @@ def _any_word(patterns: dict[str, str]) -> re.Pattern[str]:
 _MASS_UNIT, _CURRENCY = _any_word(MASS_SPELLINGS), _any_word(_CURRENCIES)
 _CONTAINERS = "bag|sack|pallet|package|мешок|кор|коробк[ау]|упак|паллет|袋|包|托"
 _MASS_WORDS, _CURRENCY_WORDS = "|".join(MASS_SPELLINGS.values()), "|".join(_CURRENCIES.values())
-_PIECES = r"pcs?|pieces?|sets?|pairs?|шт|штук\w*|个|只|套|双"
+_PIECES = r"pcs?|pieces?|sets?|pairs?|пар|шт|штук\w*|个|只|套|双"
 _ABBREVIATIONS = (
-    (re.compile(r"\bt\.? ?(?=[ng] ?[./]? ?wt?\b)|\bttl\b\.?"), "total "),
-    (re.compile(r"\bn[./ ]+(?=weight)"), "net "),
-    (re.compile(r"\bg[./ ]+(?=weight)"), "gross "),
-    (re.compile(r"\bn ?[./] ?wt?\b|\bnw\b|\bnett\b"), "net"),
-    (re.compile(r"\bg ?[./] ?wt?\b|\bgw\b"), "gross"),
-    (re.compile(r"\bq['’ ]?ty\b|\bqnty\b"), "quantity"),
-    (re.compile(r"\bкол[- .]?во\b|\bк-во\b|\bкол\b"), "количество"),
-    (re.compile(r"\bh\.? ?s\b"), "hs"),
+    # Any punctuation may stand between the letters of an abbreviation.
+    (re.compile(r"\bt\W*(?=[ng]\W*w(t|eight)?\b)|\bttl\b\.?"), "total "),
+    (re.compile(r"\bn\W+(?=weight)"), "net "),
+    (re.compile(r"\bg\W+(?=weight)"), "gross "),
+    (re.compile(r"\bn\W*wt?\b|\bnett\b"), "net"),
+    (re.compile(r"\bg\W*wt?\b"), "gross"),
+    (re.compile(r"\bqn?\W*ty\b"), "quantity"),
+    (re.compile(r"\bк(ол)?\W*во\b|\bкол\b"), "количество"),
+    (re.compile(r"\bh\W*s\b"), "hs"),
     (re.compile(r"\bamt\b"), "amount"),
     (re.compile(rf"\b({_PIECES})\.? ?/ ?(?=({_CONTAINERS})\b)"), r"\1 per "),
-    (re.compile(rf"(quantity|количество|数量) ?/ ?(?=({_PIECES})\b)"), r"\1 "),
+    (re.compile(rf"(quantity|количество|数量|\b(?:{_PIECES})\.?) ?/ ?(?=({_PIECES})\b)"), r"\1 "),
     (re.compile(r"/ ?(?=(ctn|carton|box|pcs?|piece|unit|шт|ед|место)\b|[箱件个]\b)"), " per "),
     # `USD/t` and `kg/bag` are rates. In `Weight/kg` and `kg/кг`, the slash only separates.
     (re.compile(rf"(?<![a-zа-я])({_CURRENCY_WORDS})\.? ?/ ?(?=({_MASS_WORDS}|{_CONTAINERS})\b)"), r"\1 per "),
@@ -158,14 +159,19 @@ _RULES = (
         r"\bamount\b|\b(total|invoice|line) (price|value|cost)|сумма|стоимость|金额|总价",
         rf"{_PER_UNIT}|(vat|tax|duty|freight|discount) amount|сумма (ндс|акциза|налога|скидки)|таможенн|статист",
     ),
-    _Rule("unit_price", r"price|цена", r"\bprice\b|цена|单价"),
+    _Rule("unit_price", r"price|цена", r"\bprice\b|цена|单价|价格"),
     _Rule("unit", r"units?|uom|u m|unit of measure\w*|ед|ед\w* изм\w*|единица|(计量|成交)?单位"),
-    _Rule("quantity", r"quantity", r"\bquantity\b|количество|数量", r"\bper\b|每|\bв (месте|коробке|упаковке)"),
+    _Rule(
+        "quantity",
+        rf"quantity|(total )?({_PIECES})",
+        r"\bquantity\b|количество|数量",
+        r"\bper\b|每|\bв (месте|коробке|упаковке)",
+    ),
     _Rule("article", r"sku|art|(article|art|part|material)( no| number| code)?|(item|product) code|артикул|料号|货号"),
     _Rule("specification", r"(model|spec\w*)( no| number)?|модель|характеристик\w+|规格|型号|规格型号|型号规格"),
     _Rule(
         "description",
-        r"goods|commodity|product|item|name|товары?( работы услуги)?|название|名称|货物|商品",
+        r"goods|commodity|product|item|name|товары?( работы услуги)?|груз|название|名称|货物|商品|描述",
         r"description|(goods|product|item|commodity) name|name of (the )?(goods|commodity|product)"
         r"|наименование|описание|название товара|品名|货描|(商品|货物|产品)(名称|描述)",
         r"supplier|seller|buyer|packag|manufactur|поставщик|продав|покупател|отправител|получател|упаков|изготов|производ",
@@ -211,7 +217,7 @@ _SUGGESTIONS = {
 _MASS_WORD = re.compile(r"\b(weight|wt|mass|вес|масса|салма\w+)\b|重")
 _PER_PACKAGE = re.compile(r"per (ctn|carton|box|package|мест|кор|箱)|[每单]箱|装箱|\b(в|1|одно\w+) (мест|короб|упаков)")
 # A single letter is a unit only at the end of its phrase. In `G.Weight` and `T.Qty` it abbreviates a word.
-_INITIAL = re.compile(r"\b(?:[a-z](?=[. ]+[a-z])|[а-я](?=[. ]+[а-я]))")
+_INITIAL = re.compile(r"\b(?:[a-z](?=[^\w)\]]+[a-z])|[а-я](?=[^\w)\]]+[а-я]))")
 _MASSES = frozenset({"net_mass", "gross_mass"})
 _MULTIPLIER = re.compile(r"\b(thousands?|millions?|mln|mio|k|000s?|100(?! ?%)|1000|тыс\w*|млн)\b|[百万亿]|千(?!克)")
 _SUBDIVISION = re.compile(r"total|per \w+|each|unit|всего|итого|общий|1 мест[оа]|[每单][箱件]|总计?|合计")
@@ -231,6 +237,9 @@ _PART = re.compile(r"\W*(of which|thereof|including|incl\b|в т\W*ч\b|в то�
 _LOAD = re.compile(
     r"(container|pallet|truck|wagon|контейнер|пал+ета?|поддон|вагон|集装箱号?|柜号|托盘)( no)?( \w*\d\w*)*"
 )
+_TARE_HEADING = re.compile(r"(total )?((weight|вес|масса) )?(tare|тар[аы]|皮重)( weight)?")
+_SIZE = re.compile(r"sizes?|(типо)?размер|尺[寸码]")
+_DITTO = re.compile(r"(?i)同上|ditto|do\.|то же|same as above|[-–— ]*(〃|[\"”“»«]{1,2}|''|//)[-–— ]*")
 _GROUP = re.compile(r"weight|mass|вес|масса|重量")
 
 
@@ -330,6 +339,24 @@ def names_part(text: str) -> bool:
 def names_load(text: str) -> bool:
     """Whether the text only names a container, a pallet or a vehicle."""
     return _is_only(_LOAD, text)
+
+
+def names_goods(text: str) -> bool:
+    """Whether the text has a word, and not only codes and numbers."""
+    has_word = any(re.fullmatch(r"\D*[^\W\d]\D*", word) for word in text[:MAX_HEADING_CHARS].split())
+    return has_word or re.search(r"[^\W\d]{5}|[a-zа-я]{3}|[\u3400-\u9fff]", text[:MAX_HEADING_CHARS]) is not None
+
+
+def is_ditto(text: str) -> bool:
+    return len(text) < 20 and _DITTO.fullmatch(text) is not None
+
+
+def is_tare_heading(text: str) -> bool:
+    return _is_only(_TARE_HEADING, text)
+
+
+def is_size_heading(text: str) -> bool:
+    return _is_only(_SIZE, text)
 
 
 def says_total(heading: str) -> bool:

@@ -176,31 +176,34 @@ def _sheets(data: bytes, report: Report) -> Iterator[Sheet]:
         raise FormatError("unsupported_format", Message("sheet.strict"))
     check_sheet_count(len(found))
     sources = [archive.open(link.target) for _, link in found]  # every limit is checked before the slow part
-    formats = _number_formats(archive)
+    formats, struck = _styles(archive)
     dates = {style for style, code in formats.items() if is_date_format(code)}
     reader.read_strings()
     characters = 0
     for (entry, _), source in zip(found, sources, strict=True):
         sheet = Sheet(" ".join(entry.name.split()), report, hidden=entry.state != "visible", characters=characters)
         parser = _SheetParser(source, reader.shared_strings, True, reader.wb.epoch, dates)
-        _fill(sheet, parser, formats)
+        _fill(sheet, parser, formats, struck)
         characters = sheet.characters
         yield sheet
 
 
-def _number_formats(archive: LimitedArchive) -> dict[int, str]:
-    """Return the number format of each cell style. The rest of the styles is often invalid, and is not needed."""
+def _styles(archive: LimitedArchive) -> tuple[dict[int, str], set[int]]:
+    """Return the number format of each cell style, and the styles that strike out. The rest is often invalid."""
     if not archive.has(ARC_STYLE):
-        return {}
+        return {}, set()
     root = fromstring(archive.open(ARC_STYLE).read())
     codes = dict.fromkeys(_CHINESE_DATE_FORMATS, "yyyy-mm-dd") | BUILTIN_FORMATS
     for each in root.iterfind("{*}numFmts/{*}numFmt"):
         codes[int(each.get("numFmtId", 0))] = each.get("formatCode", "")[:255]
-    styles = root.iterfind("{*}cellXfs/{*}xf")
-    return {number: codes.get(int(style.get("numFmtId", 0)), "") for number, style in enumerate(styles)}
+    styles = list(enumerate(root.iterfind("{*}cellXfs/{*}xf")))
+    strikes = enumerate(font.find("{*}strike") for font in root.iterfind("{*}fonts/{*}font"))
+    fonts = {str(number) for number, each in strikes if each is not None and each.get("val") not in ("0", "false")}
+    formats = {number: codes.get(int(style.get("numFmtId", 0)), "") for number, style in styles}
+    return formats, {number for number, style in styles if style.get("fontId") in fonts}
 
 
-def _fill(sheet: Sheet, parser: Any, formats: dict[int, str]) -> None:
+def _fill(sheet: Sheet, parser: Any, formats: dict[int, str], struck: set[int]) -> None:
     """Read rows and merged ranges only. `parser.parse` would also build links and print settings, slowly."""
     merged = last_hidden = 0
     for _, element in iterparse(parser.source):
@@ -210,7 +213,8 @@ def _fill(sheet: Sheet, parser: Any, formats: dict[int, str]) -> None:
             for cell in parser.parse_row(element)[1]:
                 if cell["value"] is not None:
                     kind, text = cell_text(cell["data_type"], cell["value"])
-                    sheet.add(cell["row"], cell["column"], text, kind, formats.get(cell["style_id"], ""))
+                    style = cell["style_id"]
+                    sheet.add(cell["row"], cell["column"], text, kind, formats.get(style, ""), style in struck)
             element.clear()
         elif element.tag == _MERGED_TAG:
             if (merged := merged + 1) > MAX_MERGED_RANGES:

@@ -38,6 +38,8 @@ def read_sheets(data: bytes, report: Report) -> list[Sheet]:
 
 def _fill(sheet: Sheet, book: Any, number: int) -> None:
     def put_cell(row: int, column: int, kind: int | None, value: Any, style: int) -> None:
+        if book.font_list[book.xf_list[style].font_index].struck_out and value != "":
+            sheet.struck.add((row + 1, column + 1))
         if kind is None or kind == xlrd.XL_CELL_NUMBER:
             known = book.format_map.get(book.xf_list[style].format_key)
             code = (known.format_str if known else "") or ""

@@ -280,7 +280,7 @@ class _ImportQuestion(_ImportText):
 class _ControlTotal(Model):
     """A total to check before signing. Each figure has its unit, and is empty if there is none."""
 
-    name: str = Field(description="items, packages, net_mass, gross_mass or value.")
+    name: str = Field(description="items, packages, net_mass, gross_mass, value or quantity.")
     declared: str = Field(description="In the payload.")
     sum_of_items: str
     stated: str = Field(description="By the file itself.")

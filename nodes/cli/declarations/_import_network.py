@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from comity.api.formats._already_lodged import Candidate, candidate_subjects, is_same_declaration, lodged_files
+from comity.api.formats._already_lodged import Candidate, Search, lodged_files
 from comity.api.formats.importing import ImportResult
 from comity.api.formats.wco.importer import LODGE
 from comity.contracts.declaration.commitments import parse_openings
@@ -54,29 +54,38 @@ class Gateway:
             return Network()
         return Network(authorities, versions.get("declaration"))
 
-    def find_lodged(self, result: ImportResult, secret: bytes, openings: bytes = b"") -> Candidate | None:
-        """Return the declaration that the file is a version of, if the caller can see one.
+    def find_lodged(
+        self, result: ImportResult, secret: bytes, openings: bytes = b"", search: Search | None = None
+    ) -> Candidate | None:
+        """Return the declaration that the file is a version of, if the caller can see one. Continue `search` if given.
 
-        Its sealed fields are opened with `openings` if those are its own, or else by the gateway if it will.
+        Sealed fields are opened with `openings` if those are the declaration's own, or else by the gateway if it will.
         """
         from comity.api.client._fingerprints import find_by_fingerprint
         from comity.api.client.http import NotFound
 
+        search = search or Search(result, secret)
         with self._client() as client:
-            for ucr in candidate_subjects(result, partial(find_by_fingerprint, client)):
+            for ucr in search.subjects(partial(find_by_fingerprint, client)):
                 try:
                     record = client.declaration(ucr)["record"]
                 except NotFound:
                     continue
-                if record["declarant"] != self.participant == record["carrier"] and ucr != result.subject:
+                if record["declarant"] != self.participant == record["carrier"] and ucr != search.subject:
                     continue  # somebody else's, whose files a carrier cannot fetch
                 content = lodged_content(client, ucr, record, openings)
                 numbers = [each for each in record["numbers"].values() if each]
-                number = result.number if result.number in numbers else next(iter(numbers), "")
-                candidate = Candidate(ucr, content, number, is_amended=record["version"] > 1)
-                if is_same_declaration(result, candidate, secret):
-                    return replace(candidate, opened_files=_opened_files(client, result, candidate))
-        return None
+                candidate = Candidate(
+                    ucr,
+                    content,
+                    number=result.number if result.number in numbers else next(iter(numbers), ""),
+                    is_amended=record["version"] > 1,
+                    status=record["status"],
+                    lodged_ms=record["lodged"]["time_ms"],
+                    original=partial(_original, client, ucr, content),
+                )
+                search.consider(candidate)
+            return search.match and replace(search.match, opened_files=_opened_files(client, result, search.match))
 
     def submit(self, batch: Sequence[tuple[dict[str, Any], Statement, Sequence[Upload]]]) -> bool:
         """Send each statement after its files, and note the result in its report. Return whether any got no answer."""
@@ -126,6 +135,15 @@ def _lacking_documents(client: Client, ucr: str) -> list[str]:
     except ClientError:
         return []
     return [problem["message"] for kind in coverage["kinds"] for problem in kind["problems"]]
+
+
+def _original(client: Client, ucr: str, content: Mapping[str, Any]) -> bytes:
+    from comity.api.client.exchange import ProblemError
+
+    if sealed := content.get("original", {}).get("sha256"):
+        with suppress(ProblemError):
+            return client.open_document(ucr, sealed.hex()).data
+    return b""
 
 
 def _opened_files(client: Client, result: ImportResult, lodged: Candidate) -> dict[bytes, bytes]:

@@ -8,7 +8,10 @@ from typing import Any
 
 import click
 
-_MAX_SHOWN_PROBLEMS = 20
+from comity.api.formats._control_totals import item_lines
+
+_MAX_SHOWN_PROBLEMS = _MAX_SHOWN_ITEMS = 20
+_SAID_BY_QUESTIONS = ("sheet.no_unit", "sheet.several_units")
 _OPTION_OF_FIELD = {"home": "--home", "partner": "--partner"}
 
 
@@ -28,12 +31,20 @@ def _lines(report: dict[str, Any], full: bool) -> Iterator[str]:
     yield from (f"  WARNING: {warning}" for warning in report["warnings"])
     asked = {question["text"] for question in report["questions"]}
     others = [problem for problem in report["problems"] if problem["message"] not in asked]
+    # A question about a unit says the same, and its answer may also supply the gross mass.
+    others = [
+        each
+        for each in others
+        if not asked or (each.get("code") not in _SAID_BY_QUESTIONS and each["field"] != "gross_mass_kg")
+    ]
     problems = others if full else others[:_MAX_SHOWN_PROBLEMS]
     yield from (_problem(problem, report["format"]) for problem in problems)
     if len(problems) < len(others):
         yield f"  and {len(others) - len(problems)} more problems: --report shows all"
     for question in report["questions"]:
         yield from _question(question)
+    yield from _header(report["sheets"])
+    yield from _items(report["payload"].get("content"), full)
     yield from _totals(report["totals"])
     yield from (f"  note: {note}" for note in report["notes"])
     counts = ", ".join(f"{count} {fate}" for fate, count in report["fates"].items() if count)
@@ -60,6 +71,22 @@ def _question(question: dict[str, Any]) -> Iterator[str]:
         options = " ".join(f"--answer {shlex.quote(f'{key}={text}')}" for key, text in reading["answers"].items())
         totals = f" ({reading['totals']['text']})" if reading["totals"] else ""
         yield f"    {reading['label']['text']}{totals}: {options}"
+
+
+def _header(sheets: list[dict[str, Any]]) -> Iterator[str]:
+    """Show each value once, with the first cell that has it."""
+    places: dict[tuple[str, str], str] = {}
+    for each in (each for sheet in sheets for each in sheet["header"]):
+        places.setdefault((each["name"]["text"], each["text"]), each["path"])
+    yield from (f"  {name:<14}  {text} ({path})" for (name, text), path in places.items())
+
+
+def _items(content: object, full: bool) -> Iterator[str]:
+    lines = item_lines(content)
+    for number, (*figures, name) in enumerate(lines if full else lines[:_MAX_SHOWN_ITEMS], 1):
+        yield f"  item {number}: {name:.100}: {', '.join(filter(None, figures))}"
+    if not full and len(lines) > _MAX_SHOWN_ITEMS:
+        yield f"  and {len(lines) - _MAX_SHOWN_ITEMS} more items: --report shows all"
 
 
 def _totals(totals: list[dict[str, str]]) -> Iterator[str]:

@@ -7,25 +7,21 @@ import json
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from comity.api.attachments import kinds
 from comity.api.attachments.documents import MAX_DOCUMENT_BYTES, Document, read_document
-from comity.api.formats._already_lodged import (
-    Candidate,
-    compare_files,
-    derived_subjects,
-    is_doubtful_match,
-    is_same_declaration,
-)
+from comity.api.formats._already_lodged import Candidate, Search, changes, compare_files
 from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.importing import NATIONAL_CONTRACT_VERSION, WCO, ImportOptions, ImportResult, import_file
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile
-from comity.api.formats.lodging import Lodgement, differences, seal
+from comity.api.formats.lodging import Lodgement, seal
 from comity.api.formats.wco.importer import LODGE, unused_file_problems
 from comity.api.formats.wco.xml_reader import XmlRefused
 from comity.contracts.declaration.commitments import MAX_OPENINGS_BYTES
+from comity.contracts.declaration.record import INVALIDATED, REFUSED, REJECTED
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import Statement
@@ -67,12 +63,18 @@ class ImportJob:
     report: dict[str, Any] = field(default_factory=dict)
     lodgement: Lodgement | None = None
     statement: Statement | None = None
+    goods: tuple[Path, ...] = ()  # the lists that complete it
+    out: Path | None = None  # the folder for its output
 
 
-def read_job(file: Path, options: ImportOptions, schemas: Any) -> ImportJob:
+def input_file(path: Path) -> InputFile:
+    return InputFile(read_small_file(path, MAX_FILE_BYTES), path.name)
+
+
+def read_job(file: Path, goods: tuple[Path, ...], options: ImportOptions, schemas: Any) -> ImportJob:
     raw = read_small_file(file, MAX_FILE_BYTES)
     try:
-        result = import_file(InputFile(raw, file.name), options)
+        result = import_file(InputFile(raw, file.name), replace(options, goods=list(map(input_file, goods))))
         if schemas is not None:
             _validate(schemas, raw, result.format)
     except MissingExtraError as error:
@@ -81,7 +83,7 @@ def read_job(file: Path, options: ImportOptions, schemas: Any) -> ImportJob:
         if error.code in ("bad_option", "bad_table"):
             stop(f"{file}: {error}", EXIT_USAGE)
         return ImportJob(file, report={"file": str(file), "ready": False, "refused": error.code, "message": str(error)})
-    return ImportJob(file, result, hashlib.sha256(raw).digest())
+    return ImportJob(file, result, hashlib.sha256(raw).digest(), goods=goods)
 
 
 def _validate(schemas: Any, raw: bytes, document_format: str) -> None:
@@ -106,9 +108,7 @@ def finish_reports(jobs: list[ImportJob], options: ImportOptions) -> None:
             job.report = {"file": str(job.file), **job.result.as_dict()}
 
 
-def skip_if_lodged(
-    job: ImportJob, earlier: dict[str, Candidate], gateway: Gateway | None, out: Path | None, secret: bytes
-) -> bool:
+def skip_if_lodged(job: ImportJob, earlier: dict[str, Candidate], gateway: Gateway | None, secret: bytes) -> bool:
     """Return whether this declaration is on the ledger or earlier in this run, and say so in its report.
 
     An amendment gets the UCR under which its declaration was lodged, and is skipped only if that is in doubt.
@@ -116,30 +116,38 @@ def skip_if_lodged(
     result = job.result
     if result is None or result.format == WCO or (result.kind != LODGE and not result.earlier_subjects):
         return False
-    subjects = derived_subjects(result)
-    in_this_run = (earlier[ucr] for ucr in subjects if ucr in earlier)
-    lodged = next(
-        (each for each in in_this_run if not result.number or is_same_declaration(result, each, secret)), None
-    )
+    search = Search(result, secret)
+    for ucr in search.subjects(lambda _: ()):
+        if ucr in earlier:
+            search.consider(earlier[ucr], found_under=ucr)
+    lodged = search.match
     if lodged is None and gateway is not None:
-        lodged = gateway.find_lodged(result, secret, _saved_openings(job, out))
-    if lodged is not None and is_doubtful_match(result, lodged):
+        lodged = gateway.find_lodged(result, secret, _saved_openings(job), search)
+    doubt = search.doubt
+    if lodged is None and doubt is not None:
         detail = (
-            f"not sent: {lodged.ucr} has the same open fields, and its sealed ones cannot be opened here. If it is "
-            f"this consignment, give --ucr {lodged.ucr}; if not, give a new --ucr"
+            f"not sent: {doubt.ucr} may be this consignment, but no invoice, waybill or customs number that can be "
+            f"read here confirms it. If it is, give --ucr {doubt.ucr}; if not, give a new --ucr"
         )
         job.report.update(state="failed", problem="possibly_already_lodged", detail=detail)
         return True
-    if result.kind != LODGE:
-        if lodged is not None:
-            job.result, job.report["subject"] = replace(result, subject=lodged.ucr), lodged.ucr
+    if lodged is None or result.kind != LODGE:
+        subject = search.subject if lodged is None else lodged.ucr
+        job.result, job.report["subject"] = replace(result, subject=subject), subject
+        if result.kind == LODGE:
+            own = Candidate(
+                subject, result.payload["content"], original=partial(read_small_file, job.file, MAX_FILE_BYTES)
+            )
+            # A registered file also answers for its draft.
+            earlier.update(dict.fromkeys(search.derived if result.number else (subject,), own))
         return False
-    if lodged is None:
-        earlier.update(dict.fromkeys(subjects, Candidate(result.subject, result.payload["content"])))
-        return False
+    if lodged.status in (REJECTED, REFUSED, INVALIDATED):
+        detail = f"not sent: {lodged.ucr} was lodged, and is {lodged.status}. To declare it anew, give a new --ucr"
+        job.report.update(subject=lodged.ucr, state="failed", problem="declaration_already_lodged", detail=detail)
+        return True
     job.report["subject"] = lodged.ucr
     files = compare_files(result.payload["content"], lodged)
-    if different := [*files.fields, *differences(result.payload["content"], lodged.content)]:
+    if different := [*files.fields, *changes(result, lodged.content)]:
         amended = " It has been amended since, so this file may be the older one." if lodged.is_amended else ""
         detail = (
             f"not sent: {lodged.ucr} is already lodged, and differs in {_some(different)}.{amended} To change it, add "
@@ -158,9 +166,9 @@ def skip_if_lodged(
     return True
 
 
-def _saved_openings(job: ImportJob, out: Path | None) -> bytes:
+def _saved_openings(job: ImportJob) -> bytes:
     """Return the openings that an earlier import of a file of this name wrote into the folder, if there are any."""
-    path = None if out is None else out / f"{job.file.stem}{OPENINGS_SUFFIX}"
+    path = None if job.out is None else job.out / f"{job.file.stem}{OPENINGS_SUFFIX}"
     return read_small_file(path, MAX_OPENINGS_BYTES) if path is not None and path.is_file() else b""
 
 

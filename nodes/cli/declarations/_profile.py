@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import click
@@ -25,6 +26,13 @@ _path = click.Path(path_type=Path, dir_okay=False)
 @click.option("--declaration", "ucr", required=True, metavar="UCR", help="The export that FILE answered.")
 @click.option("--out", required=True, type=_path, help="The new profile, such as importer.toml.")
 @click.option("--extend", "earlier_path", type=_path, help="A profile of the same importer to start from.")
+@click.option(
+    "--pair",
+    "pairs",
+    multiple=True,
+    metavar="N=M",
+    help="Item N of the export is item M of FILE, where their figures do not show it. Repeat for each.",
+)
 @gateway_option(required=False)
 @click.option("--archive", type=click.Path(path_type=Path, file_okay=False), help="Read the export from this archive.")
 @click.option("--policy", "policy_path", type=_path, help="Your trust file. Required with --archive.")
@@ -38,6 +46,7 @@ def profile(
     ucr: str,
     out: Path,
     earlier_path: Path | None,
+    pairs: tuple[str, ...],
     gateway: str | None,
     archive: Path | None,
     policy_path: Path | None,
@@ -61,6 +70,10 @@ def profile(
     from comity.api.formats.interface import MAX_FILE_BYTES, InputFile
 
     ucr, tables = canonical_identifier(parse_ucr, ucr, "--declaration"), code_tables(tables_path)
+    found = [re.fullmatch(r"([0-9]{1,3})=([0-9]{1,3})", each) for each in pairs]
+    if not all(found):
+        stop(f"--pair: expected two item numbers, as in 2=1, got {pairs[found.index(None)]!r:.40}", EXIT_USAGE)
+    numbers = [(int(each[1]), int(each[2])) for each in found if each]
     filed = InputFile(read_small_file(file, MAX_FILE_BYTES), file.name)
     try:
         earlier = None if earlier_path is None else load_profile(earlier_path)
@@ -69,7 +82,7 @@ def profile(
     source = _Source(archive, gateway, policy_path, participant_id, key)
     content = _declaration_content(ucr, source, envelope_keys, attachments, "--archive")
     try:
-        learned = learn_profile(filed, from_content(ucr, content, tables), tables, earlier)
+        learned = learn_profile(filed, from_content(ucr, content, tables), tables, earlier, numbers)
     except FormatError as error:
         stop(str(error), EXIT_UNAVAILABLE if error.code == "missing_extra" else EXIT_FAILED)
     write_new(out, learned.text.encode(), PRIVATE_FILE_MODE)

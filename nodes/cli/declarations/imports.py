@@ -19,7 +19,8 @@ from comity.api.formats._already_lodged import Candidate
 from comity.api.formats._previous_leg import PreviousLeg
 from comity.api.formats._questions import with_answers
 from comity.api.formats.importing import ImportOptions, format_names
-from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
+from comity.api.formats.interface import MAX_FILE_BYTES, ReadOptions
+from comity.api.formats.tabular._pairing import packing_lists
 from comity.api.formats.ucr import _secret_of
 from comity.api.runtime._rare_collections import rare_collections
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
@@ -29,7 +30,7 @@ from comity.ledger.parsing.text import UnparsableInput
 from comity.ledger.parsing.toml_text import TomlText
 from comity.ledger.statement import Statement
 from comity.nodes.cli._ledger import ledger_option
-from comity.nodes.cli.declarations import _import_run
+from comity.nodes.cli.declarations import _import_run, _import_settings
 from comity.nodes.cli.declarations._code_tables import code_tables, tables_option
 from comity.nodes.cli.declarations._import_json import json_bytes
 from comity.nodes.cli.declarations._import_mapping import save_mappings, saved_mappings, write_mapping
@@ -95,6 +96,7 @@ class _Arguments:
     gateway: str | None
     full: bool
     as_json: bool
+    saves_settings: bool
 
 
 @click.command("import")
@@ -151,7 +153,7 @@ class _Arguments:
     type=_folder,
     envvar="COMITY_MAPPINGS",
     show_envvar=True,
-    help="Spreadsheets: a folder in which answers are saved, and found again by the sheet's headings.",
+    help="Spreadsheets: a folder with one file for each supplier, which keeps your answers, codes and --set parties.",
 )
 @click.option("--sheet", default="", metavar="NAME", help="Spreadsheets: the sheet to read.")
 @click.option("--goods-sheet", default="", metavar="NAME", help="The sheet to read from --goods, if not --sheet.")
@@ -220,14 +222,36 @@ class _Arguments:
 @click.option(
     "--open", "in_the_open", is_flag=True, help="Sign commercial fields unsealed: the ledger keeps them permanently."
 )
-@click.option("--submit", "gateway", metavar="URL", help="Send what was signed to this gateway, and wait until final.")
+@click.option(
+    "--submit",
+    "gateway",
+    metavar="[URL]",
+    is_flag=False,
+    flag_value="",
+    help="Send what was signed to this gateway, and wait until final. Without URL, use the saved settings.",
+)
+@click.option(
+    "--save-settings",
+    "saves_settings",
+    is_flag=True,
+    help="Remember --submit, --as, --key, --policy, --out, --mappings, --home, --partner and --carrier for later runs.",
+)
+@click.option(
+    "--settings",
+    "settings_path",
+    type=_path,
+    envvar="COMITY_SETTINGS",
+    show_envvar=True,
+    help="The file of saved settings. Default: comity/import.toml in your configuration folder.",
+)
 @ledger_option
 @click.option("--report", "full", is_flag=True, help="Show how every value was imported, not only the totals.")
 @click.option("--json", "as_json", is_flag=True, help="Print all reports as JSON.")
 def import_(**values: Any) -> None:
     """Import declarations: EAEU R.055 or R.048, China's DecMessage, WCO XML, or goods lists in Excel or CSV.
 
-    A crossing certificate of another ledger becomes the onward declaration, which cites it.
+    An invoice and its packing list, given together, are one consignment. A crossing certificate of another ledger
+    becomes the onward declaration, which cites it.
 
     The report accounts for every value of each FILE. With --key, files that are ready are signed: prices and personal
     details are sealed for the two authorities, and the original file is attached. A national declaration that is
@@ -236,30 +260,37 @@ def import_(**values: Any) -> None:
     Exit status: 0 every FILE is ready (and, if requested, signed and final, or already lodged), 1 at least one is not,
     2 usage error, 3 a file, gateway or extra is unavailable.
     """
-    arguments = _Arguments(**values)
-    _check_usage(arguments)
+    settings = values.pop("settings_path") or _import_settings.default_path()
+    saved = _import_settings.defaults(settings, values)
+    click.get_current_context().params.update(saved)  # where signing looks for the gateway and the trust file
+    arguments = _Arguments(**values | saved)
     click.get_current_context().with_resource(rare_collections())
+    consignments = _consignments(arguments)
+    _check_usage(arguments, [file for file, _ in consignments])
     if arguments.mapping_out is not None:
         read = _read_options(arguments)
         read = replace(read, sheet=arguments.goods_sheet or read.sheet)
-        write_mapping(arguments.goods or arguments.files, read, arguments.mapping_out)
+        write_mapping((consignments[0][0], *consignments[0][1]), read, arguments.mapping_out)
         return
     gateway = None if arguments.gateway is None else Gateway(arguments.gateway, arguments.iss, arguments.key)
     documents = {name: Path(path) for name, path in _pairs("--document", arguments.documents, str.rpartition).items()}
-    options = _options(arguments, documents, gateway)
+    options = replace(_options(arguments, documents, gateway), with_others=len(consignments) > 1)
     schemas = _schemas(arguments.xsd)
     jobs = []
     with progress_bar("documents") as progress:
-        for done, file in enumerate(arguments.files, 1):
-            jobs.append(_import_run.read_job(file, options, schemas))
+        for done, (file, goods) in enumerate(consignments, 1):
+            jobs.append(_import_run.read_job(file, goods, options, schemas))
             if progress is not None:
-                progress(done, len(arguments.files))
+                progress(done, len(consignments))
     _import_run.finish_reports(jobs, options)
-    if arguments.mappings_folder is not None and options.read.columns:
+    if arguments.mappings_folder is not None and (options.read.columns or options.overrides):
         save_mappings(arguments.mappings_folder, jobs)
+    _choose_folders(jobs, arguments.out, is_saved="out" in saved)
     _sign(jobs, arguments, options, documents, gateway)
-    if arguments.out is not None:
-        _write(arguments.out, [job for job in jobs if "state" not in job.report])
+    _choose_folders(jobs, arguments.out, is_saved="out" in saved)
+    _write([job for job in jobs if "state" not in job.report])
+    if arguments.saves_settings:
+        _import_settings.save(settings, values | saved)
     unanswered = gateway is not None and _submit(gateway, jobs, arguments.out)
     reports = [job.report for job in jobs]
     if arguments.as_json:
@@ -275,8 +306,26 @@ def import_(**values: Any) -> None:
     raise SystemExit(0 if good else EXIT_UNAVAILABLE if unanswered else EXIT_FAILED)
 
 
-def _check_usage(arguments: _Arguments) -> None:
-    signs, files = arguments.key is not None, arguments.files
+def _consignments(arguments: _Arguments) -> list[tuple[Path, tuple[Path, ...]]]:
+    """Return each file to import, with the lists that complete it."""
+    files = arguments.files
+    if arguments.goods or len(files) == 1:
+        return [(file, arguments.goods) for file in files]
+    lists = packing_lists(map(_import_run.input_file, files), _read_options(arguments))
+    joined = {at for each in lists.values() for at in each}
+    return [(file, tuple(files[n] for n in lists.get(at, ()))) for at, file in enumerate(files) if at not in joined]
+
+
+def _choose_folders(jobs: list[ImportJob], out: Path | None, *, is_saved: bool) -> None:
+    """A saved folder serves every consignment, whose files have the same names. Each gets a folder of its own in it."""
+    for job in jobs:
+        job.out = out
+        if out is not None and is_saved:
+            job.out = out / job.report["subject"].replace("/", "_") if job.report["ready"] else None
+
+
+def _check_usage(arguments: _Arguments, files: list[Path]) -> None:
+    signs = arguments.key is not None
     if signs != (arguments.iss is not None) or (signs and arguments.out is None) or (arguments.gateway and not signs):
         stop("--key goes with --as and --out, and --submit with --key", EXIT_USAGE)
     if (arguments.attachments or arguments.named_keys) and not signs:
@@ -289,6 +338,8 @@ def _check_usage(arguments: _Arguments) -> None:
             stop(f"{option} goes with one FILE", EXIT_USAGE)
     if arguments.mapping_out is not None and (signs or arguments.out is not None or arguments.as_json):
         stop("--write-mapping imports nothing, so it does not go with --key, --out or --json", EXIT_USAGE)
+    if arguments.mapping_out is not None and len(files) > 1:
+        stop("--write-mapping goes with one spreadsheet, or with an invoice and its packing list", EXIT_USAGE)
     if len({file.stem for file in files}) < len(files) and arguments.out is not None:
         stop("--out: two FILEs have the same name", EXIT_USAGE)
 
@@ -319,8 +370,6 @@ def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway
         overrides=_pairs("--set", arguments.overrides, str.partition),
         fields=fields,
         documents={name: _sha256(path) for name, path in documents.items()},
-        with_others=len(arguments.files) > 1,
-        goods=[InputFile(read_small_file(path, MAX_FILE_BYTES), path.name) for path in arguments.goods],
         amendment_reason=arguments.amendment_reason,
         read=_read_options(arguments),
         goods_sheet=arguments.goods_sheet,
@@ -405,24 +454,25 @@ def _sign(
     reachable = gateway if options.authorities else None
     earlier: dict[str, Candidate] = {}
     for job in ready:
-        if not _import_run.skip_if_lodged(job, earlier, reachable, arguments.out, options.ucr_secret):
-            _import_run.sign(job, signing, options, (*arguments.goods, *arguments.cites))
+        if not _import_run.skip_if_lodged(job, earlier, reachable, options.ucr_secret):
+            _import_run.sign(job, signing, options, (*job.goods, *arguments.cites))
         elif signing.attachments:
             job.report["warnings"].append("the files of --attach were neither sent nor compared with the lodged ones")
 
 
-def _write(folder: Path, jobs: list[ImportJob]) -> None:
+def _write(jobs: list[ImportJob]) -> None:
     """Write all files or none, so that the same command can be run again after a mistake is corrected."""
-    try:
-        folder.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
-    except OSError as error:
-        stop(f"{folder}: {error.strerror or error}", EXIT_UNAVAILABLE)
-    for job in jobs:
+    outputs = [(job, job.out) for job in jobs if job.out is not None]
+    for job, folder in outputs:
+        try:
+            folder.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
+        except OSError as error:
+            stop(f"{folder}: {error.strerror or error}", EXIT_UNAVAILABLE)
         _import_run.remove_unsigned_output(job, folder)
     write_all_or_none(
         *(
             (folder / f"{job.file.stem}{suffix}", data, PRIVATE_FILE_MODE)
-            for job in jobs
+            for job, folder in outputs
             for suffix, data in _import_run.output_files(job).items()
         )
     )

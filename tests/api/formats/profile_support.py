@@ -111,10 +111,10 @@ def kazakh_import(items=APPLES):
     ).encode()
 
 
-def learned(filed=None, export=None, earlier=None):
+def learned(filed=None, export=None, earlier=None, pairs=()):
     declaration = from_content("KZ-1", content_of(export or wheat()))
     earlier = earlier and parse_profile(earlier.encode(), "old.toml")
-    return learn_profile(InputFile(filed or chinese_import(), "filed.xml"), declaration, CodeTables(), earlier)
+    return learn_profile(InputFile(filed or chinese_import(), "filed.xml"), declaration, CodeTables(), earlier, pairs)
 
 
 def completed(export, *profiles, name="cn-decmessage", version=""):

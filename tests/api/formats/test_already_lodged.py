@@ -14,7 +14,7 @@ from comity.api.connect._inputs.exports import ExportPlanner
 from comity.api.connect._inputs.identity import Identity
 from comity.api.connect._links import Links
 from comity.api.connect._store import Store
-from comity.api.formats._already_lodged import Candidate, candidate_subjects, is_same_declaration
+from comity.api.formats._already_lodged import Candidate, Search
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.interface import InputFile
 from comity.api.formats.lodging import seal
@@ -43,9 +43,10 @@ class Ledger:
     def has(self, data, secret, *, opened=False, **facts):
         result = imported(data, ucr_secret=secret)
         candidate = Candidate(self.ucr, (self.result.payload if opened else self.payload)["content"], **facts)
-        return self.ucr in candidate_subjects(result, partial(find_by_fingerprint, self)) and is_same_declaration(
-            result, candidate, secret
-        )
+        search = Search(result, secret)
+        if self.ucr in search.subjects(partial(find_by_fingerprint, self)):
+            search.consider(candidate)
+        return bool(search.match or search.doubt)
 
 
 @pytest.mark.parametrize("data", [wheat(), wheat(NUMBER)], ids=["draft", "registered"])
@@ -112,6 +113,8 @@ def test_a_single_window_with_a_new_key_lodges_only_what_its_trader_has_not(decl
         content_statement=b"",
         number="",
         version=1,
+        status="lodged",
+        lodged_ms=0,
         amendment=None,
     )
     records = SimpleNamespace(

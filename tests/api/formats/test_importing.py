@@ -205,7 +205,7 @@ def test_a_list_with_as_many_items_fills_the_gaps_of_a_declaration():
 def test_a_list_of_other_goods_is_not_joined_by_position():
     result = imported(many_items(2), goods=[InputFile(GOODS_CSV.encode(), "goods.csv")])
     assert not result.ready
-    assert "is not found in the first list" in result.questions[0].message
+    assert "Which item of the invoice is" in result.questions[0].message
 
 
 def test_a_list_with_more_items_replaces_them_with_a_warning():

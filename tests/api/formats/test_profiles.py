@@ -202,6 +202,35 @@ def test_items_are_paired_by_code_and_figures_never_by_position():
     assert (result.products, [note[:6] for note in result.notes]) == (0, ["item 1", "item 2"])
 
 
+def test_products_of_one_code_are_paired_on_real_evidence_or_by_the_user():
+    export = example("cn-export.xml", ("2002901900", "0808100000"))
+    gala = kazakh_item("0808108002", "Яблоки Гала", 2970)
+    # A part of the other product may be worth just as much.
+    assert learned(kazakh_import(gala), export).products == 0
+    assert learned(kazakh_import(gala.replace("2970", "2999") + APPLES.replace("12300", "12423")), export).products == 2
+    unclear = kazakh_import(gala.replace("2970", "1") + APPLES.replace("12300", "1"))
+    profile = learned(unclear, export, pairs=[(1, 2), (2, 1)]).text
+    assert texts(completed(export, profile, name=R055), "CommodityCode") == ["0808108001", "0808108002"]
+    with pytest.raises(FormatError, match="expected each pair to name one of the export's 2 items"):
+        learned(unclear, export, pairs=[(3, 1)])
+
+
+def test_lot_marks_and_counts_of_packages_are_not_kept():
+    assert "LOT" not in learned(chinese_import(("N/M", "LOT 77-B"))).text
+    for count in ("в 5 коробках на 2 паллетах", "in 3 wooden boxes", "мест: 4", "共6箱"):
+        assert count not in learned(kazakh_import(APPLES.replace("Фуджи", f"Фуджи, {count}")), apples()).text
+    assert "калибр 75" in learned(kazakh_import(APPLES.replace("Фуджи", "Фуджи, калибр 75 мм")), apples()).text
+
+
+def test_what_a_document_lacks_is_asked_for_once_for_all_items():
+    dates = [
+        each.what
+        for each in completed(example("cn-export.xml"), name=R055).missing
+        if "DocCreationDate" in each.element
+    ]
+    assert len(dates) == len(set(dates)) > 0
+
+
 def test_a_text_with_this_consignments_figures_is_not_kept():
     result = learned(kazakh_import(APPLES.replace("Фуджи", "Фуджи, в 1 420 коробках")), apples())
     assert "коробках" not in result.text

@@ -108,12 +108,20 @@ export function imported(values, report, file, keepsSubject) {
   // A goods list completes what was typed; a whole declaration replaces it. Attached files stay in any case.
   const { value: _value, net_mass_g: _net, packages: _packages, ...head } = values.content;
   const containers = content.containers.length ? content.containers : head.containers;
-  const documents = head.documents?.map(({ items: _items, ...document }) => document);
+  const hasInvoice = content.documents?.some(({ kind }) => kind === "invoice");
+  const typed = head.documents?.filter(({ kind, sha256, file }) => !hasInvoice || kind !== "invoice" || sha256 || file);
+  const numbers = new Set(typed?.map(({ kind, number }) => `${kind} ${number}`));
+  const read = content.documents?.filter(({ kind, number }) => !numbers.has(`${kind} ${number}`)) ?? [];
+  const documents =
+    read.length || typed ? [...(typed ?? []).map(({ items: _items, ...document }) => document), ...read] : undefined;
   const merged =
     report.format === "tabular"
-      ? { ...head, documents, ...content, containers }
+      ? { ...head, ...content, documents, containers }
       : { ...content, attachments: head.attachments };
-  const subject = keepsSubject || report.format === "tabular" ? values.subject : (report.subject ?? values.subject);
+  // A sheet that names no invoice has no reference of its own, unless it may have been lodged before.
+  const mayBeLodged = report.warning_messages?.some(({ code }) => /^import\.(already|possibly)_lodged$/.test(code));
+  const hasSubject = !keepsSubject && (report.format !== "tabular" || hasInvoice || mayBeLodged);
+  const subject = (hasSubject && report.subject) || values.subject;
   return {
     ...values,
     subject,

@@ -33,7 +33,7 @@ import {
 } from "../../ui/index.js";
 import { useLayoutEffect, useMemo, useRef, useState } from "../../vendor/hooks.js";
 import { invoiceConcern, sumOf, sumsText, valueSums } from "../clearance/figures.js";
-import { fileToImport, importBody, ONWARD_SUFFIXES } from "../journeys/onward.js";
+import { ONWARD_SUFFIXES } from "../journeys/onward.js";
 import { unavailableText } from "../records/decision.js";
 import { cachedView } from "../records/profiles.js";
 import { ReasonField, reasonValues } from "../records/reason-field.js";
@@ -53,6 +53,7 @@ import { backTo } from "./files.js";
 import { GoodsEditor } from "./goods.js";
 import { COLUMNS, rememberedGoods } from "./items.js";
 import { loadDeclarations } from "./list.js";
+import { mainFile, requestBody } from "./lists.js";
 import { contentAids, DeclarationReview, Remarks } from "./review.js";
 import {
   AMEND,
@@ -73,11 +74,15 @@ export const PARTICIPANT_PATTERN = "^[a-z0-9][a-z0-9./_-]{0,63}$";
 function FromFile({ form, kind }) {
   const [reading, setReading] = useState(/** @type {any} */ (null));
   const { run, busy, error } = useAction(async (/** @type {File | File[]} */ chosen, /** @type {any} */ given) => {
-    const file = Array.isArray(chosen) ? await fileToImport(chosen) : chosen;
-    const { home, partner } = form.values;
-    const options = { method: "POST", ...(await importBody(file)), timeout_ms: SLOW_MS };
+    const file = Array.isArray(chosen) ? await mainFile(chosen) : chosen;
+    const { home, partner, content } = form.values;
+    // A sheet names no countries, and the gateway needs them to find an earlier lodging of it.
+    const route = { "fields.dispatch_country": content.origin, "fields.destination_country": content.destination };
+    const options = { method: "POST", ...(await requestBody(file)), timeout_ms: SLOW_MS };
     const read = (answers) => {
-      const answer = Object.entries(answers).map(([key, text]) => `${key}=${text}`);
+      const answer = Object.entries({ ...route, ...answers }).flatMap(([key, text]) =>
+        text ? [`${key}=${text}`] : [],
+      );
       return get(query("v1/import", { home, partner, answer }), options);
     };
     let report = await read(given ?? {});
@@ -93,7 +98,7 @@ function FromFile({ form, kind }) {
         [answers, isRemembered] = [{}, false];
       }
     }
-    if (given) saveAnswers(layout, report.layouts[0].answers);
+    if (given) saveAnswers(layout, report.layouts);
     setReading({ file, report, layout, answers, isRemembered });
     // Figures of an earlier reading must not stay, and none are filled in while a question is open.
     const values = given || (report.questions.length && form.values.original) ? withoutGoods(form.values) : form.values;

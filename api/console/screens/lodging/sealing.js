@@ -5,6 +5,7 @@ import { get, ifRefused, query, subjectPath } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { FormError, messageText } from "../../ui/index.js";
 import { contentOf, withBytes, withHex } from "./content.js";
+import { listsOf } from "./lists.js";
 
 export const LODGE = "declaration.lodge";
 export const AMEND = "declaration.request_amendment";
@@ -47,6 +48,7 @@ async function withFiles(content, { subject, original, content: { documents = []
   for (const [at, { file }] of documents.entries()) {
     if (file) result.documents[at].sha256 = { hex: (await attach(file)).sha256 };
   }
+  for (const list of listsOf(original)) await attach(list);
   if (original)
     result.original = { format: "wco", ...result.original, sha256: { hex: (await attach(original)).sha256 } };
   return { open: result, files };

@@ -15,8 +15,11 @@ export function savedAnswers(layout) {
   }
 }
 
-export function saveAnswers(layout, answers) {
+/** Keep the answers about all the files of a consignment. The form has the parties and the countries itself. */
+export function saveAnswers(layout, layouts) {
   if (!layout) return;
+  const entries = layouts.flatMap((each) => Object.entries(each.answers));
+  const answers = Object.fromEntries(entries.filter(([key]) => !/^(supplier$|buyer$|fields\.)/.test(key)));
   if (Object.keys(answers).length) localStorage.setItem(storageKey(layout), JSON.stringify(answers));
   else localStorage.removeItem(storageKey(layout));
 }
@@ -64,7 +67,10 @@ function Sheet({ sheet, answer, busy }) {
     </tr>
   `;
   const shown = sheet.rows.filter(({ role }) => role === "item").length;
+  const fact = ({ name, text, path }) =>
+    html`<li>${sentence(name)}: <strong>${text}</strong> <span class="muted">${path}</span></li>`;
   return html`
+    ${sheet.header.length > 0 && html`<ul class="sheet-header small">${sheet.header.map(fact)}</ul>`}
     <div class="sheet" role="region" tabindex="0" aria-label=${sheet.name || t("lodge.sheet")}>
       <table>
         ${sheet.name && html`<caption>${sheet.name}</caption>`}

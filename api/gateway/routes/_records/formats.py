@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import datetime
 import hmac
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 from typing import Annotated, Any
@@ -20,7 +20,7 @@ from fastapi.responses import Response
 from comity.api._messages import Message, located
 from comity.api.attachments.kinds import GOODS
 from comity.api.formats import exporting, registry
-from comity.api.formats._already_lodged import Candidate, derived_subjects, fingerprints, is_same_declaration
+from comity.api.formats._already_lodged import Candidate, Search, fingerprints
 from comity.api.formats._previous_leg import PreviousLeg
 from comity.api.formats._questions import with_answers
 from comity.api.formats.epcis import document as epcis
@@ -36,6 +36,7 @@ from comity.api.gateway.core import Gateway
 from comity.api.gateway.files import opening
 from comity.api.gateway.files._storage.threads import in_file_thread, in_storage_thread
 from comity.api.gateway.routes._final_movement import final_movement
+from comity.api.gateway.routes._records import lists_request as _lists
 from comity.api.gateway.routes._records import onward_request as _onward
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
@@ -53,7 +54,7 @@ from comity.api.history import MAX_HISTORY_ENTRIES, Authority, History, Recorded
 from comity.api.problems import Problem
 from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.goods_list import parse_goods_list
-from comity.contracts.declaration.record import Declaration, declaration_key, number_key
+from comity.contracts.declaration.record import REJECTED, Declaration, declaration_key, number_key
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.escort.record import decode_movement, movement_key
 from comity.contracts.queries import governed_settings
@@ -386,6 +387,7 @@ async def _list_formats() -> Response:
                 _CSV: {"schema": {"type": "string"}, "example": "HS code,Description\n100199,wheat\n"},
                 _XLSX: {"schema": {"type": "string", "format": "binary"}},
                 _onward.MEDIA_TYPE: {"schema": _onward.OnwardRequest.model_json_schema()},
+                _lists.MEDIA_TYPE: {"schema": _lists.ListsRequest.model_json_schema()},
             },
         }
     },
@@ -426,7 +428,7 @@ async def post_import(
     ] = None,
 ) -> Response:
     media_type = request.headers.get("content-type", "").partition(";")[0].strip().lower()
-    if media_type not in (*_IMPORT_MEDIA_TYPES, _onward.MEDIA_TYPE):
+    if media_type not in (*_IMPORT_MEDIA_TYPES, _onward.MEDIA_TYPE, _lists.MEDIA_TYPE):
         raise Problem("unsupported_media_type", f"expected {', '.join(_IMPORT_MEDIA_TYPES)}, got {media_type[:80]!r}")
     if not all("=" in each for each in answers or ()):
         raise Problem("bad_request", "answer: expected KEY=VALUE")
@@ -446,8 +448,12 @@ async def post_import(
         previous = PreviousLeg(policies)
         if media_type == _onward.MEDIA_TYPE:
             raw, previous = await gateway.work.imports.run(caller, _onward.parse_onward_request, raw, policies)
+        goods: list[InputFile] = []
+        if media_type == _lists.MEDIA_TYPE:
+            raw, goods = await gateway.work.imports.run(caller, _lists.parse_lists_request, raw)
         status = gateway.pool.best_status()
         options = ImportOptions(
+            goods=goods,
             home=home,
             partner=partner,
             carrier=carrier,
@@ -460,38 +466,47 @@ async def post_import(
         )
         result = await _import(gateway, caller, raw, options)
         if not ucr and (not result.subject or result.earlier_subjects):
-            found = await _ucr_of_number(gateway, caller, result.number) if result.number else ""
-            found = found or await _lodged_ucr(gateway, caller, result, options.ucr_secret)
-            if found and found != result.subject:
-                result = await _import(gateway, caller, raw, replace(options, ucr=found))
+            result = await _as_lodged(gateway, caller, raw, options, result)
         return await gateway.work.imports.run(
             caller, lambda: json_response(result.as_dict(MAX_HTTP_REPORTED_VALUES), 200, NO_STORE)
         )
 
 
-async def _lodged_ucr(gateway: Gateway, caller: Principal, result: ImportResult, secret: bytes) -> str:
-    """Return the UCR under which the file was lodged before, if the caller may see that declaration, or else ""."""
-    async for ucr in _candidate_subjects(gateway, result):
+async def _search(gateway: Gateway, caller: Principal, result: ImportResult, secret: bytes) -> Search:
+    """Look for the file's consignment among the declarations that the caller may see."""
+    search, found = Search(result, secret), {}
+    try:
+        for each in fingerprints(result):
+            page = await gateway.pool.find(FINGERPRINT, each, b"", RECORDS_PER_QUERY)
+            found[each] = [row.key.partition("/")[2] for row in page.found]
+    except Problem as problem:
+        if problem.code != "bad_request":  # which is how validators of release 0.3.0 answer
+            raise
+    for ucr in search.subjects(lambda each: found.get(each, ())) if result.subject else ():
         raw = (await gateway.pool.records([declaration_key(ucr)])).get(declaration_key(ucr))
         if raw is not None and await gateway.access.may_see_declaration(caller, ucr):
             record: Declaration = read_record("declaration", raw)[1]
             is_own = caller.id == record.declarant or caller.id != record.carrier
             candidate = Candidate(ucr, record.content.payload(), record.number, is_own, record.version > 1)
-            if is_same_declaration(result, candidate, secret):
-                return ucr
-    return ""
+            search.consider(replace(candidate, status=record.status, lodged_ms=record.lodged_ms))
+    return search
 
 
-async def _candidate_subjects(gateway: Gateway, result: ImportResult) -> AsyncIterator[str]:
-    for ucr in derived_subjects(result) if result.subject else ():
-        yield ucr
-    try:
-        for each in fingerprints(result):
-            for found in (await gateway.pool.find(FINGERPRINT, each, b"", RECORDS_PER_QUERY)).found:
-                yield found.key.partition("/")[2]
-    except Problem as problem:
-        if problem.code != "bad_request":  # which is how validators of release 0.3.0 answer
-            raise
+async def _as_lodged(
+    gateway: Gateway, caller: Principal, raw: bytes, options: ImportOptions, result: ImportResult
+) -> ImportResult:
+    """Give a file the UCR of the declaration that it is or may be, so that it cannot be lodged twice unnoticed."""
+    found, code = await _ucr_of_number(gateway, caller, result.number) if result.number else "", "import.already_lodged"
+    subject = found
+    if not found:
+        search = await _search(gateway, caller, result, options.ucr_secret)
+        lodged = search.match or search.doubt
+        found, code = lodged.ucr if lodged else "", code if search.match else "import.possibly_lodged"
+        subject = found or search.subject
+    if subject != result.subject:
+        result = await _import(gateway, caller, raw, replace(options, ucr=subject))
+    is_news = found and result.kind == "declaration.lodge"
+    return replace(result, warnings=(Message(code, ucr=found), *result.warnings)) if is_news else result
 
 
 async def _contract_version(gateway: Gateway) -> int | None:
@@ -509,12 +524,14 @@ async def _import(gateway: Gateway, caller: Principal, raw: bytes, options: Impo
 
 
 async def _ucr_of_number(gateway: Gateway, caller: Principal, number: str) -> str:
-    """Return the UCR of the declaration with this national number if the caller may see it, or else ""."""
+    """Return the UCR of the declaration with this number if the caller may see it and it is not rejected."""
     status = gateway.pool.best_status()
     keys = [number_key(each.country, number) for each in (status.authorities if status is not None else ())]
     for raw in (await gateway.pool.records(keys)).values() if keys else ():
         row = decode(raw)
         ucr = row[0] if isinstance(row, list) and row else None
         if isinstance(ucr, str) and await gateway.access.may_see_declaration(caller, ucr):
-            return ucr
+            record = (await gateway.pool.records([declaration_key(ucr)])).get(declaration_key(ucr))
+            if record is not None and read_record("declaration", record)[1].status != REJECTED:
+                return ucr
     return ""

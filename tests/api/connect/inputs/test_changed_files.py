@@ -96,3 +96,39 @@ def test_an_answer_that_names_the_first_file_does_not_decide_the_amendment(offic
 def test_a_system_may_be_set_to_answer_by_its_first_reference(office):
     office.send(export_file(2))
     assert answer(office, 1) == ["accept_amendment"]
+
+
+def decide(office, file, code, **payload):
+    return office.send({"code": code, "reference": reference(file), "payload": payload}, "folder", f"{code}.json")
+
+
+@pytest.mark.parametrize(
+    ("number", "corrected"),
+    [(2, export_file(2)), (1, export_file(1).replace(b">33066<", b">33070<"))],
+    ids=["price under a new id", "mass under the same id"],
+)
+def test_a_rejected_declaration_is_lodged_again(tmp_path, monkeypatch, number, corrected):
+    with open_office(tmp_path, monkeypatch) as office:
+        office.send(export_file(1))
+        rejected = office.ledger.ucr
+        office.ledger.says("reject", reasons=["wrong figures"])
+        assert office.send(corrected) == ["lodge"], office.dead
+        assert office.send(export_file(1)) == office.send(corrected) == []
+        assert decide(office, number, "ACCEPT", number=c.make_kz_number(1)) == ["register", "accept"], office.dead
+        assert office.ledger.ucr != rejected
+
+
+def test_a_reference_that_came_with_another_customs_number_releases_nothing(office):
+    assert office.send(export_file(2, price=9001)) == []
+    assert decide(office, 2, "ACCEPT", number=c.make_kz_number(2)) == decide(office, 2, "RELEASE") == []
+    assert "taken for a repeat" in office.dead["RELEASE.json"]
+    assert decide(office, 1, "RELEASE") == ["release"]
+
+
+@pytest.mark.parametrize(
+    ("office", "signed"), [({"decides_on_newest_file": True}, ["release"]), ({}, [])], indirect=["office"]
+)
+def test_an_id_that_is_kept_for_a_change_may_mean_the_newest_accepted_file(office, signed):
+    assert office.send(changed(1)) + answer(office, 1) == ["request_amendment", "accept_amendment"]
+    assert decide(office, 1, "RELEASE") == signed
+    assert signed or "decides_on_newest_file" in office.dead["RELEASE.json"]

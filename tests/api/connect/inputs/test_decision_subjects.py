@@ -48,8 +48,8 @@ class FileReader(ExportPlanner):
         payload = {"home": "kz-kgd", "partner": "cn-gacc", "content": c.content(consignee=file.name)}
         return Result(payload=payload)
 
-    def _lodged(self, source, result, identity):
-        return self._records.get(f"declaration/{result.subject}")
+    def _lodged(self, source, result, identity, named):
+        return self._records.get(f"declaration/{result.subject}"), result.subject
 
     def _differences(self, result, lodged):
         newest = (lodged.amendment or lodged.content).payload()

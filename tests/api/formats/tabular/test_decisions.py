@@ -66,9 +66,9 @@ READY = {
 ASKED = {
     "prices that are added up": (
         "Goods;Qty, pcs;Price, USD\nTea;2;10\nRice;3;20\nTotal;5;30",
-        {"value": "value 30 USD", "unit_price": "items 2", "none": "items 2"},
+        {"value": "value 30 USD", "unit_price": "value none", "none": "value none"},
     ),
-    "a value under another name": ("Goods;Qty, pcs;Order value USD\nTea;2;4", {"value": "4 USD", "none": "items 1"}),
+    "a value under another name": ("Goods;Qty, pcs;Order value USD\nTea;2;4", {"value": "4 USD", "none": "value none"}),
     "an item without a code that equals the others": (
         "Goods;HS code;Qty, pcs;G.W. (kg)\nSmall;090210;1;5\nMedium;090210;2;10\nLarge;;3;15",
         {"item": "30 kg", "total": "15 kg", "skip": "15 kg"},
@@ -77,8 +77,8 @@ ASKED = {
         "Goods;Qty, pcs;G.W. (kg)\nTripod;1;5\nTotal station;1;5",
         {"item": "10 kg", "total": "5 kg", "skip": "5 kg"},
     ),
-    "T.G.W.": ("Goods;T.G.W.\nKettle;610\nToaster;300\nTOTAL;910", {"kg": "910 kg", "t": "910000 kg"}),
-    "G.Weight": ("品名;毛重 G.Weight\n电水壶;610", {"kg": "610 kg", "t": "610000 kg"}),
+    "T.G.W.": ("Goods;T.G.W.\nKettle;6\nToaster;3\nTOTAL;9", {"kg": "9 kg", "t": "9000 kg"}),
+    "G.Weight": ("品名;毛重 G.Weight\n电水壶;20", {"kg": "20 kg", "t": "20000 kg"}),
     "equal pallets": (PALLETS, {"item": "3075 kg", "total": "1025 kg", "skip": "1025 kg"}),
     "an unknown total": (
         f"{FLOUR}Gesamt;20;7000;20100",
@@ -91,7 +91,7 @@ ASKED = {
     ),
     "a bare weight": (
         "Goods;HS code;Weight, kg\nTea;090210;5",
-        {"net_mass": "net mass 5 kg", "gross_mass": "gross mass 5 kg", "none": "items 1"},
+        {"net_mass": "net mass 5 kg", "gross_mass": "gross mass 5 kg", "none": "gross mass none"},
     ),
     "a mass beside a count per carton": (
         "Goods;PCS/CTN;CTNS;G.W. (kg)\nKettle;12;50;12.2",
@@ -215,7 +215,7 @@ def test_a_sum_says_if_it_covers_only_some_items():
 
 def test_control_totals_show_the_payload_beside_the_items_and_the_file():
     result = imported(READY["freight"][0].encode())
-    assert result.as_dict()["totals"][-1] == {
+    assert result.as_dict()["totals"][4] == {
         "name": "value", "declared": "7000 USD", "sum_of_items": "7000 USD", "stated": "8200 USD"
     }  # fmt: skip
     corrected = import_file(InputFile(wheat()), ImportOptions(overrides={"gross_mass_kg": "40000"}))
@@ -244,10 +244,10 @@ def test_items_that_cannot_be_matched_are_asked_about():
     assert gross_masses(imported(INVOICE.encode(), answers, goods=goods)) == [610, 300]
 
 
-def test_two_lists_that_contradict_each_other_are_refused():
+def test_two_lists_with_other_quantities_are_a_question():
     packing = "Наименование;Кол-во, шт;Брутто, кг\nТостер;201;300\nЧайник электрический;600;610"
     (problem,) = imported(INVOICE.encode(), goods=[InputFile(packing.encode())]).problems
-    assert problem.message == "quantity 201 H87 differs from the first file's 200 H87"
+    assert problem.message.endswith("Тостер: 200 H87 / 201 H87")
 
 
 def test_an_invoice_that_contradicts_the_declaration_is_pointed_out_and_not_carried():

@@ -22,7 +22,7 @@ READY = {
     "a second container": (f"{TABLE}Container No. 2\nMixer;10;120;900", "gross_mass", "1030 kg"),
     "another dollar": (f"Currency: HKD\n{SIGNS}", "value", "3000 HKD"),
     "another dollar in a footer": (f"{SIGNS}\nAll amounts in Hong Kong dollars", "value", "3000 HKD"),
-    "a unit above": (f"Weight unit: MT\nЦены в тенге\n{BARE}", "gross_mass", "610000 kg"),
+    "a unit above": (f"Weight unit: MT\nЦены в тенге\n{BARE.replace('610', '6.1')}", "gross_mass", "6100 kg"),
     "a total's currency": (SIGNS.replace("$", "") + "TOTAL (CNY);610;3000", "value", "3000 CNY"),
     "footers that agree": (f"{TABLE}\nTotal: 70 cartons, gross weight 0.91 t\nTotal USD 4,600.00", "packages", "70"),
     "other numbers": (
@@ -48,14 +48,14 @@ ASKED = {
     "a section": (f"{TABLE}Back order:\nKettle;10;120;900", "rows.#5=skip", "910 kg"),
     "a remark": (REMARKS, "rows.#4=skip", "910 kg"),
     "another currency": (f"Invoice, in EUR\n{TABLE}", "currency=EUR", "value 4600 EUR"),
-    "another unit": (f"Вес указан в тоннах\n{TABLE}", "mass_unit=t", "910000 kg"),
+    "another unit": ("Вес указан в тоннах\nGoods;G.W. (kg)\nKettle;9.1", "mass_unit=t", "9100 kg"),
     "thousands": (f"Сумма указана в тыс. долл.\n{TABLE}", "multiply.value=1000", "4600000 USD"),
     "ten thousands": (f"单位：万美元\n{TABLE}", "multiply.value=10000", "46000000 USD"),
     "a total with pallets": (f"{TABLE}\nGross weight with pallets: 1,470 kg", "rows.#5=total_with_tare", "1470 kg"),
     "a total in a title": (f"总毛重：990公斤\n{TABLE}", "rows.#1=total_with_tare", "990 kg"),
     "pallets in a footer": (f"{TABLE}\n4 pallets, 80 kg", "rows.#5=tare", "990 kg"),
     "other packages": (f"{TABLE}\nTOTAL: 75 CARTONS", "rows.#5=skip", "packages 70"),
-    "another amount": (f"{TABLE}\nTotal amount: USD 4700", "rows.#5=skip", "4600 USD"),
+    "another amount": (f"{TABLE}\nTotal amount: USD 4700", "rows.#5=skip", "value 4600"),
     "a row with pallets": (f"{TABLE}Брутто с поддонами;;990;", "rows.Брутто с поддонами=total_with_tare", "990 kg"),
     "one carton's mass": (CARTONS, "multiply.gross_mass=packages", "910 kg"),
     "carton numbers": (
@@ -94,7 +94,8 @@ def test_the_true_reading_is_offered_with_its_total(name):
     result = imported(data)
     (question,) = result.questions
     assert not result.ready
-    assert total in next(each.totals for each in question.readings if each.answers == answer(given))
+    (reading,) = (each for each in question.readings if each.answers == answer(given))
+    assert total in (reading.totals or question.message)
     assert imported(data, answer(given)).problems == ()
 
 

@@ -58,7 +58,7 @@ LAYOUTS = {
         WHEAT,
         BEEF,
     ],
-    "titles": [["INVOICE No. 77, in USD"], [], ["Seller:", "Dala"], ["Country of origin:", "KZ"], [], *GOODS],
+    "titles": [["INVOICE, in USD"], [], ["Contract:", "7"], ["Made for export"], [], *GOODS],
     "currency above": [["Currency:", "USD"], [*HEADINGS[:7], "Amount"], WHEAT, BEEF],
     "numbered columns": [RUSSIAN, list(range(1, 9)), WHEAT, BEEF],
     "empty rows and columns": [[None, None, *row] for row in ([], HEADINGS, [], WHEAT, [], BEEF)],
@@ -128,7 +128,7 @@ def test_a_wrong_total_is_refused_and_can_be_skipped():
 
 
 def test_an_item_without_a_description_is_not_taken_for_a_total():
-    assert only_problem(as_csv([*GOODS, [3, *[None] * 6, 99]])) == "A4: row 4 could be an item or a total"
+    assert only_problem(as_csv([*GOODS, [3, *[None] * 6, 99]])) == "A4: Is row 4 an item, or a total?"
 
 
 def test_goods_whose_name_begins_with_total_are_an_item():
@@ -148,7 +148,7 @@ def test_a_total_above_the_items_is_checked_too():
 
 def test_a_total_in_an_unknown_language_is_asked_about():
     rows = [["Description", "Qty, pcs", "Amount, USD"], ["Tea", 2, 10], ["Rice", 1, 3], ["Gesamt", 3, 13]]
-    assert only_problem(as_csv(rows)) == "A4: row 4 (Gesamt) could be an item or a total"
+    assert only_problem(as_csv(rows)) == "A4: Is row 4 (Gesamt) an item, or a total?"
 
 
 def test_a_second_table_with_other_columns_is_not_read_as_more_items():
@@ -197,20 +197,17 @@ def test_an_invoice_and_its_packing_list_are_combined():
     declaration, report = read(data)
     assert (declaration, report.problems) == (EXPECTED, [])
     assert report.warnings == ["the sheet 'Notes' is not read"]
-    assert (report.values[-1].path, report.values[-1].fate) == ("Notes!A1", ValueDisposition.NOT_CARRIED)
+    assert [each.fate for each in report.values if each.path == "Notes!A1"] == [ValueDisposition.NOT_CARRIED]
 
 
 def test_sheets_that_contradict_each_other_are_refused():
     data = as_xlsx(GOODS, Packing=[HEADINGS, changed(WHEAT, "Qty", 491), BEEF])
-    assert only_problem(data, sheets="same").startswith(
-        "Packing!D2: items[0].quantities: expected the same as in Goods!D2"
-    )
+    assert only_problem(data, sheets="same").endswith("Wheat: 490 XBG / 491 XBG")
 
 
 def test_of_sheets_with_different_items_one_must_be_chosen():
     data = as_xlsx([HEADINGS, WHEAT], March=GOODS)
-    with pytest.raises(FormatError, match="'Goods', 'March' list different items: choose one with --sheet"):
-        read(data, sheets="same")
+    assert "is 'Beef' (40 XCT)" in read(data, sheets="same")[1].questions[0].message
     assert read_cleanly(data, sheet="march") == EXPECTED
     with pytest.raises(FormatError, match="expected the sheet 'April', got 'Goods', 'March'"):
         read(data, sheet="April")

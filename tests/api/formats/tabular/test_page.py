@@ -1,5 +1,6 @@
 """The commands of docs/spreadsheets.md work as the page says."""
 
+import csv
 import json
 import re
 import shlex
@@ -14,6 +15,7 @@ from comity.api.connect._errors import BadMessageError
 from comity.api.connect._inputs.documents import read_documents
 from comity.api.connect._inputs.exports import ExportPlanner
 from comity.api.formats.codes import CodeTables
+from tests.api.formats.tabular.sheets import as_xlsx
 from tests.commands import run_command
 
 DOCS = Path(__file__).parents[4] / "docs"
@@ -26,63 +28,59 @@ def blocks(language):
     return re.findall(rf"(?s)```{language}\n(.*?)```", PAGE)
 
 
-ASK, *WRITE_AND_RUN = (shlex.split(block.replace("\\\n", ""))[1:] for block in blocks("sh"))
+ASK, WRITE = (shlex.split(block.replace("\\\n", ""))[1:] for block in blocks("sh"))
+ANSWERS = shlex.split(re.search(r"Repeat the command with `(.*?)`", PAGE)[1])
 
 
 @pytest.fixture(autouse=True)
 def beside_the_docs(tmp_path, monkeypatch):
     (tmp_path / "docs").symlink_to(DOCS)
     monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("COMITY_SETTINGS", "import.toml")
 
 
-def test_a_question_is_answered_once_for_the_same_headings(tmp_path):
-    readings, totals = blocks("text")
+def test_a_question_is_answered_once_for_a_supplier():
+    question, result = blocks("text")
     asked = run_command(*ASK)
-    assert (asked.exit_code, readings in asked.stdout) == (1, True), asked.output
-    answered = run_command(*ASK, "--answer", "mass_unit=kg", "--answer", "rows.#4=item")
-    assert (answered.exit_code, totals in answered.stdout) == (0, True), answered.output
-    (saved,) = (tmp_path / "suppliers").iterdir()
-    assert tomllib.loads(saved.read_text(encoding="utf-8")).keys() == {"mass_unit", "match", "basis"}
+    assert (asked.exit_code, question in asked.stdout) == (1, True), asked.output
+    answered = run_command(*ASK, *ANSWERS, "--save-settings")
+    assert (answered.exit_code, result in answered.stdout) == (0, True), answered.output
+    again = run_command(*ASK[:3])
+    assert (again.exit_code, result in again.stdout, "are applied: mass_unit = kg" in again.stdout) == (0, True, True)
 
-    text = Path(ASK[1]).read_text(encoding="utf-8")
-    for changed, exit_code in ((f"April,,,,,\n{text}", 0), (text.replace("CTNS", "Boxes"), 1)):
-        Path("next.csv").write_text(changed, encoding="utf-8")
-        again = run_command("import", "next.csv", *ASK[2:])
-        assert again.exit_code == exit_code
-        assert ("are applied: mass_unit = kg" in again.stdout) == (exit_code == 0)
+    Path("next.csv").write_text(Path(ASK[2]).read_text(encoding="utf-8").replace("CTNS", "Boxes"), encoding="utf-8")
+    assert "QUESTION" in run_command(*ASK[:2], "next.csv").stdout
 
 
-def test_the_connector_lodges_a_sheet_only_once_its_question_is_answered(tmp_path):
+def test_the_connector_lodges_a_workbook_only_once_its_question_is_answered():
     stated = tomllib.loads(blocks("toml")[0])["in"]["tacheng"]
     source = Input("tacheng", None, frozenset(), mappings=Path(stated["mappings"]), sheet_fields=stated["sheet_fields"])
     records = SimpleNamespace(authority="cn-gacc", contract_version=lambda name: None)
     sides = [SimpleNamespace(name="cn-gacc", country="CN"), SimpleNamespace(name="kz-kgd", country="KZ")]
     planner = ExportPlanner(records, None, None, SimpleNamespace(authorities=sides), CodeTables(), None, b"secret")
-    (export,) = read_documents(source, "list.csv", Path(ASK[1]).read_bytes(), CodeTables())
+    invoice, packing = (list(csv.reader(Path(each).read_text(encoding="utf-8").splitlines())) for each in ASK[1:3])
+    Path("both.xlsx").write_bytes(as_xlsx(invoice, Packing=packing))
+    (export,) = read_documents(source, "both.xlsx", Path("both.xlsx").read_bytes(), CodeTables())
     with pytest.raises(BadMessageError, match="expected a unit of mass"):
         planner._read(source, export.file)
-    assert run_command(*ASK, "--answer", "mass_unit=kg").exit_code == 0
+    assert run_command("import", "both.xlsx", *ASK[3:], *ANSWERS).exit_code == 0
     assert planner._read(source, export.file).payload["content"]["gross_mass_g"] == 910_000
 
 
-def test_a_packing_list_is_imported_with_a_written_and_edited_mapping(tmp_path):
-    (write, run), codes = WRITE_AND_RUN, blocks("toml")[1]
-    mapping = tmp_path / "mapping.toml"
-
-    assert run_command(*write).exit_code == 0
+def test_a_pair_is_imported_with_a_written_and_edited_mapping(tmp_path):
+    mapping, run = tmp_path / "mapping.toml", (*ASK, "--mapping", "mapping.toml", "--answer", "mass_unit=kg")
+    assert run_command(*WRITE).exit_code == 0
     draft = mapping.read_text(encoding="utf-8")
-    assert tomllib.loads(draft)["codes"] == dict.fromkeys(tomllib.loads(codes)["codes"], "")
+    assert tomllib.loads(draft)["codes"] == {"K-170": "", "T-200": ""}
     refused = run_command(*run)
-    assert refused.exit_code == 1
-    assert "expected a tariff code" in refused.stdout
+    assert (refused.exit_code, "--answer codes.K-170=CODE" in refused.stdout) == (1, True)
 
-    mapping.write_text(draft.partition("[codes]")[0] + codes, encoding="utf-8")
-    assert run_command(*write).exit_code == 2  # the edited mapping is not overwritten
+    mapping.write_text(draft.replace('170" = ""', '170" = "851679"').replace('200" = ""', '200" = "851672"'), "utf-8")
+    assert run_command(*WRITE).exit_code == 2  # the edited mapping is not overwritten
     imported = run_command(*run, "--json")
     assert imported.exit_code == 0, imported.output
     content = json.loads(imported.stdout)["documents"][0]["payload"]["content"]
-    assert [(item["hs"], item["mass_g"]) for item in content["goods"]] == [
-        ("8516790000", 1_080_000),
-        ("8516720000", 810_500),
+    assert [(item["hs"], item["gross_mass_g"]) for item in content["goods"]] == [
+        ("851679", 610_000),
+        ("851672", 300_000),
     ]
-    assert (content["gross_mass_g"], content["value"]) == (2_190_000, {"amount": 1_254_000, "currency": "USD"})

@@ -1,13 +1,17 @@
 """A known consignment, written in random layouts, is imported as that consignment or as a question.
 
 Ordinary layouts use headings and labels that exporters use. Awkward ones also use words that the importer does not
-know, and leave out units and names. Both are model-written.
+know, and leave out units and names. Both spell headings with random punctuation, and are model-written.
+
+A pair has a header, a packing list with a row for each pallet, and names that go on in a second row. Sometimes the
+packing list is that of another consignment, which must never be joined unasked.
 """
 
 import random
 import re
 from dataclasses import dataclass
 from decimal import Decimal
+from itertools import pairwise
 
 import pytest
 
@@ -46,6 +50,12 @@ SUBTOTALS, CHARGES, PALLETS = (
 FOOTERS = ("Total gross weight", "Общий вес брутто", "总毛重")
 CURRENCY_NOTES = ("All amounts in US dollars", "Валюта: USD", "币种：美元")
 NAMES = ["Kettle", "Toaster", "Total station", "Freight lift", "Чайник", "Мука", "电水壶", "涤纶布", "Pallet jack"]
+HEADERS = (
+    "Seller: {seller}, 1 Main Road|Buyer:;{buyer}|Invoice No.: {number};Date: Nov 2, 2026|Truck: {truck};FCA Tacheng",
+    "Инвойс № {number} от 02.11.2026|Продавец:;{seller}|Покупатель: {buyer}|Условия поставки: FCA Tacheng|А/м: {truck}",
+    "卖方：{seller};发票号：{number}|买方 Buyer;{buyer};日期;2026年11月2日|车牌号;{truck};成交方式：FCA Tacheng",
+)
+CONTINUATIONS = ("of stainless steel", "в разобранном виде", "model 2026, white")
 SUMMED = ("cartons", "quantity", "value", "net", "gross")
 
 
@@ -55,6 +65,8 @@ class Layout:
     goods: list[InputFile]
     items: list[dict]
     tare: int
+    invoice: str = ""  # its number, if the sheets have a header
+    is_unrelated: bool = False
 
 
 def consignment(rng, awkward):
@@ -72,7 +84,34 @@ def consignment(rng, awkward):
     return items
 
 
-def table(rng, items, columns, language, awkward, tare):
+def punctuated(rng, heading):
+    """Write the dots, hyphens and apostrophes between letters, and what comes before a unit, in any other way."""
+    heading = re.sub(
+        r"(?<=[^\W\d])[.'-](?=[^\W\d])", lambda _: rng.choice([".", ". ", "-", "_", "/", " ", "·"]), heading
+    )
+    unit = rng.choice([r" (\1)", r"[\1]", r", \1", r" - \1", r"\n\1", r"（\1）", r": \1"])
+    return re.sub(r"(?: ?\(|, )(\w+)\)?$", unit, heading)
+
+
+def header(language, number):
+    text = HEADERS[language].format(seller="Sample Trade", buyer="Sample Retail", number=number, truck="G00018")
+    return [row.split(";") for row in text.split("|")]
+
+
+def pallets(rng, items):
+    """Split each item into rows, as a packing list does."""
+    rows = []
+    for item in items:
+        cuts = sorted(rng.sample(range(1, item["cartons"]), min(rng.randint(0, 3), item["cartons"] - 1)))
+        for start, end in pairwise([0, *cuts, item["cartons"]]):
+            figures = {"quantity": "per_carton", "net": "carton_net", "gross": "carton_gross"}
+            rows.append(
+                item | {name: item[one] * (end - start) for name, one in figures.items()} | {"cartons": end - start}
+            )
+    return rows
+
+
+def table(rng, items, columns, language, awkward, tare, above=None):
     def spelled(spellings):
         return rng.choice(spellings[language].split("|"))
 
@@ -87,6 +126,8 @@ def table(rng, items, columns, language, awkward, tare):
         headings = {name: f"{text}\n{HEADINGS[name][2].split('|')[0]}" for name, text in headings.items()}
     for name in (each for each in columns if each in AWKWARD_HEADINGS and awkward and rng.random() < 0.15):
         headings[name] = rng.choice(AWKWARD_HEADINGS[name])
+    if rng.random() < 0.5:
+        headings = {name: punctuated(rng, text) for name, text in headings.items()}
     rows, extras = [], []
     cut = rng.randint(1, len(items) - 1) if len(items) > 1 and rng.random() < 0.25 else 0
     for group in (items[:cut], items[cut:]) if cut else (items,):
@@ -98,7 +139,7 @@ def table(rng, items, columns, language, awkward, tare):
     rows += extras
     if rng.random() < 0.8:
         rows.append(summed(label(spelled(TOTALS), "Gesamt", "Toplam", None), items + extras))
-    above = rng.choice([[], [["PACKING LIST"], []], [["Seller:", "Sample Trade"], ["Invoice No. 77"]]])
+    above = above or rng.choice([[], [["PACKING LIST"], []], [["Seller:", "Sample Trade"], ["Invoice No. 77"]]])
     below = rng.choice([[], [[], ["Signature"]]])
     if "gross" in columns and rng.random() < 0.3:
         gross = sum(item["gross"] for item in items) + tare
@@ -108,14 +149,45 @@ def table(rng, items, columns, language, awkward, tare):
     if "value" in columns and rng.random() < 0.2:
         above = [*above, [CURRENCY_NOTES[language]]]
         if rng.random() < 0.5:
-            headings = {name: re.sub(r",? ?\(?(USD|美元)\)?", "", text) for name, text in headings.items()}
+            headings = {name: re.sub(r"\W*(USD|美元)[)\]）]?", "", text) for name, text in headings.items()}
     is_bare = "cartons" in columns and not any(
-        re.search(r"T\.|TTL|Общ|总", headings[name]) for name in ("net", "gross")
+        re.search(r"T[\W_]|TTL|Общ|总", headings[name]) for name in ("net", "gross")
     )
     if awkward and is_bare and "per_carton" not in columns and not tare and rng.random() < 0.4:
         # The masses are those of one carton, and nothing says so.
         rows = [row | {"net": row["carton_net"], "gross": row["carton_gross"]} for row in items]
+    if "value" in columns:  # the invoice breaks long names
+        rows = [part for row in rows for part in broken(row)]
     return [*above, list(headings.values()), *([row.get(name) for name in columns] for row in rows), *below], len(above)
+
+
+def broken(row):
+    first, _, rest = (row["name"] or "").partition(" + ")
+    return [row | {"name": first}, {"name": rest}] if rest else [row]
+
+
+def pair(seed, awkward):
+    rng = random.Random(seed)
+    items, language = consignment(rng, awkward), rng.randrange(3)
+    for item in (each for each in items if rng.random() < 0.2):
+        item["name"] += f" + {CONTINUATIONS[language]}"
+    tare, number = rng.choice([0, 0, 0, 120]), rng.choice(["", f"XJ-{seed}", f"{seed}/26"])
+    naming = ["name", *(name for name in ("no", "article", "hs") if rng.random() < 0.6)]
+    invoice = [*naming, "quantity", "value", *(["price"] if rng.random() < 0.7 else [])]
+    packing = [*naming, "quantity", "cartons", "net", "gross", *rng.choice([[], ["volume"]])]
+    listed, their_number, is_unrelated = items, number, rng.random() < 0.15
+    if is_unrelated and number and rng.random() < 0.5:  # the same load, a week later
+        their_number = f"7{number}"
+    elif is_unrelated:
+        listed = consignment(rng, awkward)
+    rows = pallets(rng, [item | {"name": item["name"].replace(" + ", " ")} for item in listed])
+    rows = [row | {"no": at} for at, row in enumerate(rng.sample(rows, len(rows)), 1)]
+    first = table(rng, items, invoice, language, awkward, tare, number and header(language, number))[0]
+    second = table(rng, rows, packing, language, awkward, tare, number and header(language, their_number))[0]
+    first, second = rng.choice([(first, second), (first, second), (second, first)])
+    if rng.random() < 0.3:
+        return Layout(as_xlsx(first, Second=second), [], items, tare, number, is_unrelated)
+    return Layout(as_csv(first, ";"), [InputFile(as_csv(second, ";"))], items, tare, number, is_unrelated)
 
 
 def layout(seed, awkward):
@@ -143,15 +215,21 @@ def layout(seed, awkward):
     return Layout(as_csv(first, ";"), [InputFile(as_csv(second, ";"))], items, tare)
 
 
-def is_asked(seed, awkward):
+def is_asked(seed, awkward, write=layout):
     """Return whether the layout gives a question. Otherwise it must give the true consignment."""
-    written = layout(seed, awkward)
+    written = write(seed, awkward)
     result = imported(written.data, goods=written.goods)
     if result.questions:
         assert not result.ready, seed
         return True
-    assert result.problems == (), seed
+    assert (result.problems, written.is_unrelated) == ((), False), seed
     content = result.payload["content"]
+    if written.invoice:
+        assert content["documents"] == [{"kind": "invoice", "number": written.invoice, "date": "2026-11-02"}], seed
+        assert content["vehicles"] == [{"id": "G00018"}], seed
+        assert content["delivery_terms"] == {"code": "FCA", "place": "Tacheng"}, seed
+        parties = [each["text"] for each in result.sheets[0]["header"] if each["field"].startswith("consign")]
+        assert parties == ["Sample Trade", "Sample Retail"], seed
     assert [
         (
             item["description"], item["packages"], item["quantities"][0]["amount"], item["quantities"][0]["unit"],
@@ -160,7 +238,7 @@ def is_asked(seed, awkward):
         for item in content["goods"]
     ] == [
         (
-            item["name"], item["cartons"], str(item["quantity"]), "H87",
+            item["name"].replace(" + ", " "), item["cartons"], str(item["quantity"]), "H87",
             item["net"] * 1000, item["gross"] * 1000, {"amount": item["value"] * 100, "currency": "USD"},
         )
         for item in written.items
@@ -174,6 +252,7 @@ def is_asked(seed, awkward):
 def test_a_layout_gives_the_true_consignment_or_a_question(awkward):
     for seed in range(20):
         is_asked(seed, awkward)
+        is_asked(seed, awkward, pair)
 
 
 def test_nine_in_ten_ordinary_layouts_need_no_question():
@@ -182,3 +261,14 @@ def test_nine_in_ten_ordinary_layouts_need_no_question():
 
 def test_no_awkward_layout_gives_another_consignment():
     assert 0 < sum(is_asked(seed, awkward=True) for seed in range(300)) < 300
+
+
+def test_nine_in_ten_ordinary_pairs_need_no_question():
+    asked = {seed: is_asked(seed, False, pair) for seed in range(200)}
+    related = [seed for seed in asked if not pair(seed, False).is_unrelated]
+    assert len(related) < len(asked)
+    assert 10 * sum(map(asked.get, related)) <= len(related)
+
+
+def test_no_awkward_pair_gives_another_consignment():
+    assert 0 < sum(is_asked(seed, True, pair) for seed in range(200)) < 200

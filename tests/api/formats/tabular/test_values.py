@@ -41,7 +41,7 @@ def coded(code, save=as_csv):
     ],
 )  # fmt: skip
 def test_spellings_of_a_mass(cell, expected):
-    assert read_cleanly(masses(cell)).items[0].net_mass_kg == Decimal(expected)
+    assert read_cleanly(masses(cell), masses="stated").items[0].net_mass_kg == Decimal(expected)
 
 
 @pytest.mark.parametrize(
@@ -69,10 +69,10 @@ def test_a_number_cell_says_nothing_about_the_mark_of_a_text_cell():
 def test_a_number_in_any_locale_is_read_exactly_or_refused(digits, decimals, marks):
     number = Decimal(digits).scaleb(-decimals)
     text = f"{number:,f}".translate(str.maketrans(",.", marks)).replace("_", "")
-    declaration, report = read(masses(text))
+    declaration, report = read(masses(text), masses="stated")
     if report.problems:
         assert "ambiguous" in report.problems[0].message
-        assert read_cleanly(masses(text), decimal=marks[1]).items[0].net_mass_kg == number
+        assert read_cleanly(masses(text), decimal=marks[1], masses="stated").items[0].net_mass_kg == number
     else:
         assert declaration.items[0].net_mass_kg == number
 

@@ -111,7 +111,8 @@ class LodgedWheat:
         self.raw, self.opened = (folder / "out/wheat.cose").read_bytes(), opened
 
     def declaration(self, ucr):
-        return {"record": {"content_statement": "00", "declarant": "d", "carrier": None, "numbers": {}, "version": 1}}
+        record = {"content_statement": "00", "declarant": "d", "carrier": None, "numbers": {}, "version": 1}
+        return {"record": record | {"status": "lodged", "lodged": {"time_ms": 0}}}
 
     def statement(self, statement_id):
         return SimpleNamespace(raw=self.raw)

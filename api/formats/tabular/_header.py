@@ -1,0 +1,257 @@
+"""Reads a sheet's header: the invoice's number and date, the parties, the transport and the delivery terms.
+
+A value follows its label: in the same cell, in the next one, or below it. A label may also head a column of the table.
+What has no label is not guessed, except a container number with its check digit, and an Incoterm. The labels are
+model-written.
+"""
+
+from __future__ import annotations
+
+import datetime
+import re
+from collections.abc import Iterator
+from contextlib import suppress
+
+from comity.api._messages import Message
+from comity.api.formats.model import INVOICE, Declaration, Document, Vehicle
+from comity.api.formats.tabular._grid import Cell, Sheet
+from comity.api.formats.tabular._headings import HeaderValue, Table
+from comity.api.formats.tabular._units import Names
+from comity.contracts.kernel.identifiers import IdentifierError, parse_container
+
+NUMBER, DATE, CONSIGNOR, CONSIGNEE = "invoice.number", "invoice.date", "consignor.name", "consignee.name"
+FIELD_NAMES = {
+    NUMBER: Message("sheet.is_invoice_number"),
+    DATE: Message("sheet.is_invoice_date"),
+    CONSIGNOR: Message("sheet.is_consignor"),
+    CONSIGNEE: Message("sheet.is_consignee"),
+    "vehicles": Message("sheet.is_vehicle"),
+    "containers": Message("sheet.is_container"),
+    "incoterm": Message("sheet.is_terms"),
+    "items[*].origin": Message("sheet.is_origin"),
+}
+_NO = r"(?:\W{0,3}(?:(?:no|nr|number|n)(?![a-z])|[№#]|номер))"
+_INVOICE = r"(?:invoice|inv(?=\.| ?(?:no|[№#]))|инвойс[ау]?|сч[её]т[ау]?(?:[- ]фактур[аыеу])?)"
+_LABELS = {
+    "date": rf"invoice date|date of invoice|дата {_INVOICE}|发票日期|date[d]?|дата|日期",
+    "number": rf"{_INVOICE}{_NO}?|(?:№|номер) ?{_INVOICE}|发票(?:编?号码?)?",
+    "consignor": "consignor|shipper|(?:грузо)?отправитель|发货[人方]",
+    "seller": "seller|exporter|supplier|продавец|поставщик|экспорт[её]р|卖方|出口商",
+    "consignee": "consignee|(?:грузо)?получатель|收货[人方]",
+    "buyer": "buyer|importer|sold to|bill to|messrs|покупатель|импорт[её]р|买方|进口商",
+    "vehicles": rf"(?:truck|vehicle|trailer|wagon|plate|автомобиль|авто|а/м|машина|прицеп|вагон){_NO}?"
+    r"|(?:№|(?:гос\W*)?номер) ?(?:автомобиля|авто|а/м|машины|тс|прицепа|вагона)|гос\W*номер|车牌号?码?|车号",
+    "origin": "(?:country of )?origin|страна происхождения|原产[国地]",
+    # These only end the value before them.
+    "contract": rf"(?:contract|order|s/c|p/?o|l/c|контракт|договор){_NO}?|合同(?:编?号)?",
+    "other": rf"add(?:ress)?|tel|phone|fax|e-?mail|attn|(?:delivery |price )?terms|(?:container|seal){_NO}?"
+    "|bin|адрес|тел|бин|инн|условия поставки|контейнер|地址|电话|传真",
+}
+_ANY_LABEL = "|".join(f"(?P<{name}>{pattern})" for name, pattern in _LABELS.items())
+_LABEL = re.compile(rf"(?<![a-zа-я])(?:{_ANY_LABEL})(?![a-zа-я])(?P<end>[ .)）]*[:：]?)", re.IGNORECASE)
+_STARTS_AS_NUMBER = re.compile(r"[№# ]*(?:[A-ZА-Я]{1,5} )?(?=\w)[\w/.-]*\d")
+_AFTER_NUMBER = re.compile(r"[,;，；]| (?:[a-zа-я]{2}|(?i:от|dated?|dd)\b)|日期|$")
+_MONTHS = "jan|янв feb|фев mar|мар apr|апр may|ма[йя] jun|июн jul|июл aug|авг sep|сен oct|окт nov|ноя dec|дек"
+_DATE = re.compile(
+    r"(?P<y>20\d\d) ?[-./年] ?(?P<m>\d\d?) ?[-./月] ?(?P<d>\d\d?)"
+    r"|(?P<d2>\d\d?)(?P<mark>[-./])(?P<m2>\d\d?)[-./](?P<y2>(?:20)?\d\d)(?!\d)"
+    r"|(?P<d3>\d\d?)(?:st|nd|rd|th)?\W{1,3}(?P<m3>[^\W\d]{3,9})\W{1,3}(?P<y3>20\d\d)"
+    r"|(?P<m4>[^\W\d]{3,9})\W{1,3}(?P<d4>\d\d?)(?:st|nd|rd|th)?\W{1,3}(?P<y4>20\d\d)",
+    re.IGNORECASE,
+)
+_CONTAINER = re.compile(r"(?<![A-Z0-9])[A-Z]{3}U ?\d{6}[ -]?\d(?!\d)")
+_TERMS = re.compile(r"(?<![A-Za-z])(EXW|FCA|FAS|FOB|CFR|CIF|CPT|CIP|DAP|DPU|DDP)(?![A-Za-z])[ ,-]*([^\W\d][\w .'-]*)?")
+_AFTER_PLACE = re.compile(r"(?i)\s*\b(incoterms?|инкотермс|usd|cny|kzt|eur|total|price|value|amount|\d).*")
+_AFTER_NAME = re.compile(r"(?i)[,，;](?! ?(ltd|limited|inc|llc|llp)\b).*|(?<=\bltd\.) .*|(?<=\bltd) .*|(?<=有限公司).+")
+_NO_NAME = re.compile(r"(?i)same\b|to (the )?order|(тот|он) же|同|[\W_]*$")
+_LONGEST_CELL, _LONGEST_NAME, _LONGEST_ID, _MOST_ROWS = 400, 120, 35, 120
+
+
+def _labels(text: str) -> list[re.Match[str]]:
+    """Return the labels in a cell. A word is one if a colon follows, or if the cell has nothing else."""
+    found = list(_LABEL.finditer(text))
+    if not any(map(str.isalnum, _LABEL.sub("", text))):
+        return found[-1:]
+    labels: list[re.Match[str]] = []
+    for each in found:
+        has_colon = each["end"].endswith((":", "："))
+        # `Due date` and `Bank of seller` are other labels, but `Commercial invoice` is not.
+        script = "[a-z]" if each[0][0].isascii() else "[а-я]" if each[0][0] < "\u3400" else "[\u3400-\u9fff]"
+        is_whole = bool(labels) or not re.search(f"(?i){script} ?$", text[: each.start()])
+        is_apart = not re.search(r"[\d/-]$", text[: each.start()])
+        has_number = is_apart and bool(_STARTS_AS_NUMBER.match(text[each.end() :]))
+        if each["number"]:
+            is_label = has_colon or each.end() == len(text) or has_number
+            is_label = is_label and (is_whole or not each[0].lower().startswith("сч"))
+        else:
+            is_label = (has_colon and is_whole) or (has_number and bool(each["contract"]))
+        labels += [each] if is_label else []
+    return labels
+
+
+def _name_of(label: re.Match[str]) -> str:
+    return next(name for name in _LABELS if label[name])
+
+
+def _labelled(sheet: Sheet, rows: list[int]) -> Iterator[tuple[str, str, Cell]]:
+    """Yield each label's name, with the text and the cell of its value."""
+    for row in rows:
+        cells = [cell for _, cell in sorted(sheet.rows[row].items())][:_MOST_ROWS]
+        previous = ""
+        for at, cell in enumerate(cells):
+            text = cell.text[:_LONGEST_CELL]
+            labels = _labels(text)
+            for label, following in zip(labels, [*labels[1:], None], strict=False):
+                name, source = _name_of(label), cell
+                value = text[label.end() : following.start() if following else None].strip(" /")
+                if not value and not following:
+                    below = sheet.rows[row + 1].get(cell.column) if row + 1 in rows else None
+                    beside = (each for each in (*cells[at + 1 : at + 2], below) if each)
+                    source = next((each for each in beside if not _starts_with_label(each.text)), cell)
+                    value = "" if source is cell else source.text[:_LONGEST_CELL]
+                    value = value[: next((each.start() for each in _labels(value)), None)]
+                if value and not (name == "date" and previous == "contract" and len(label["date"]) <= len("dated")):
+                    yield name, value, source
+                previous = name if value else previous
+
+
+def _starts_with_label(text: str) -> bool:
+    labels = _labels(text[:_LONGEST_CELL])
+    return text.endswith((":", "：")) or (bool(labels) and not labels[0].start())
+
+
+def labelled_columns(table: Table) -> dict[str, int]:
+    """Return the columns that give an invoice, a consignee or a vehicle for each row."""
+    found: dict[str, int] = {}
+    for column in sorted(table.headings):
+        heading = table.heading(column)[:_LONGEST_CELL]
+        if not any(map(str.isalnum, _LABEL.sub("", heading))) and (labels := _labels(heading)):
+            found.setdefault(_name_of(labels[0]), column)
+    return {name: at for name, at in found.items() if name in ("number", "consignee", "buyer", "vehicles")}
+
+
+def read_header(table: Table) -> list[HeaderValue]:
+    """Return what the sheet says about the consignment. Until its rows are sorted, only those above it count."""
+    sheet, top = table.sheet, min(table.heading_rows, default=0)
+    above = [row for row in sorted(sheet.rows) if row < top][:_MOST_ROWS]
+    below = [row for row, role in table.roles.items() if role == "text"][-_MOST_ROWS:]
+    items = [row for row, role in table.roles.items() if role == "item"]
+    labelled = list(_labelled(sheet, above))
+    # Below the table, the parties sign, and an account is the bank's.
+    labelled += (each for each in _labelled(sheet, below) if each[0] in ("vehicles", "origin"))
+    first: dict[str, list[tuple[str, Cell]]] = {}
+    for name, text, cell in labelled:
+        if _is_value(name, text) and (name == "vehicles" or name not in first):
+            first.setdefault(name, []).append((text, cell))
+    for name, column in labelled_columns(table).items():
+        cells = filter(None, map(table.column(column).get, items))
+        if own := [(cell.text, cell) for cell in cells if _is_value(name, cell.text)]:
+            first[name] = own
+    found = [*_invoices(first), *_parties(first)]
+    for text, cell in first.get("vehicles", ()):
+        plates = (each.strip() for each in re.split(r"[/,;+，、]", text))
+        found += (HeaderValue("vehicles", each, cell) for each in plates if _is_plate(each))
+    found += (HeaderValue("items[*].origin", text, cell) for text, cell in first.get("origin", ()))
+    found += _terms([cell for row in (*above, *below) for cell in sheet.rows[row].values()])
+    found += _containers([cell for row in (*above, *items, *below) for cell in sheet.rows[row].values()])
+    return list({(each.field, each.text): each for each in reversed(found)}.values())[::-1]
+
+
+def _is_value(name: str, text: str) -> bool:
+    if name == "number":
+        return bool(_STARTS_AS_NUMBER.match(text)) and not _DATE.fullmatch(text)
+    return bool(_date(text)) if name == "date" else not _NO_NAME.match(text)
+
+
+def _is_plate(text: str) -> bool:
+    """`2 trucks` and `20 t` are none."""
+    is_words = re.search(r"(?<![\w-])[a-zа-я]+(?![\w-])", text)
+    return len(text) <= _LONGEST_ID // 2 and bool(re.search(r"\d\d", text)) and not is_words
+
+
+def _invoices(first: dict[str, list[tuple[str, Cell]]]) -> Iterator[HeaderValue]:
+    dates = first.get("date", [])
+    for text, cell in first.get("number", ()):
+        # All of it counts: `26 A` and `26 B` are two invoices.
+        ends = [each.start() for each in _DATE.finditer(text) if text[: each.start()].endswith((" ", "("))]
+        end = min(*ends, *(each.start() for each in _AFTER_NUMBER.finditer(text)), len(text))
+        if 0 < len(number := text[:end].strip("№# .(")) <= _LONGEST_ID:
+            yield HeaderValue(NUMBER, number, cell)
+            if _date(rest := text[end:]):
+                dates = [(rest, cell)]
+    if "number" in first:
+        yield from (HeaderValue(DATE, _date(text), cell) for text, cell in dates)
+
+
+def _parties(first: dict[str, list[tuple[str, Cell]]]) -> Iterator[HeaderValue]:
+    for field, names in ((CONSIGNOR, ("consignor", "seller")), (CONSIGNEE, ("consignee", "buyer"))):
+        stated = first.get(names[0]) or first.get(names[1], [])
+        found = {_AFTER_NAME.sub("", text).strip(): cell for text, cell in reversed(stated)}
+        if len(found) == 1:
+            yield from (HeaderValue(field, name, cell) for name, cell in found.items() if len(name) <= _LONGEST_NAME)
+
+
+def _date(text: str) -> str:
+    """Return the first date in ISO form. `02/11/2026` could be in February or in November, and gives none."""
+    if not (found := _DATE.search(text)):
+        return ""
+    year, month, day = (next(filter(None, (found[f"{part}{n}"] for n in ("", 2, 3, 4)))) for part in "ymd")
+    if not month.isdigit():
+        month = str(next((n for n, name in enumerate(_MONTHS.split(), 1) if re.match(name, month.lower())), 0))
+    readings = {(int(month), int(day))} | ({(int(day), int(month))} if found["mark"] in ("/", "-") else set())
+    dates = []
+    for reading in readings:
+        with suppress(ValueError):
+            dates.append(datetime.date(2000 + int(year[-2:]), *reading))
+    return dates[0].isoformat() if len(dates) == 1 else ""
+
+
+def _terms(cells: list[Cell]) -> list[HeaderValue]:
+    found = [(each, cell) for cell in cells for each in _TERMS.finditer(cell.text[:_LONGEST_CELL])]
+    if len({each[1] for each, _ in found}) != 1:
+        return []
+    terms, cell = found[0]
+    place = terms[2] or ""
+    if cell.text[terms.end() :].startswith((":", "：")):  # the next label follows the place
+        place = place[: next((each.start() for each in _labels(f"{place}:")), 0)]
+    return [HeaderValue("incoterm", f"{terms[1]} {_AFTER_PLACE.sub('', place):.{_LONGEST_ID}}".strip(" ."), cell)]
+
+
+def _containers(cells: list[Cell]) -> Iterator[HeaderValue]:
+    for cell in cells:
+        for text in _CONTAINER.findall(cell.text[:_LONGEST_CELL]):
+            with suppress(IdentifierError):
+                parse_container(number := re.sub("[ -]", "", text))
+                yield HeaderValue("containers", number, cell)
+
+
+def texts_of(header: list[HeaderValue], field: str) -> list[str]:
+    return [each.text for each in header if each.field == field]
+
+
+def apply_header(header: list[HeaderValue], declaration: Declaration, names: Names) -> list[HeaderValue]:
+    """Put the values into the declaration, and return those that it took."""
+    taken = []
+    for each in header:
+        to = each.field
+        if to == NUMBER:
+            to = f"documents[{len(declaration.documents)}].number"
+            declaration.documents.append(Document(INVOICE, each.text))
+        elif to == DATE and len(declaration.documents) == 1:
+            to, declaration.documents[0].date = "documents[0].date", datetime.date.fromisoformat(each.text)
+        elif to in (CONSIGNOR, CONSIGNEE):
+            (declaration.consignor if to == CONSIGNOR else declaration.consignee).name = each.text
+        elif to == "vehicles":
+            declaration.vehicles.append(Vehicle(each.text))
+        elif to == "containers":
+            declaration.containers.append(each.text)
+        elif to == "incoterm":
+            declaration.incoterm, _, declaration.incoterm_place = each.text.partition(" ")
+        elif country := names.country(each.text):
+            for item in declaration.items:
+                item.origin = item.origin or country
+        else:
+            continue
+        each.cell.value.take(to)
+        taken.append(each)
+    return taken

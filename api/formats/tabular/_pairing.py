@@ -1,0 +1,54 @@
+"""Finds, among several files, the packing lists that complete an invoice."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from comity.api.formats._combining import number_key
+from comity.api.formats._questions import overlaid
+from comity.api.formats.errors import FormatError
+from comity.api.formats.interface import InputFile, ReadOptions
+from comity.api.formats.report import Report
+from comity.api.formats.tabular._header import NUMBER, read_header, texts_of
+from comity.api.formats.tabular._mapping import parse_mapping
+from comity.api.formats.tabular._reader import detect, find_tables, open_sheets
+from comity.api.formats.tabular._saved import meanings_of
+
+
+@dataclass(frozen=True, slots=True)
+class _Outline:
+    columns: frozenset[str]
+    invoices: frozenset[str]
+
+
+def packing_lists(files: Iterable[InputFile], options: ReadOptions) -> dict[int, list[int]]:
+    """Return the positions of packing lists, by that of their invoice.
+
+    An invoice has amounts, and a packing list has none. They belong together if they name the same invoice, or if they
+    are the only sheets and the invoice has no gross mass, without which it cannot be lodged.
+    """
+    sheets = {at: outline for at, file in enumerate(files) if (outline := _outline(file, options))}
+    invoices = {at: each for at, each in sheets.items() if "value" in each.columns}
+    found: dict[int, list[int]] = {}
+    for at in sorted(sheets.keys() - invoices.keys()):
+        own = [n for n, each in invoices.items() if each.invoices & sheets[at].invoices]
+        if len(sheets) == 2:
+            own = own or [n for n, each in invoices.items() if "gross_mass" not in each.columns]
+        if len(own) == 1:
+            found.setdefault(own[0], []).append(at)
+    # Several lists of one invoice are those of its trucks, which are declared one by one.
+    return {at: lists for at, lists in found.items() if len(lists) == 1}
+
+
+def _outline(file: InputFile, options: ReadOptions) -> _Outline | None:
+    try:
+        if not detect(file):
+            return None
+        sheets, given, saved = open_sheets(file, options, Report())
+        tables = find_tables(sheets, parse_mapping(overlaid(meanings_of(saved), given)), options.tables, True)
+    except FormatError:  # its import reports it
+        return None
+    columns = frozenset(name for table in tables for name in (*table.columns, *table.undecided))
+    numbers = frozenset(number_key(each) for table in tables for each in texts_of(read_header(table), NUMBER))
+    return _Outline(columns, numbers) if tables else None

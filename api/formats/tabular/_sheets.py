@@ -1,0 +1,110 @@
+"""Makes one declaration of the tables of a file. Sheets are joined by the same rules as files, in `_combining`."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from comity.api._messages import Message
+from comity.api.formats._combining import append_list, combine
+from comity.api.formats._control_totals import figure_text
+from comity.api.formats._matching import quantity_text
+from comity.api.formats._questions import Question, Reading
+from comity.api.formats.errors import FormatError
+from comity.api.formats.model import MAX_ITEMS, Declaration, Item
+from comity.api.formats.report import Report
+from comity.api.formats.tabular._codes import set_code
+from comity.api.formats.tabular._header import apply_header
+from comity.api.formats.tabular._headings import Table
+from comity.api.formats.tabular._listing import FIELDS, Line, Listing
+from comity.api.formats.tabular._mapping import SUMMED, ColumnMapping
+from comity.api.formats.tabular._units import Names
+
+_Part = tuple[Declaration, Report, str]  # with the name of its sheet
+
+
+def join_sheets(
+    tables: list[Table], listings: list[Listing], mapping: ColumnMapping, names: Names, report: Report
+) -> tuple[Listing, Declaration]:
+    """Return the declaration, and its sums. Every sheet but the first has a report of its own, which is taken over."""
+    whole = Listing([], {}, {}, {})
+    alike: dict[frozenset[str], list[Listing]] = {}
+    for each in listings:
+        alike.setdefault(frozenset(each.lines[0].table.columns.keys() & SUMMED), []).append(each)
+    groups = list(alike.values()) if mapping.sheets == "more" else [[each] for each in listings]
+    if len(alike) < len(listings) and not mapping.sheets:
+        sheets = [each.lines[0].table.sheet.name for each in listings]
+        readings = [
+            Reading(Message("sheet.same_goods"), {"sheets": "same"}),
+            Reading(Message("sheet.more_goods"), {"sheets": "more"}),
+        ]
+        report.ask(Question(Message("sheet.ask_sheets", names=", ".join(map(repr, sheets))), sheets[1], readings))
+        groups = groups[:1]
+    is_settled = not any(table.sheet.report.questions for table in tables)
+    known = {name: total for each in reversed(listings) for name, total in each.totals.items()}
+    parts = []
+    for group in groups:
+        for each in group:
+            whole.sums, whole.figures = each.sums | whole.sums, each.figures | whole.figures
+            if is_settled:
+                _check_notes(each, {} if mapping.sheets == "more" else known, whole.figures)
+        parts.append(_added([_part(each, names, report) for each in group]))
+    declaration, first_report, _ = parts[0] if parts else (Declaration(), report, "")
+    for listed, list_report, name in parts[1:]:
+        combine(declaration, first_report, listed, list_report, name, prefix="")
+    if first_report is not report:
+        report.articles = first_report.articles
+    for table in tables:
+        own = table.sheet.report
+        if own is not report and own.values[0].report is own:  # it was not joined, and so not taken over
+            report.absorb(own, "")
+    if len(declaration.items) > MAX_ITEMS:
+        raise FormatError("too_many", Message("sheet.too_many_items", limit=MAX_ITEMS, got=len(declaration.items)))
+    whole.lines = groups[0][0].lines if groups else []
+    whole.sums |= _sums(declaration, has_several=len(listings) > 1)
+    return whole, declaration
+
+
+def _check_notes(listing: Listing, known: dict[str, Any], figures: dict[str, Any]) -> None:
+    """An invoice's footer may state a total that only the packing list has the figures for, or add pallets to it."""
+    totals = known | listing.totals
+    before = dict(totals)
+    for notes in listing.notes:
+        notes.check_totals(totals, figures | listing.figures)
+    listing.totals |= {name: total for name, total in totals.items() if total != before[name]}
+
+
+def _part(listing: Listing, names: Names, file_report: Report) -> _Part:
+    table = listing.lines[0].table
+    report = table.sheet.report
+    report.is_goods_list, report.mapping, report.stated_totals = True, file_report.mapping, listing.stated
+    report.articles = [line.text("article") for line in listing.lines]
+    totals = {FIELDS[name]: total for name, total in listing.totals.items()}
+    declaration = Declaration(items=[_item(line) for line in listing.lines], **totals)
+    table.header = apply_header(table.header, declaration, names)
+    return declaration, report, table.sheet.name
+
+
+def _added(parts: list[_Part]) -> _Part:
+    for listed, list_report, _ in parts[1:]:
+        append_list(parts[0][0], parts[0][1], listed, list_report)
+    return parts[0]
+
+
+def _sums(declaration: Declaration, *, has_several: bool) -> dict[str, str]:
+    sums = {"items": str(len(declaration.items))}
+    for name in SUMMED[1:] if has_several else ("gross_mass",):
+        if (total := getattr(declaration, FIELDS[name])) is not None:
+            sums[name] = figure_text(total, "kg" if name.endswith("mass") else "")
+    if has_several and (quantity := quantity_text(declaration.items)):
+        sums["quantity"] = quantity
+    return sums
+
+
+def _item(line: Line) -> Item:
+    values = line.values
+    fields: dict[str, Any] = {FIELDS[name]: [value] if name == "quantity" else value for name, value in values.items()}
+    item = Item(**fields)
+    item.quantities += line.second_quantities
+    item.description = "" if line.table.is_nameless else item.description
+    set_code(item, item.hs)
+    return item

@@ -1,0 +1,42 @@
+"""The fields that a supplier's sheets lack, and that stay the same from one consignment to the next."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
+
+from comity.api._messages import Message
+from comity.api.formats.interface import ReadOptions
+from comity.api.formats.model import Declaration
+from comity.api.formats.report import Report
+from comity.api.formats.tabular._saved import name_key
+
+# They hold only while the supplier sells to the same buyer.
+_OF_BUYER = ("consignee.", "other_parties.", "destination_country")
+_LASTING = (
+    *("consignor.", "dispatch_country", "trade_country", "country", "direction", "transport_mode", "items[*].origin"),
+    *_OF_BUYER,
+)
+
+
+def with_supplier(options: ReadOptions, name: str) -> ReadOptions:
+    """Name the supplier for a sheet that does not."""
+    return replace(options, columns={"supplier": name, **options.columns}) if name else options
+
+
+def supplier_fields(
+    declaration: Declaration, given: Mapping[str, Any], overrides: Mapping[str, str], report: Report
+) -> dict[str, str]:
+    """Return the fields that the mappings give, and note those to save for the next consignment."""
+    saved = {name: text for each in reversed(report.mappings_to_save) for name, text in each.get("fields", {}).items()}
+    to_save, stated = report.mappings_to_save[0], given.get("fields", {})
+    buyer = declaration.consignee.name or overrides.get("consignee.name", "")
+    known = {name_key(name) for name in (to_save.get("buyer"), saved.get("consignee.name")) if name}
+    if buyer and known and name_key(buyer) not in known:
+        saved = {name: text for name, text in saved.items() if name in stated or not name.startswith(_OF_BUYER)}
+    if shown := [f"{name} = {text}" for name, text in saved.items() if name not in overrides and name not in stated]:
+        report.warn(Message("sheet.fields_applied", fields=f"{'; '.join(shown):.600}"))
+    lasting = {name: text for name, text in {**saved, **overrides}.items() if name.startswith(_LASTING)}
+    to_save |= {name: value for name, value in (("fields", lasting), ("buyer", buyer)) if value}
+    return saved

@@ -1,0 +1,76 @@
+"""The saved settings of `comity import`: the gateway, the identity and the folders that every consignment shares.
+
+Nothing is signed or sent because of them alone. Those that sign apply only to `--submit` without a URL.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+import click
+
+from comity.api.formats.tabular._saved import as_toml
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, replace_file
+from comity.ledger.keys.token_uri import SCHEME
+from comity.ledger.parsing.text import UnparsableInput
+from comity.ledger.parsing.toml_text import TomlText
+from comity.nodes.cli.keys import KEY
+from comity.nodes.cli.offline import read_small_file, stop
+from comity.nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
+
+# The command's argument for each key of the file.
+_SIGNING = {"gateway": "gateway", "as": "iss", "key": "key", "policy": "policy_path", "out": "out"}
+_ARGUMENTS = _SIGNING | {"mappings": "mappings_folder", "home": "home", "partner": "partner", "carrier": "carrier"}
+_PATHS = ("policy", "out", "mappings")
+
+
+def default_path() -> Path:
+    return Path(click.get_app_dir("comity")) / "import.toml"
+
+
+def defaults(path: Path, given: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the saved value of each argument that is not given. Paths are relative to the file."""
+    stored = _load(path) if path.is_file() else {}
+    if given["gateway"] != "":
+        stored = {key: text for key, text in stored.items() if key not in _SIGNING}
+    elif "gateway" not in stored:
+        stop(f"--submit: expected a URL, because {path} has none; give it once with --save-settings", EXIT_USAGE)
+    # These belong together, so one that is given must not be mixed with the saved other.
+    replaced = {"home", "partner"} if given["home"] or given["partner"] else set()
+    replaced |= {"policy"} if given["named_keys"] else set()
+    return {
+        _ARGUMENTS[key]: _argument(key, text, path.parent)
+        for key, text in stored.items()
+        if not given[_ARGUMENTS[key]] and key not in replaced
+    }
+
+
+def _argument(key: str, text: str, folder: Path) -> Any:
+    if key == "key":
+        return KEY.convert(text, None, None) if text.startswith(SCHEME) else folder / text
+    return folder / text if key in _PATHS else text
+
+
+def _load(path: Path) -> dict[str, str]:
+    try:
+        values = TomlText(read_small_file(path)).values
+    except UnparsableInput as error:
+        stop(f"{path}: {error}", EXIT_USAGE)
+    for key, text in values.items():
+        if key not in _ARGUMENTS or not isinstance(text, str):
+            stop(f"{path}: {key:.40}: expected a text under one of the keys {', '.join(_ARGUMENTS)}", EXIT_USAGE)
+    return dict(values)
+
+
+def save(path: Path, arguments: Mapping[str, Any]) -> None:
+    """Add the arguments of this run to the file."""
+    used = {key: arguments[name] for key, name in _ARGUMENTS.items() if arguments[name]}
+    texts = {key: str(value.absolute() if isinstance(value, Path) else value) for key, value in used.items()}
+    try:
+        path.parent.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
+        replace_file(path, as_toml((_load(path) if path.is_file() else {}) | texts).encode(), mode=PRIVATE_FILE_MODE)
+    except OSError as error:
+        stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
+    click.echo(f"the settings are saved in {path}", err=True)

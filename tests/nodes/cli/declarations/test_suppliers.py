@@ -1,0 +1,207 @@
+"""A supplier's consignments, week after week, on a ledger in memory. All files are model-written."""
+
+import json
+import tomllib
+from contextlib import nullcontext
+from hashlib import sha256
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from comity.api.attachments.documents import open_document
+from comity.api.attachments.envelope import EnvelopePrivateKey
+from comity.api.client.exchange import ProblemError
+from comity.api.client.http import NotFound
+from comity.api.formats import importing
+from comity.api.formats.tabular import _listing
+from comity.contracts.queries.mentions import search_terms
+from comity.ledger.algorithms import EDDSA, PrivateKey
+from comity.ledger.statement import parse_statement
+from comity.nodes.cli.declarations import _import_network, imports
+from tests.commands import run_command
+
+KEYS = {name: EnvelopePrivateKey.generate() for name in ("kz-kgd", "cn-gacc")}
+HEADER = "Seller: {seller};;;\nBuyer: {buyer};;;\nInvoice No: {number};Date: {date};;\nTruck No: {truck};;;\n"
+INVOICE = "Goods;Model;Qty (pcs);Amount (USD)\nFilter;{model};90;900\n"
+PACKING = "Goods;Qty (pcs);CTNS;G.W.\nFilter;60;6;120\nFilter;30;3;65\n"
+USUAL = {
+    "seller": "Ili Parts",
+    "buyer": "Sham",
+    "number": "A-1",
+    "date": "2026-11-02",
+    "truck": "G00018",
+    "model": "oil",
+}
+SIGN = ("--as", "cn/ili", "--key", "key.pem", "--out", "lodged", "--policy", "trust")
+FIRST = ("--set", "dispatch_country=CN", "--set", "destination_country=KZ", "--mappings", "suppliers")
+ANSWERS = ("--answer", "mass_unit=kg", "--answer", "codes.Filter=842123")
+
+
+class Ledger:
+    """Stands in for the gateway's client."""
+
+    def __init__(self):
+        self.statements, self.files, self.status, self.opens_files = {}, {}, {}, True
+
+    def put_attachment(self, _media_type, data):
+        self.files[sha256(data).hexdigest()] = data
+
+    def submit(self, raw, wait):
+        statement = parse_statement(raw)
+        assert self.statements.setdefault(statement.sub, statement) is statement
+        return SimpleNamespace(state=wait, index=len(self.statements))
+
+    def required_documents(self, *_):
+        return {"kinds": []}
+
+    def find(self, identifier, kind):
+        terms = {ucr: search_terms(each.kind, ucr, each.payload) for ucr, each in self.statements.items()}
+        return [{"subject": ucr} for ucr in terms if (kind, identifier) in terms[ucr]]
+
+    def declaration(self, ucr):
+        if ucr not in self.statements:
+            raise NotFound("not_found", {"status": 404})
+        record = {"content_statement": ucr, "declarant": "cn/ili", "carrier": None, "numbers": {}, "version": 1}
+        november_5_ms = 1_793_836_800_000
+        return {"record": record | {"status": self.status.get(ucr, "lodged"), "lodged": {"time_ms": november_5_ms}}}
+
+    def open_document(self, _ucr, digest):
+        if not self.opens_files:
+            raise ProblemError("envelope_key_not_held", {"status": 409})
+        return open_document(self.files[digest], [KEYS["cn-gacc"]])
+
+
+@pytest.fixture(autouse=True)
+def ledger(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("COMITY_SETTINGS", str(tmp_path / "settings/import.toml"))
+    Path("key.pem").write_bytes(PrivateKey.generate(EDDSA).to_pem())
+    ledger, network = Ledger(), _import_network.Network({"kz-kgd": "KZ", "cn-gacc": "CN"}, 3)
+    monkeypatch.setattr(_import_network.Gateway, "network", lambda self: network)
+    monkeypatch.setattr(_import_network, "open_client", lambda *_: nullcontext(ledger))
+    monkeypatch.setattr(
+        _import_network, "lodged_content", lambda _, ucr, *__: ledger.statements[ucr].payload["content"]
+    )
+    monkeypatch.setattr(imports, "keys_to_seal_to", lambda *_: {name: key.public for name, key in KEYS.items()})
+    return ledger
+
+
+def write(header=HEADER, **changes):
+    Path("invoice.csv").write_text((header + INVOICE).format(**USUAL | changes), encoding="utf-8")
+    Path("packing.csv").write_text((header + PACKING).format(**USUAL | changes), encoding="utf-8")
+
+
+def lodge(*options, **changes):
+    write(**changes)
+    result = run_command("import", "packing.csv", "invoice.csv", "--open", "--json", "--submit", *options)
+    assert result.stdout, result.output
+    (report,) = json.loads(result.stdout)["documents"]
+    assert (result.exit_code == 0) == (report.get("state") in ("final", "already_lodged"))
+    return SimpleNamespace(outcome=report.get("problem") or report.get("state"), **report)
+
+
+def lodge_first(*options, **changes):
+    first = lodge("http://gateway.invalid", *SIGN, *FIRST, *ANSWERS, "--save-settings", *options, **changes)
+    assert first.outcome == "final", first
+    return first
+
+
+def test_the_next_consignment_needs_only_its_files(ledger):
+    first = lodge_first("--set", "consignee.business_number=000140000025")
+    second = lodge(number="A-2", date="2026-11-09", truck="G00777")
+    assert (second.outcome, len(ledger.statements), second.attached) == ("final", 2, ["invoice.csv", "packing.csv"])
+    assert second.payload["content"]["documents"] == [{"kind": "invoice", "number": "A-2", "date": "2026-11-09"}]
+    assert second.payload["content"]["goods"] == first.payload["content"]["goods"]
+    assert second.payload["content"]["parties"] == first.payload["content"]["parties"]
+    assert "saved tariff codes are applied: Filter | oil = 842123" in second.warnings
+    assert Path("lodged", second.subject, "invoice.cose").exists()
+    (saved,) = Path("suppliers").iterdir()
+    assert len(tomllib.loads(saved.read_text(encoding="utf-8"))["layouts"]) == 2
+
+
+@pytest.mark.parametrize(
+    ("change", "outcome"),
+    [
+        ({}, "already_lodged"),
+        ({"number": "A 1"}, "declaration_already_lodged"),
+        ({"number": "A-2"}, "final"),
+        ({"truck": "G00777"}, "final"),
+        ({"date": "2027-11-02"}, "final"),
+        ({"date": "2026-11-09"}, "possibly_already_lodged"),
+        ({"header": HEADER.rpartition("Truck")[0]}, "declaration_already_lodged"),
+    ],
+)
+def test_identifiers_decide_whether_an_equal_load_is_lodged(change, outcome):
+    lodge_first()
+    assert lodge(**change).outcome == outcome
+
+
+def test_corrected_goods_under_one_invoice_are_not_lodged_twice():
+    lodge_first()
+    assert lodge("--set", "gross_mass_kg=200").outcome == "declaration_already_lodged"
+
+
+def test_without_an_identifier_only_the_same_file_is_the_same_consignment(ledger):
+    header = HEADER.partition("Invoice")[0]
+    first = lodge_first(header=header)
+    assert lodge(header=header).outcome == "already_lodged"
+    assert lodge(header=f"Second truck;;;\n{header}").outcome == "possibly_already_lodged"
+    assert lodge("--ucr", "SECOND", header=f"Second truck;;;\n{header}").outcome == "final"
+    ledger.opens_files = False
+    assert lodge(header=header).outcome == "possibly_already_lodged"
+    assert lodge("--ucr", first.subject, header=header).outcome == "already_lodged"
+
+
+def test_a_rejected_consignment_is_lodged_again_but_only_once(ledger):
+    subjects = [lodge_first().subject]
+    for _ in range(2):
+        ledger.status[subjects[-1]] = "rejected"
+        subjects.append(lodge().subject)
+    assert list(ledger.statements) == subjects
+    assert lodge().outcome == "already_lodged"
+    ledger.status[subjects[-1]] = "invalidated"
+    assert lodge().outcome == "declaration_already_lodged"
+
+
+@pytest.mark.parametrize("opens_files", [True, False])
+def test_a_lodging_without_its_header_as_in_0_4_0_is_recognised_and_hides_no_other(ledger, monkeypatch, opens_files):
+    with monkeypatch.context() as earlier:
+        earlier.setattr(_listing, "read_header", lambda _: [])
+        earlier.setattr(importing, "_invoice_ucrs", lambda _: ())
+        first = lodge_first("--set", "consignor.name=Ili Parts", "--set", "consignee.name=Sham")
+    assert "documents" not in first.payload["content"]
+    ledger.opens_files = opens_files
+    again = lodge("--answer", "mass_unit=kg")
+    assert again.outcome == ("already_lodged" if opens_files else "possibly_already_lodged")
+    assert first.subject in again.detail
+    assert lodge(number="A-2", date="2026-11-09").outcome == "final"
+
+
+def test_what_is_saved_crosses_to_no_other_product_supplier_or_buyer():
+    lodge_first("--set", "consignee.business_number=000140000025")
+    (problem,) = lodge(model="water").problems
+    assert "--answer 'codes.Filter | water=CODE'" in problem["message"]
+    other = lodge(seller="Altai Parts")
+    assert (len(other.questions), other.warnings, "origin" in other.payload["content"]) == (1, [], False)
+    assert lodge(buyer="Nur").payload["content"].keys().isdisjoint({"parties", "destination"})
+
+
+def test_one_drafted_mapping_serves_both_files_with_a_code_for_each_specification():
+    write()
+    with Path("invoice.csv").open("a", encoding="utf-8") as invoice:
+        invoice.write("Filter;air;10;50\n")
+    assert run_command("import", "invoice.csv", "--goods", "packing.csv", "--write-mapping", "m.toml").exit_code == 0
+    draft = Path("m.toml").read_text(encoding="utf-8")
+    assert list(tomllib.loads(draft)["codes"]) == ["Filter | oil", "Filter | air"]
+    Path("m.toml").write_text(draft.replace('# gross_mass = ""', 'gross_mass = "G.W."'), encoding="utf-8")
+    assert lodge("http://gateway.invalid", *SIGN, *FIRST, *ANSWERS, "--mapping", "m.toml").outcome == "final"
+
+
+def test_complete_lists_stay_separate_and_settings_alone_sign_nothing(ledger):
+    assert run_command("import", "a.csv", "--submit").exit_code == 2
+    lodge_first()
+    for name in ("a.csv", "b.csv"):
+        Path(name).write_text("Goods;G.W. (kg);Amount (USD)\nLamp;120;900\n", encoding="utf-8")
+    reports = json.loads(run_command("import", "a.csv", "b.csv", "--json").stdout)["documents"]
+    assert ["statement" in each for each in reports] == [False, False]
