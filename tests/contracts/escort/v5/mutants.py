@@ -1,4 +1,4 @@
-"""Disables each condition of the newest border rules in turn: `python -m tests.contracts.escort.v5.mutants --help`.
+"""Disables each condition of the border rules in turn: `python -m tests.contracts.escort.v5.mutants --help`.
 
 The rules are imported once, with a switch on each condition. One run of the tests shows which of them each condition
 decides anything in. Each mutant is then a fork that runs only those, cheapest first, until one fails. The command fails
@@ -37,7 +37,7 @@ RULES = (
 )
 SUPERSEDED = "superseded_"  # the newest version does not run these modules
 TESTS = ("escort/v6", "escort/v5", "escort/v4", "declaration/test_named_decisions.py", "official_documents")
-LEFT_OUT = "not random_days and not many_days and not any_statement and not physical_model and not version_4"
+LEFT_OUT = "not random_days and not many_days and not any_statement and not physical_model"
 EXPLAINED = Path(__file__).with_name("explained_mutants.toml")
 TIMEOUT_S = 10  # of processor time for one test, so that a busy machine kills no mutant
 # Every mutant meets its cheapest tests before any meets the rest. An explained one has the first round only.
@@ -130,12 +130,11 @@ class Mutants:
         """Run each test once. Return those in which each condition decides anything, cheapest first."""
         costs, tests_of = {}, defaultdict(list)
         for item in items:
-            if getattr(item, "callspec", None) is None or item.callspec.params.get("escort", 6) == 6:
-                self.decisive, begun = set(), time.process_time()
-                self.run(item)
-                costs[item] = time.process_time() - begun
-                for number in self.decisive:
-                    tests_of[number].append(item)
+            self.decisive, begun = set(), time.process_time()
+            self.run(item)
+            costs[item] = time.process_time() - begun
+            for number in self.decisive:
+                tests_of[number].append(item)
         if not self.survives(None, costs):
             pytest.exit("a test fails when it is run a second time, so it would kill every mutant", 1)
         report(f"{len(costs)} tests pass, in {sum(costs.values()):.0f} s of processor time")
