@@ -1426,7 +1426,7 @@ export const WORDS = {
   "timeline.account.planned": ["not loaded yet", "ещё не погружено", "әлі тиелмеген", "尚未装车"],
   "timeline.account.loaded": ["loaded", "погружено", "тиелді", "已装车"],
   "timeline.account.under_way": ["under way", "в пути", "жолда", "在途"],
-  "timeline.account.crossed": ["crossed", "пересекло границу", "шекарадан өтті", "已过境"],
+  "timeline.account.crossed": ["crossed", "пересекло границу", "шекарадан өтті", "已跨境"],
   "timeline.account.returned": ["returned or never left", "возвращено или не отправлялось", "қайтарылды не жөнелтілмеді", "已退回或未发运"],
   "timeline.account.destroyed": ["destroyed", "уничтожено", "жойылды", "已灭失"],
   "timeline.account.seized": ["seized", "изъято", "алып қойылды", "已扣押"],
