@@ -47,6 +47,8 @@ MIN_INT = -(1 << 63)
 MAX_INT = (1 << 64) - 1
 
 _UNSIGNED, _NEGATIVE, _BYTES, _TEXT, _ARRAY, _MAP, _TAG, _SIMPLE = range(8)
+_FLOATS = (0xF9, 0xFA, 0xFB)
+_QUOTES = "'\""
 
 
 def _long_head(major: int, argument: int) -> bytes:
@@ -439,6 +441,12 @@ def _decode(data: bytes, start: int, depth: int) -> tuple[Value, int]:
     return _decode_simple(initial, start), end
 
 
+class _FloatFound(Malformed):
+    """A float. The containers around it add their keys and indexes to `path`, so that a signer can find the field."""
+
+    path = ""
+
+
 def _decode_simple(initial: int, start: int) -> Value:
     if initial == 0xF5:
         return True
@@ -448,13 +456,18 @@ def _decode_simple(initial: int, start: int) -> Value:
         return None
     if initial >> 5 == _TAG:
         raise Malformed("unsupported_cbor", f"unsupported tag at byte {start}")
-    raise Malformed("unsupported_cbor", f"float, undefined or other simple value at byte {start}: got {initial:#04x}")
+    detail = f"float, undefined or other simple value at byte {start}: got {initial:#04x}"
+    raise (_FloatFound if initial in _FLOATS else Malformed)("unsupported_cbor", detail)
 
 
 def _decode_array(data: bytes, start: int, count: int, depth: int) -> tuple[list[Value], int]:
     items: list[Value] = []
-    for _ in range(count):
-        item, start = _decode(data, start, depth)
+    for index in range(count):
+        try:
+            item, start = _decode(data, start, depth)
+        except _FloatFound as found:
+            found.path = f"[{index}]{found.path}"
+            raise
         items.append(item)
     return items, start
 
@@ -471,5 +484,9 @@ def _decode_map(data: bytes, start: int, count: int, depth: int) -> tuple[dict[s
         if type(key) is not str and type(key) is not int:
             raise Malformed("unsupported_cbor", f"map key is neither text nor an integer at byte {start}")
         previous = encoded
-        items[key], start = _decode(data, end, depth)
+        try:
+            items[key], start = _decode(data, end, depth)
+        except _FloatFound as found:
+            found.path = f".{ascii(key).strip(_QUOTES):.40}{found.path}"
+            raise
     return items, start

@@ -142,7 +142,11 @@ def parse_statement(raw: bytes) -> Statement:
     if end != len(raw):
         raise Malformed("malformed_cbor", f"bytes follow the statement: expected {end} bytes, got {len(raw)}")
     alg, kind, kid, iss, sub, iat_s, cti = _parse_header_fast(protected) or _parse_header(protected)
-    members = cbor.decode(payload, max_bytes=MAX_STATEMENT_BYTES, max_items=MAX_PAYLOAD_ITEMS)
+    try:
+        members = cbor.decode(payload, max_bytes=MAX_STATEMENT_BYTES, max_items=MAX_PAYLOAD_ITEMS)
+    except cbor._FloatFound as found:
+        remedy = "round it, and encode it as a CBOR integer"
+        raise Malformed(found.code, f"payload{found.path}: expected an integer, got a float: {remedy}") from found
     if type(members) is not dict:
         raise Malformed("bad_payload", f"payload must be a map: got {type(members).__name__}")
     algorithms.check_signature_spelling(alg, signature)

@@ -188,6 +188,7 @@ def _joined(path: str, name: str) -> str:
 _TYPES: dict[type, str] = {
     int: "an integer",
     bool: "true or false",
+    float: "a float: round it, or give a decimal amount as text",
     bytes: "bytes",
     list: "an array",
     tuple: "an array",

@@ -79,6 +79,11 @@ def check_signature_spelling(signature: bytes) -> None:
             f"signature has wrong length: expected {SIGNATURE_BYTES} bytes, got {len(signature)}",
         )
     r, s = _split(signature)
+    if ORDER // 2 < s < ORDER:
+        raise Malformed(
+            "bad_signature_spelling",
+            "signature: es256 needs a low s, got a high one: replace s with n - s, where n is the order of P-256",
+        )
     if not 0 < r < ORDER or not 0 < s <= ORDER // 2:
         raise Malformed("bad_signature_spelling", "es256 signature is out of range: expected 0 < r < n, 0 < s <= n/2")
 
