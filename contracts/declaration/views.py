@@ -4,44 +4,55 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import asdict
-from typing import Any
+from typing import Any, cast
 
+from comity.contracts._view_types.common import PendingView
+from comity.contracts._view_types.declaration import (
+    ConsignmentView,
+    ContentView,
+    DangerView,
+    DeclarationView,
+    GoodsListView,
+    ImportDifferenceView,
+    ImportView,
+    MoneyView,
+)
 from comity.contracts.declaration import record as d
 from comity.contracts.declaration.additions import ImportDeclaration
 from comity.contracts.declaration.comparison import compare
 from comity.contracts.declaration.record import Content, Declaration
 from comity.contracts.kernel.notes import notes_view
-from comity.contracts.kernel.plain_view import View, hex_view, pending_view
+from comity.contracts.kernel.plain_view import hex_view, pending_view
 from comity.contracts.kernel.reasons import reason_code_of
 
 
-def _value_view(value: tuple[int, str] | None) -> View | None:
+def _value_view(value: tuple[int, str] | None) -> MoneyView | None:
     return None if value is None else {"amount": value[0], "currency": value[1]}
 
 
-def _dangerous_view(dangerous: tuple[str, str, str] | None) -> View | None:
-    if dangerous is None:
-        return None
+def _dangerous_view(dangerous: tuple[str, str, str]) -> DangerView:
     number, danger_class, packing_group = dangerous
     return {"un": number, "class": danger_class or None, "packing_group": packing_group or None}
 
 
-def _consignment_view(record: Declaration) -> View | None:
+def _consignment_view(record: Declaration) -> ConsignmentView | None:
     """Return the mass that has exited, is in transit and remains, or None if it is not tracked."""
     count = record.consignment
     if count is None:
         return None
     gone_g, under_way_g = count.gone_g(), count.under_way_g()
-    return {
+    view: ConsignmentView = {
         "gone_g": gone_g,
         "under_way_g": under_way_g,
         "to_come_g": max(0, record.content.gross_mass_g - gone_g - under_way_g - count.breached[1]),
-        **({"breached_g": count.breached[1]} if count.breached[0] else {}),
         "under_way": [{"mrn": mrn, "mass_g": mass_g} for mrn, mass_g in count.under_way],
     }
+    if count.breached[0]:
+        view["breached_g"] = count.breached[1]
+    return view
 
 
-def _listed_view(content: Content) -> View | None:
+def _listed_view(content: Content) -> GoodsListView | None:
     """Return the hash and summary of the content's goods list, or None if it has none."""
     listed = content.listed
     if listed is None:
@@ -65,12 +76,12 @@ def _plain(value: Any) -> Any:
     return value.hex() if isinstance(value, bytes) else value
 
 
-def _completed(view: View, payload: Mapping[str, Any]) -> View:
+def _completed(view: Any, payload: Mapping[str, Any]) -> Any:
     """Return a view with the fields of the payload that it does not have yet."""
     return view | {name: _plain(value) for name, value in payload.items() if name not in view}
 
 
-def _content_view(content: Content) -> View:
+def _content_view(content: Content) -> ContentView:
     """Return the view of a content. Fields of versions 1 and 2 are always present, those of version 3 only if set."""
     view = _common_content_view(content)
     if content.extended is None:
@@ -80,10 +91,10 @@ def _content_view(content: Content) -> View:
         view[name] = [_completed(*pair) for pair in zip(view[name], payload.get(name, ()), strict=True)]
     if "goods_list" in payload:
         view["goods_list"] = _completed(view["goods_list"], payload["goods_list"])
-    return _completed(view, payload)
+    return cast(ContentView, _completed(view, payload))
 
 
-def _import_view(declared: ImportDeclaration) -> View:
+def _import_view(declared: ImportDeclaration) -> ImportView:
     code, time_ms = declared.receipt or ("", 0)
     return {
         "number": declared.number,
@@ -96,13 +107,17 @@ def _import_view(declared: ImportDeclaration) -> View:
     }
 
 
-def _differences_view(record: Declaration) -> list[View]:
+def _differences_view(record: Declaration) -> list[ImportDifferenceView]:
     """Compare what is open on the ledger: the export's present content, and all import figures together."""
     figures = [found for each in record.imports if (found := each.figures_payload()) is not None]
-    return [asdict(each) for each in compare(record.content.payload(), figures)] if figures else []
+    return (
+        [cast(ImportDifferenceView, asdict(each)) for each in compare(record.content.payload(), figures)]
+        if figures
+        else []
+    )
 
 
-def _common_content_view(content: Content) -> View:
+def _common_content_view(content: Content) -> ContentView:
     """Return the fields of versions 1 and 2. A private field is null, and its hash is in `commitments`."""
     return {
         "consignor": content.consignor or None,
@@ -117,7 +132,7 @@ def _common_content_view(content: Content) -> View:
                 "mass_g": goods.mass_g or None,
                 "packages": goods.packages,
                 "value": _value_view(goods.value),
-                "dangerous": _dangerous_view(goods.dangerous),
+                "dangerous": None if goods.dangerous is None else _dangerous_view(goods.dangerous),
             }
             for goods in content.goods
         ],
@@ -133,7 +148,7 @@ def _common_content_view(content: Content) -> View:
     }
 
 
-def declaration_pending(record: Declaration) -> list[View]:
+def declaration_pending(record: Declaration) -> list[PendingView]:
     next_of_status = {
         d.LODGED: "register",
         d.REGISTERED: "accept",
@@ -156,7 +171,7 @@ def declaration_pending(record: Declaration) -> list[View]:
     return pending
 
 
-def declaration_view(record: Declaration) -> View:
+def declaration_view(record: Declaration) -> DeclarationView:
     recognition = record.recognition
     agreement, article, effective = recognition.legal_basis
     return {

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
+from comity.contracts._view_types.timeline import TimelineView
 from comity.contracts.declaration.quantities import from_millionths
 from comity.contracts.escort.timeline import GRAMS, Timeline
 from comity.contracts.kernel.notes import notes_view
-from comity.contracts.kernel.plain_view import View
 from comity.ledger.cbor import decode
 
 
@@ -20,16 +20,16 @@ def _plain(value: Any) -> Any:
     return [_plain(each) for each in value] if isinstance(value, tuple | list) else value
 
 
-def _entry(entry: NamedTuple, **others: Any) -> View:
+def _entry(entry: NamedTuple, **others: Any) -> Any:
     """Return an entry's fields by name, with null for empty text."""
     return {**{name: None if value == "" else _plain(value) for name, value in entry._asdict().items()}, **others}
 
 
-def _maps(names: tuple[str, ...], rows: Iterable[tuple[Any, ...]] | None) -> list[View] | None:
+def _maps(names: tuple[str, ...], rows: Iterable[tuple[Any, ...]] | None) -> Any:
     return None if rows is None else [dict(zip(names, map(_plain, row), strict=True)) for row in rows]
 
 
-def timeline_view(timeline: Timeline) -> View:
+def timeline_view(timeline: Timeline) -> TimelineView:
     mass = timeline.measure(GRAMS)
     signature = ("authority", "by", "statement", "reason_code", "reason")
     manifest = timeline.manifest

@@ -2,16 +2,26 @@
 
 from __future__ import annotations
 
+from typing import cast
+
+from comity.contracts._view_types.common import PendingView
+from comity.contracts._view_types.movement import (
+    AccountEntryView,
+    BalanceView,
+    HandoverReadingView,
+    MovementView,
+    ParticularsView,
+)
 from comity.contracts.escort import record as states
 from comity.contracts.escort._account import account_of, balance_of
 from comity.contracts.escort._timeline_views import timeline_view
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, Reading
 from comity.contracts.escort.timeline import CLOSED, HELD
-from comity.contracts.kernel.plain_view import View, hex_view, pending_view
+from comity.contracts.kernel.plain_view import hex_view, pending_view
 
 
-def _reading_view(reading: Reading | None) -> View | None:
+def _reading_view(reading: Reading | None) -> HandoverReadingView | None:
     if reading is None:
         return None
     return {
@@ -44,7 +54,7 @@ _NEXT: dict[str, tuple[str, str, str]] = {
 _NEED_A_RULING = ("out_of_place", "undeclared")
 
 
-def movement_pending(record: Movement) -> list[View]:
+def movement_pending(record: Movement) -> list[PendingView]:
     """Return the events that the movement waits for: answers, signatures and consents, then its next step."""
     timeline = record.timeline
     if timeline is None or not (timeline.flags or timeline.proposals or timeline.nominees):
@@ -64,7 +74,7 @@ def movement_pending(record: Movement) -> list[View]:
     return pending if only_findings or is_being_ruled else pending + _next_steps(record)
 
 
-def _next_steps(record: Movement) -> list[View]:
+def _next_steps(record: Movement) -> list[PendingView]:
     plan = record.plan
     sides = {"departure": plan.departure, "destination": plan.destination, "custody": record.custody.authority}
     if record.state == states.STARTED:
@@ -86,7 +96,7 @@ def _next_steps(record: Movement) -> list[View]:
     return [pending_view(event, sides[side], role)]
 
 
-def movement_view(record: Movement) -> View:
+def movement_view(record: Movement) -> MovementView:
     plan, custody, position = record.plan, record.custody, record.position
     return {
         "mrn": plan.mrn,
@@ -186,14 +196,17 @@ def movement_view(record: Movement) -> View:
         **_particulars_view(record),
         **timeline_view(timeline_of(record)),
         "account": [
-            {**each._asdict(), "container": each.container or None, "undeclared": each.undeclared or None}
+            cast(
+                AccountEntryView,
+                {**each._asdict(), "container": each.container or None, "undeclared": each.undeclared or None},
+            )
             for each in account_of(record)
         ],
-        "balance": balance_of(record)._asdict(),
+        "balance": cast(BalanceView, balance_of(record)._asdict()),
     }
 
 
-def _particulars_view(record: Movement) -> View:
+def _particulars_view(record: Movement) -> ParticularsView:
     """Return the fields added by version 3, which are empty, zero or null for most movements."""
     extension = record.extension
     guarantee, onward = extension.guarantee, extension.onward

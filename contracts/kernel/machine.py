@@ -212,15 +212,15 @@ R = TypeVar("R", bound=Record)
 class RecordType(Generic[R]):
     """How a contract's records, stored under `<name>/<subject>`, are loaded and shown.
 
-    `view` converts a record to plain data for JSON. `visible_to` returns the participants who may read it, in addition
-    to customs and auditors, who may read every record.
+    `view` converts a record to a JSON object (`contracts._view_types`). `visible_to` returns the participants who may
+    read it, in addition to customs and auditors, who may read every record.
     """
 
     type: type[R]
     key: Callable[[str], str]
     decode: Callable[[bytes], R]
     load: Callable[[WorkingSet, str], R | None]
-    view: Callable[[R], dict[str, Any]]
+    view: Callable[[R], Any]
     visible_to: Callable[[R], frozenset[str]]
 
 

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import Any, NamedTuple
 
+from comity.contracts._view_types.common import NoteView
 from comity.contracts.kernel.machine import (
     OFFICER,
     SYSTEM,
@@ -21,7 +22,7 @@ from comity.contracts.kernel.machine import (
     refuses,
 )
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.plain_view import View, hex_view
+from comity.contracts.kernel.plain_view import hex_view
 from comity.contracts.kernel.schema import Field, Schema, boolean, choice, integer, sha256, text
 
 MAX_NOTES_KEPT = 64  # per record; the log has all of them
@@ -114,7 +115,7 @@ def notes_of(fields: Iterable[Any]) -> tuple[Note, ...]:
     return tuple(Note(*each) for each in fields)
 
 
-def notes_view(notes: Iterable[Note]) -> list[View]:
+def notes_view(notes: Iterable[Note]) -> list[NoteView]:
     return [
         {
             "kind": each.kind,

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from comity.contracts._view_types.common import PendingView
 from comity.contracts.kernel.listing import Task
 from comity.contracts.kernel.machine import OFFICER, SYSTEM
 
@@ -32,11 +33,11 @@ def _json_view(value: Any) -> Any:
     return value
 
 
-def pending_view(event: str, by: str, role: str) -> View:
+def pending_view(event: str, by: str, role: str) -> PendingView:
     return {"event": event, "by": by, "role": role}
 
 
-def task_of(pending: View) -> Task:
+def task_of(pending: PendingView) -> Task:
     """Convert an entry of `pending` to a task. Its role may name several, as in `customs or terminal`."""
     roles = tuple(role for name in pending["role"].split(" or ") for role in _ROLES.get(name, (name,)))
     return Task(pending["event"], pending["by"], roles)

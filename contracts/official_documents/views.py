@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from comity.contracts._view_types.document import OfficialDocumentView
 from comity.contracts.kernel.notes import notes_of, notes_view
 from comity.contracts.kernel.plain_view import View, hex_view, pending_view
 from comity.contracts.kernel.reasons import reason_code_of
@@ -20,7 +21,7 @@ def _plain(value: Any) -> Any:
     return value.hex() if isinstance(value, bytes) else value
 
 
-def document_view(record: OfficialDocument) -> View:
+def document_view(record: OfficialDocument) -> OfficialDocumentView:
     """Return a document. Quantities are in grams or trips, as `unit` says."""
     write_offs = ((record.finished, False), (record.under_way, True))
     return {

@@ -89,7 +89,7 @@ def _cited_legs(report: CertificateReport) -> list[tuple[str, Citation]]:
 
 
 def _timeline(story: RecordedHistory) -> Facts:
-    view = movement_view(story.record)
+    view = dict(movement_view(story.record))
     documents = None if story.documents is None else [_document(each, story.time_ms) for each in story.documents]
     facts = {name: view[key] for name, key in _OF_THE_TIMELINE.items()}
     if story.lists_documents or documents is None:

@@ -8,7 +8,7 @@ The rules are those of `ledger.tlog.receipt`, `ledger.state.status_proof` and `c
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from typing import Any
 
@@ -325,7 +325,7 @@ def _record_proven(checks: CheckList, proof: StatusProof | None) -> None:
     checks.holds("record", f"the state after that block {said} under {proof.key}")
 
 
-def _view(checks: CheckList, proof: StatusProof) -> dict[str, Any] | None:
+def _view(checks: CheckList, proof: StatusProof) -> Mapping[str, Any] | None:
     prefix = proof.key.partition("/")[0]
     # An unverified record is untrusted input, so it is not even decoded.
     if (
@@ -343,7 +343,7 @@ def _view(checks: CheckList, proof: StatusProof) -> dict[str, Any] | None:
         return None
 
 
-def _read(prefix: str, value: bytes) -> dict[str, Any]:
+def _read(prefix: str, value: bytes) -> Mapping[str, Any]:
     from comity.contracts.views import declaration_view, movement_view, participant_view
 
     if prefix == "declaration":

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from comity.contracts._view_types.participant import ParticipantView
 from comity.contracts.kernel.notes import notes_of, notes_view
-from comity.contracts.kernel.plain_view import View, hex_view
+from comity.contracts.kernel.plain_view import hex_view
 from comity.contracts.registry.record import Participant
 
 
-def participant_view(record: Participant) -> View:
-    return {
+def participant_view(record: Participant) -> ParticipantView:
+    view: ParticipantView = {
         "id": record.id,
         "authority": record.authority,
         "country": record.country,
@@ -31,6 +32,9 @@ def participant_view(record: Participant) -> View:
         ],
         "flagged": record.flagged,
         "post": record.post or None,
-        **({"document_kinds": list(record.document_kinds)} if record.document_kinds else {}),
-        **({"notes": notes_view(notes_of(record.notes))} if record.notes else {}),
     }
+    if record.document_kinds:
+        view["document_kinds"] = list(record.document_kinds)
+    if record.notes:
+        view["notes"] = notes_view(notes_of(record.notes))
+    return view

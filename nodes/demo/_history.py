@@ -108,7 +108,7 @@ class RecordedTraffic(TrafficGenerator):
     async def record(self, ground: str, collection: str, subject: str) -> dict[str, Any]:
         contract = "escort" if collection == "movements" else "declaration"
         record_type, record = read_record(contract, self._state[f"{contract}/{subject}"])
-        return record_type.view(record)
+        return dict(record_type.view(record))
 
     async def simulate(self, until_s: float) -> None:
         """Run trips one after the other until shortly before `until_s`, a few more each week."""

@@ -82,7 +82,7 @@ class ArchiveLookup:
 
     def declaration(self, ucr: str) -> dict[str, Any]:
         """Return the current record of a declaration that was found."""
-        return declaration_view(read_record("declaration", self.record(f"declaration/{ucr}") or b"")[1])
+        return dict(declaration_view(read_record("declaration", self.record(f"declaration/{ucr}") or b"")[1]))
 
     def record(self, key: str) -> bytes | None:
         return self._state.get(key)

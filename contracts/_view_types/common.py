@@ -1,0 +1,62 @@
+"""The parts that the views of several records have, and the view of an event."""
+
+from typing import Any, TypedDict
+
+
+class SinceView(TypedDict):
+    """When, by which statement and by whom something was done. A deadline that passes has no statement."""
+
+    time_ms: int
+    statement: str | None
+    by: str
+
+
+class RecordedView(TypedDict):
+    """A statement, and when the ledger recorded it."""
+
+    time_ms: int
+    statement: str
+
+
+class PendingView(TypedDict):
+    """An event that a record waits for. `by` is an authority or a participant."""
+
+    event: str
+    by: str
+    role: str
+
+
+class NoteView(TypedDict):
+    """A result, a pending result or a reference that was added to a record."""
+
+    kind: str
+    result: str | None
+    pending: bool
+    settles: str | None
+    sha256: str | None
+    record: str | None
+    ledger: str | None
+    line: int | None
+    note: str | None
+    authority: str
+    by: str
+    statement: str
+    recorded_ms: int
+
+
+class EventView(TypedDict):
+    """A final statement. `version` and `state` are those in which it left its record; `statement` is base64."""
+
+    index: int
+    id: str
+    height: int
+    block_time_ms: int
+    kind: str
+    iss: str
+    sub: str
+    iat_s: int
+    version: int | None
+    state: str | None
+    states: dict[str, str]
+    payload: dict[str, Any]
+    statement: str
