@@ -4,12 +4,17 @@ Validators return `side_not_allowed` for an existing record and `declaration_unk
 an enrolled key could probe for a UCR or MRN by signing a statement about it. This module gives the same response in
 both cases, after the same look-ups. A signer who may see the record gets the real reason. It cannot hide from a
 declarant that the UCR of a new declaration is taken.
+
+A signer who may see the record is also told its state, and what it could send, if a transition is not allowed.
 """
 
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
+from dataclasses import replace
 from functools import partial
+from typing import Any
 
 from comity.api.gateway._access.access import AccessControl
 from comity.api.gateway._queries import fetch_skew_hard_s
@@ -17,12 +22,17 @@ from comity.api.gateway.upstream.channel import Callback
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Answer, Rejected, Unavailable
 from comity.api.problems import Problem
-from comity.contracts.catalogue import CONTRACT_NAMES, contract_of, kind_parts
+from comity.contracts.catalogue import CONTRACT_NAMES, CONTRACTS, contract_of, kind_parts, read_record
+from comity.contracts.execute import contract_key
 from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.queries.allowed_actions import allowed_actions
+from comity.contracts.queries.work import LISTINGS
+from comity.ledger.cbor import decode
 from comity.ledger.statement import Statement, parse_statement
 
 _UNKNOWN = {name: contract.unknown for name in CONTRACT_NAMES if (contract := contract_of(name)) is not None}
 _REVEALING_OUTCOMES = frozenset((int(Outcome.SIDE_NOT_ALLOWED), *map(int, _UNKNOWN.values())))
+_NOT_ALLOWED = frozenset(int(each.not_allowed) for contract in CONTRACTS.values() for each in contract.machines)
 
 
 class RejectionFilter:
@@ -40,10 +50,11 @@ class RejectionFilter:
         self._pool.streams.submit(statement_id, raw, partial(self._answered, raw, callback))
 
     def _answered(self, raw: bytes, callback: Callback, answer: Answer) -> None:
-        if not isinstance(answer, Rejected) or answer.code not in _REVEALING_OUTCOMES:
+        if not isinstance(answer, Rejected) or not (answer.code in _REVEALING_OUTCOMES or answer.code in _NOT_ALLOWED):
             callback(answer)
             return
-        task = asyncio.create_task(self._mask(parse_statement(raw), callback, answer))
+        revise = self._explain if answer.code in _NOT_ALLOWED else self._mask
+        task = asyncio.create_task(revise(parse_statement(raw), callback, answer))
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
 
@@ -59,6 +70,33 @@ class RejectionFilter:
             pass
         finally:
             callback(response)
+
+    async def _explain(self, statement: Statement, callback: Callback, answer: Rejected) -> None:
+        try:
+            with suppress(Problem):  # the rejection stands without its explanation
+                if await self._may_see(statement) and (advice := await self._next_steps(statement)):
+                    answer = replace(answer, detail=f"{answer.detail or answer.name.replace('_', ' ')}: {advice}")
+        finally:
+            callback(answer)
+
+    async def _next_steps(self, statement: Statement) -> str:
+        """Say in which state the record is, and what the signer could send about it. Empty if that is not known."""
+        name = kind_parts(statement.kind)[0]
+        keys = (f"{name}/{statement.sub}", f"registry/{statement.iss}", contract_key(name))
+        raws = await self._pool.records(list(dict.fromkeys(keys)))
+        if any(key not in raws for key in keys):
+            return ""
+        in_force: Any = decode(raws[keys[2]])
+        contract = contract_of(name, in_force[0])
+        if contract is None:
+            return ""
+        record, signer = read_record(name, raws[keys[0]])[1], read_record("registry", raws[keys[1]])[1]
+        state = LISTINGS[name].summary(record).state
+        if name == "declaration":
+            state += f" (recognition: {record.recognition.state})"
+        actions = allowed_actions(contract, record, signer, int(self._access.now_s * 1000))
+        kinds = ", ".join(each.kind for each in actions if each.refused is None and each.kind != statement.kind)
+        return f"{statement.sub} is {state}; {statement.iss} can now send {kinds or 'nothing'}"
 
     async def _may_see(self, statement: Statement) -> bool:
         """Return whether the signer may see the record. Validators have already verified the signature."""

@@ -32,6 +32,9 @@ hand.
 **Names and types.** Times end in `_ms` (Unix milliseconds) or `_s` (Unix seconds), masses in `_g`, positions in
 `_udeg`. Bytes in JSON are lower-case base16, except `statement`, which is base64.
 
+**Misspelt filters.** A parameter that resembles one of its operation, or an unknown state, role or authority, gives 400
+with the nearest right one. Other parameters are ignored, except by figures and events.
+
 **Too many requests.** Above the rate limit, or under overload, the response is 429 or 503 with `Retry-After`.
 
 **Send many statements at once** as a CBOR sequence (RFC 8742): one COSE_Sign1 after the other, as

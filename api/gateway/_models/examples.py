@@ -5,11 +5,15 @@ A test checks each example against its model in `api.gateway._models.records`.
 
 from __future__ import annotations
 
+import json
+from importlib.resources import files
 from typing import Any
 
 EXAMPLE_ID = "6f1c2f6b0c9d7a3e5b8d4f20a1c3e5f7092b4d6f8a1c3e5072b4d6f8091a3c5e"
 EXAMPLE_UCR = "26KZBKT/000123"
 EXAMPLE_MRN = "19GBCKKCQSXV2FGVA8"
+# A whole record of each contract that has a typed view. `make generate` writes them.
+EXAMPLE_VIEWS: dict[str, Any] = json.loads((files(__package__) / "example_views.json").read_bytes())
 
 EXAMPLE_RESULT: dict[str, Any] = {
     "id": EXAMPLE_ID,
@@ -159,3 +163,8 @@ EXAMPLE_EVENT: dict[str, Any] = {
     "payload": {},
     "statement": "0oRYbqQBJwN4",
 }
+
+
+def example_record(contract: str, subject_member: str) -> dict[str, Any]:
+    view = EXAMPLE_VIEWS[contract]
+    return {"key": f"{contract}/{view[subject_member]}", "size": 4712, "record": view}

@@ -7,11 +7,19 @@ The routes build their responses directly, and tests check them against these mo
 
 from __future__ import annotations
 
-from typing import Annotated, Any, Literal
+from typing import Annotated, Any, Literal, get_type_hints
 
-from pydantic import BaseModel, ConfigDict, Field
+from pydantic import BaseModel, ConfigDict, Field, WithJsonSchema, create_model
+
+from comity.contracts._view_types.common import EventView
 
 Hex32 = Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]
+# Names the view of `contracts._view_types` that a member has. `api.gateway._server.openapi` makes it a reference.
+RECORD_TYPE = "x-record-type"
+_Movement = Annotated[dict[str, Any], WithJsonSchema({RECORD_TYPE: "Movement"})]
+_Declaration = Annotated[dict[str, Any], WithJsonSchema({RECORD_TYPE: "Declaration"})]
+_Participant = Annotated[dict[str, Any], WithJsonSchema({RECORD_TYPE: "Participant"})]
+_OfficialDocument = Annotated[dict[str, Any], WithJsonSchema({RECORD_TYPE: "OfficialDocument"})]
 
 
 class Model(BaseModel):
@@ -105,6 +113,30 @@ class RecordDocument(Model):
     key: str
     size: int
     record: dict[str, Any]
+
+
+class MovementResponse(RecordDocument):
+    """A movement, in the state after `size` entries."""
+
+    record: _Movement
+
+
+class DeclarationResponse(RecordDocument):
+    """A declaration, in the state after `size` entries."""
+
+    record: _Declaration
+
+
+class ParticipantResponse(RecordDocument):
+    """A participant, in the state after `size` entries."""
+
+    record: _Participant
+
+
+class OfficialDocumentResponse(RecordDocument):
+    """An official document, in the state after `size` entries."""
+
+    record: _OfficialDocument
 
 
 class PlaceDocument(Model):
@@ -395,14 +427,14 @@ class NationalDraft(Model):
 class MovementPage(Model):
     """A page of movements, sorted by MRN. Follow `next` until it is null."""
 
-    movements: list[dict[str, Any]]
+    movements: list[_Movement]
     next: str | None
 
 
 class DeclarationPage(Model):
     """A page of declarations, least recently changed first. Follow `next` until it is null."""
 
-    declarations: list[dict[str, Any]]
+    declarations: list[_Declaration]
     next: str | None
 
 
@@ -604,23 +636,13 @@ class TradeStatistics(Model):
 class ParticipantPage(Model):
     """A page of participants, sorted by id. Follow `next` until it is null."""
 
-    participants: list[dict[str, Any]]
+    participants: list[_Participant]
     next: str | None
 
 
-class EventData(Model):
-    """The data of one server-sent event `statement`; its `id` is the entry index."""
-
-    index: int
-    id: Hex32
-    height: int
-    block_time_ms: int
-    kind: str
-    iss: str
-    sub: str
-    iat_s: int
-    version: int | None = None
-    state: str | None = None
-    states: dict[str, str] | None = None
-    payload: dict[str, Any] | None = None
-    statement: str
+# Release 0.2 sent no `version`, `state`, `states` or `payload`.
+_EVENT_FIELDS: dict[str, Any] = {
+    name: (hint, None if name in ("version", "state", "states", "payload") else ...)
+    for name, hint in get_type_hints(EventView).items()
+}
+EventData = create_model("EventData", __base__=Model, __module__=__name__, **_EVENT_FIELDS)

@@ -106,7 +106,7 @@ def _trouble(view: Mapping[str, Any]) -> str | None:
 
 def view_of(raw: bytes) -> dict[str, Any]:
     record_type, record = read_record("escort", raw)
-    return record_type.view(record)
+    return dict(record_type.view(record))
 
 
 class BoardRow(NamedTuple):

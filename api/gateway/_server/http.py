@@ -8,6 +8,7 @@ when too many requests are open.
 
 from __future__ import annotations
 
+import re
 import time
 from typing import Any
 
@@ -22,9 +23,9 @@ from starlette.middleware.cors import CORSMiddleware
 from starlette.requests import ClientDisconnect
 from starlette.routing import Match, Route
 
-from comity.api.gateway._models.records import ProblemDocument
 from comity.api.gateway._server.admission import RequestAdmission, needs_slot, reads_ledger
 from comity.api.gateway._server.fast_path import App, FastPathMiddleware, Message, Receive, Scope, Send
+from comity.api.gateway._server.openapi import complete
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.files._storage.interfaces import StorageUnavailable
 from comity.api.gateway.files.notices import disk_problem
@@ -49,6 +50,7 @@ from comity.api.gateway.routes._reports import statistics
 from comity.api.gateway.routes._reports import traffic as _traffic
 from comity.api.gateway.routes.common import NO_STORE, instance_of, problem_response
 from comity.api.problems import Problem
+from comity.contracts.queries._names import suggestion
 
 # In matching order.
 ROUTES = (
@@ -234,7 +236,10 @@ def create_app(gateway: Gateway) -> FastAPI:
     async def on_invalid(request: Request, error: RequestValidationError) -> Response:
         first = error.errors()[0]
         where = ".".join(str(part) for part in first["loc"])
-        return problem_response(Problem("bad_request", f"{where}: {first['msg']}".lower()), instance_of(request.scope))
+        detail = f"{where}: {first['msg']}".lower()
+        if first["type"] == "literal_error":
+            detail += suggestion(str(first["input"]), re.findall(r"'([^']*)'", first["ctx"]["expected"]))
+        return problem_response(Problem("bad_request", detail), instance_of(request.scope))
 
     @app.exception_handler(HTTPException)
     async def on_http(request: Request, error: HTTPException) -> Response:
@@ -256,7 +261,7 @@ def create_app(gateway: Gateway) -> FastAPI:
         logger.error("request_failed", method=request.method, route=route, exc_info=error)
         return problem_response(Problem("internal"), instance_of(request.scope))
 
-    _describe_security(app)
+    _describe_api(app)
     return app
 
 
@@ -269,35 +274,12 @@ def create_metrics_app(gateway: Gateway) -> Starlette:
     return Starlette(routes=[Route("/metrics", metrics)])
 
 
-def _describe_security(app: FastAPI) -> None:
-    """Add the bearer scheme to the OpenAPI description of every operation that can return 401."""
+def _describe_api(app: FastAPI) -> None:
     build = app.openapi
 
     def openapi() -> dict[str, Any]:
         if app.openapi_schema is None:
-            schema = build()
-            schema["components"]["securitySchemes"] = {
-                "participant": {"type": "http", "scheme": "bearer", "bearerFormat": "JWT"}
-            }
-            for path in schema["paths"].values():
-                for operation in path.values():
-                    # FastAPI describes its own validation errors; here they are problem documents like all others.
-                    operation["responses"].pop("422", None) if _is_framework_422(operation) else None
-                    if "401" in operation["responses"]:
-                        # Hash tiles need no token.
-                        open_too: list[dict[str, list[str]]] = [{}] if operation["operationId"] == "getTile" else []
-                        operation["security"] = [*open_too, {"participant": []}]
-            schemas = schema["components"]["schemas"]
-            for name in ("HTTPValidationError", "ValidationError"):
-                schemas.pop(name, None)
-            schemas[ProblemDocument.__name__] = ProblemDocument.model_json_schema()
-            schemas |= contracts.components()
-            app.openapi_schema = schema
+            app.openapi_schema = complete(build(), ALL_ROUTES)
         return app.openapi_schema
 
     app.openapi = openapi  # type: ignore[method-assign]
-
-
-def _is_framework_422(operation: dict[str, Any]) -> bool:
-    content = operation["responses"].get("422", {}).get("content", {})
-    return "HTTPValidationError" in str(content.get("application/json", {}))

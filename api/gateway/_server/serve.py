@@ -31,6 +31,7 @@ from comity.api.gateway._server.maintenance import (
     sweep_notices,
 )
 from comity.api.gateway._server.preflight import watch_file_descriptors
+from comity.api.gateway._server.reflection import add_reflection
 from comity.api.gateway.config import (
     LOOPBACK,
     GatewayConfig,
@@ -289,6 +290,7 @@ def grpc_options(streams_max: int) -> list[tuple[str, int]]:
 async def _grpc_server(config: GatewayConfig, gateway: Gateway) -> tuple[grpc.aio.Server, int]:
     server = grpc.aio.server(options=grpc_options(config.limits.event_streams_max))
     add_bounded_service(server, gateway_pb2.DESCRIPTOR.services_by_name["Gateway"], DeviceService(gateway))
+    add_reflection(server)
     address = f"[{config.grpc_host}]:{config.grpc_port}" if ":" in config.grpc_host else None
     address = address or f"{config.grpc_host}:{config.grpc_port}"
     try:

@@ -15,6 +15,7 @@ from starlette.requests import ClientDisconnect
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway._models.records import ProblemDocument
 from comity.api.gateway.core import Gateway
+from comity.api.gateway.routes._spelling import refuse_misspelt_parameters
 from comity.api.problems import CONTENT_TYPE, PROBLEMS, Problem, type_of
 from comity.contracts.identify import require_canonical
 from comity.contracts.kernel.identifiers import IdentifierError
@@ -31,7 +32,13 @@ async def gateway_of(request: Request) -> Gateway:
     return gateway
 
 
-GatewayDep = Annotated[Gateway, Depends(gateway_of)]
+async def _gateway_for_query(request: Request) -> Gateway:
+    refuse_misspelt_parameters(request)
+    return await gateway_of(request)
+
+
+# Every route that reads the ledger has this dependency, so none has to remember to check its query.
+GatewayDep = Annotated[Gateway, Depends(_gateway_for_query)]
 
 
 async def caller_of(request: Request) -> Principal:

@@ -8,6 +8,7 @@ from typing import Any
 
 import jsonschema
 import pytest
+from openapi_spec_validator import OpenAPIV31SpecValidator
 
 from comity.api.gateway._models.network import Health, NetworkStatus
 from comity.api.gateway._server.http import create_app
@@ -27,6 +28,7 @@ from comity.api.problems import (
 from comity.contracts.kernel.outcome import Outcome
 from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN, signed_statement
+from tests.api.gateway.schema_support import closed
 from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
 from tests.waiting import until
 
@@ -34,7 +36,7 @@ from tests.waiting import until
 @pytest.fixture
 async def description() -> dict[str, Any]:
     config = GatewayConfig("kz-kgd-gateway-1", "kz-kgd", ORIGIN, ())
-    return create_app(Gateway(config, ValidatorPool((), None))).openapi()
+    return closed(create_app(Gateway(config, ValidatorPool((), None))).openapi())
 
 
 def operations(description: dict[str, Any]) -> list[tuple[str, str, dict[str, Any]]]:
@@ -49,6 +51,23 @@ def validate(value: Any, schema: dict[str, Any], description: dict[str, Any]) ->
     """Validate a value against a schema of the description."""
     whole = {"components": description["components"], **schema}
     jsonschema.Draft202012Validator(whole).validate(value)
+
+
+async def test_the_description_is_valid_and_every_reference_resolves(description):
+    OpenAPIV31SpecValidator(description).validate()
+    referred = set(re.findall(r'"\$ref": "([^"]*)"', json.dumps(description)))
+    assert referred <= {f"#/components/schemas/{name}" for name in description["components"]["schemas"]}
+
+
+async def test_every_integer_has_64_bits(description):
+    formats = []
+
+    def note(schema):
+        if schema.get("type") == "integer":
+            formats.append(schema.get("format"))
+
+    json.loads(json.dumps(description["components"]), object_hook=lambda each: note(each) or each)
+    assert set(formats) == {"int64"}
 
 
 async def test_every_example_matches_its_schema(description: dict[str, Any]) -> None:

@@ -17,7 +17,9 @@ from comity.api.gateway._models.examples import EXAMPLE_EVENT, EXAMPLE_UCR
 from comity.api.gateway.core import Gateway, StreamEvent
 from comity.api.gateway.routes.common import AUTHENTICATION, CallerDep, GatewayDep, problems
 from comity.api.problems import Problem
+from comity.contracts._view_types.common import EventView
 from comity.contracts.queries._kinds import UnknownKindError, select_kinds
+from comity.contracts.reference._view_schemas import REFERENCE
 
 POSITION_MAX = 2**63 - 1
 RECONNECT_MS = 1_000
@@ -33,7 +35,7 @@ def encode_event(event: StreamEvent) -> bytes:
     if statement is None:
         # An id without data moves the listener's last event id and dispatches nothing.
         return b": alive\n\n" if event.index < 0 else f": final up to {event.index}\nid: {event.index}\n\n".encode()
-    data = {
+    data: EventView = {
         "index": event.index,
         "id": statement.id_hex,
         "height": event.height,
@@ -113,8 +115,8 @@ async def _stream(
     response_class=StreamingResponse,
     responses={
         200: {
-            "description": "A stream that does not end",
-            "content": {"text/event-stream": {"schema": {"type": "string"}, "example": _EXAMPLE}},
+            "description": "A stream that does not end. The `data` of each event is an `Event`.",
+            "content": {"text/event-stream": {"schema": {"$ref": f"{REFERENCE}Event"}, "example": _EXAMPLE}},
         },
         **problems("bad_request", "bad_event_position", *AUTHENTICATION, "too_many_streams"),
     },

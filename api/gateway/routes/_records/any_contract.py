@@ -18,7 +18,9 @@ from comity.api.gateway._records.trips import count_at_post
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.counts import COUNT_LIMIT
 from comity.api.gateway.routes._records.work import _DESCRIBED, ContractInPath, Cursor, _AllowedActions, _work_facets
+from comity.api.gateway.routes._remote_state import evaluate
 from comity.api.gateway.routes._reports.filters import PostDep
+from comity.api.gateway.routes._spelling import require_one_of
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -31,11 +33,12 @@ from comity.api.gateway.routes.common import (
 )
 from comity.api.gateway.routes.paging import Limit, list_response, page_size, position_of
 from comity.api.problems import Problem
-from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts, read_record
-from comity.contracts.kernel.machine import Contract
+from comity.contracts.catalogue import contract_of, kind_parts, read_record
+from comity.contracts.kernel.machine import ROLES, Contract
+from comity.contracts.official_documents.kinds import document_kinds
 from comity.contracts.queries import lists
 from comity.contracts.queries._figures.posts import AT_POSTS, concerns_post
-from comity.contracts.queries._timelines import FIRST_TIMELINE_VERSION
+from comity.contracts.queries._names import states_of
 from comity.contracts.queries.work import LISTINGS
 from comity.contracts.reference.json_schema import as_json, payload_schemas
 from comity.ledger.statement import parse_statement
@@ -71,16 +74,6 @@ def _listed_contract(name: str) -> Contract:
     if contract is None or name not in LISTINGS:
         raise Problem("not_found")
     return contract
-
-
-def _states_of(name: str) -> dict[str, str]:
-    """Return the states of a contract's first machine in any version, each with its newest description."""
-    states: dict[str, str] = {}
-    for (other, version), contract in sorted(CONTRACTS.items()):
-        # From version 4 the machine of `escort` has phases, but movements are listed by their released states.
-        if other == name and (name != "escort" or version < FIRST_TIMELINE_VERSION):
-            states |= contract.machines[0].states
-    return dict(LISTINGS[name].states) or states
 
 
 def _list_query(
@@ -123,6 +116,11 @@ async def list_records(
     post: PostDep = "",
 ) -> Response:
     _listed_contract(contract)
+    require_one_of("state", state, states_of(contract))
+    if contract == "registry":
+        require_one_of("category", category, ROLES)
+    elif contract == "document" and category:
+        require_one_of("category", category, await evaluate(gateway, lambda working, _: document_kinds(working)))
     filters = "\n".join((gateway.config.origin, caller.id, lists.RECORDS, contract, state, category))
     filters += post and f"\n{post}"
     after = position_of(cursor, filters, gateway.cursors)
@@ -174,7 +172,7 @@ async def count_records(contract: ContractInPath, gateway: GatewayDep, caller: C
     _listed_contract(contract)
     if contract == "registry":
         raise Problem("not_found")
-    states, viewers = list(_states_of(contract)), await viewers_of(gateway, caller)
+    states, viewers = list(states_of(contract)), await viewers_of(gateway, caller)
     if contract == "escort" and not caller.sees_all:
         # A party's movements are not listed by state, so read them.
         page = await listed_records(gateway, lists.MOVEMENTS, (viewers, (lists.OPEN,)), "", BATCH_MAX_RECORDS)
@@ -223,7 +221,7 @@ async def view_record(
         **described,
         "size": reply.size,
         "contract_title": declared.title,
-        "state_meaning": _states_of(contract).get(described["summary"]["state"]),
+        "state_meaning": states_of(contract).get(described["summary"]["state"]),
         **await _history(gateway, caller, contract, subject, history_from),
         "possible": [{**each, "json_schema": _SCHEMAS[each["schema"].rpartition("/")[2]]} for each in possible],
     }

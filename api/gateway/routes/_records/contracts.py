@@ -14,7 +14,8 @@ from typing import Annotated, Any
 from fastapi import APIRouter, Path
 from fastapi.responses import Response
 
-from comity.api.gateway._models.records import RecordDocument
+from comity.api.gateway._models.examples import example_record
+from comity.api.gateway._models.records import OfficialDocumentResponse, RecordDocument
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     LINEARIZABLE,
@@ -47,6 +48,9 @@ _EXAMPLE_RECORD = {
     "size": 4712,
     "record": {"subject": _CERTIFICATE, "state": "recognised", "exporting": "kz-kgd", "importing": "cn-gacc"},
 }
+_RECORD_PROBLEMS = problems(
+    "bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable", "read_not_confirmed"
+)
 
 
 def outcome_document(outcome: Outcome) -> dict[str, Any]:
@@ -64,6 +68,23 @@ def outcome_document(outcome: Outcome) -> dict[str, Any]:
 
 
 @router.get(
+    "/v1/records/document/{id:path}",
+    operation_id="getOfficialDocument",
+    summary="A certificate, permit or inspection result",
+    description="For its holders, the competent agencies of both sides, customs and auditors.",
+    response_model=OfficialDocumentResponse,
+    responses={200: example(example_record("document", "id")), **_RECORD_PROBLEMS},
+)
+async def _get_official_document(
+    id: Annotated[str, Path(description="Its kind, country and number.", examples=["phytosanitary/KZ/2026-004711"])],
+    gateway: GatewayDep,
+    caller: CallerDep,
+    consistency: Consistency = "local",
+) -> Response:
+    return await get_record("document", id, gateway, caller, consistency)
+
+
+@router.get(
     "/v1/records/{contract}/{subject:path}",
     operation_id="getRecord",
     summary="The record of any contract",
@@ -72,17 +93,7 @@ def outcome_document(outcome: Outcome) -> dict[str, Any]:
         "auditors, and the participants that the contract allows to see the record."
     ),
     response_model=RecordDocument,
-    responses={
-        200: example(_EXAMPLE_RECORD),
-        **problems(
-            "bad_request",
-            "bad_identifier",
-            *AUTHENTICATION,
-            "not_found",
-            "validators_unreachable",
-            "read_not_confirmed",
-        ),
-    },
+    responses={200: example(_EXAMPLE_RECORD), **_RECORD_PROBLEMS},
 )
 async def get_record(
     contract: Annotated[

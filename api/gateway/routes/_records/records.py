@@ -17,8 +17,14 @@ from pydantic import StringConstraints
 
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway._access.viewers import former_devices
-from comity.api.gateway._models.examples import EXAMPLE_MRN, EXAMPLE_UCR
-from comity.api.gateway._models.records import MovementPage, ParticipantPage, RecordDocument
+from comity.api.gateway._models.examples import example_record
+from comity.api.gateway._models.records import (
+    DeclarationResponse,
+    MovementPage,
+    MovementResponse,
+    ParticipantPage,
+    ParticipantResponse,
+)
 from comity.api.gateway._records.lists import NO_LISTS, ListedPage, listed_page, listed_records, viewers_of
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.counts import UNDER_WAY
@@ -32,6 +38,7 @@ from comity.api.gateway.routes._records.formats import (
     preferred_media_type,
 )
 from comity.api.gateway.routes._reports.filters import PostDep
+from comity.api.gateway.routes._spelling import require_one_of
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     LINEARIZABLE,
@@ -57,7 +64,9 @@ from comity.api.gateway.routes.subjects import (
 from comity.api.problems import Problem
 from comity.contracts.catalogue import read_record
 from comity.contracts.escort.record import Movement, movement_authors
+from comity.contracts.kernel.machine import ROLES
 from comity.contracts.queries._figures.posts import concerns_post
+from comity.contracts.queries._names import states_of
 from comity.contracts.queries.lists import ALL, DUE, FLAGGED, MOVEMENTS, OPEN, PARTICIPANTS, phase_of
 from comity.contracts.registry.record import Participant
 
@@ -71,21 +80,9 @@ PARTICIPANT_PREFIX = "registry/"
 
 router = APIRouter(tags=["records"])
 
-_EXAMPLE_DECLARATION = {
-    "key": f"declaration/{EXAMPLE_UCR}",
-    "size": 4712,
-    "record": {"ucr": EXAMPLE_UCR, "status": "released", "version": 1, "declarant": "kz/declarant/astyk"},
-}
-_EXAMPLE_MOVEMENT = {
-    "key": f"escort/{EXAMPLE_MRN}",
-    "size": 4712,
-    "record": {"mrn": EXAMPLE_MRN, "state": "started", "truck": "kz/truck/t-001"},
-}
-_EXAMPLE_PARTICIPANT = {
-    "key": "registry/kz/truck/t-001",
-    "size": 4712,
-    "record": {"id": "kz/truck/t-001", "authority": "kz-kgd", "roles": ["truck"]},
-}
+_EXAMPLE_DECLARATION = example_record("declaration", "ucr")
+_EXAMPLE_MOVEMENT = example_record("escort", "mrn")
+_EXAMPLE_PARTICIPANT = example_record("registry", "id")
 _PROBLEMS = problems(
     "bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable", "read_not_confirmed"
 )
@@ -106,7 +103,7 @@ async def _record(gateway: Gateway, key: str, consistency: str) -> tuple[bytes, 
         "For its declarant, its carrier, customs and auditors. A UCR may contain `/`, encoded or not. With `Accept: "
         "application/xml`: what the authorities decided, as WCO responses."
     ),
-    response_model=RecordDocument,
+    response_model=DeclarationResponse,
     responses={200: example(_EXAMPLE_DECLARATION), **_PROBLEMS, **problems("not_found", "no_decision_yet")},
 )
 async def get_declaration(
@@ -132,7 +129,7 @@ async def get_declaration(
         "For its carrier, receiver, truck and terminals, the declarants of its goods, customs and auditors. With "
         "`Accept: application/vnd.gs1.epcis+json`, or `application/ld+json`: its events, as EPCIS 2.0."
     ),
-    response_model=RecordDocument,
+    response_model=MovementResponse,
     responses={200: example(_EXAMPLE_MOVEMENT), **_PROBLEMS},
 )
 async def get_movement(
@@ -184,6 +181,8 @@ async def list_movements(
 ) -> Response:
     limit = page_size(gateway, limit)
     wanted_states = tuple(filter(None, state or ()))
+    for each in wanted_states:
+        require_one_of("state", each, states_of("escort"))
     if due_within_s is not None:
         if wanted_states or carrier:
             raise Problem("bad_request", "due_within_s: cannot be combined with state or carrier")
@@ -321,6 +320,7 @@ async def list_participants(
     limit: Limit = None,
 ) -> Response:
     limit = page_size(gateway, limit)
+    require_one_of("role", role, ROLES)
     filters = "\n".join((gateway.config.origin, caller.id, "participants", str(flagged_min), role))
     after = position_of(cursor, filters, gateway.cursors)
 
@@ -350,7 +350,7 @@ async def list_participants(
         "For itself, customs and auditors. You may encode the slashes of an id (`%2F`). You must do so if "
         "the id ends in `/status-proof`."
     ),
-    response_model=RecordDocument,
+    response_model=ParticipantResponse,
     responses={200: example(_EXAMPLE_PARTICIPANT), **_PROBLEMS},
 )
 async def get_participant(
@@ -365,7 +365,7 @@ async def get_participant(
     return json_response({"key": key, "size": size, "record": _view("registry", raw)}, 200, NO_STORE)
 
 
-def _view(contract: str, raw: bytes) -> dict[str, Any]:
+def _view(contract: str, raw: bytes) -> Any:
     """Return the JSON view of a record, whichever version of its contract wrote it."""
     record_type, record = read_record(contract, raw)
     return record_type.view(record)

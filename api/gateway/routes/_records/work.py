@@ -15,7 +15,7 @@ from fastapi import APIRouter, Path, Query
 from fastapi.responses import Response
 
 from comity.api.gateway._access.access import Principal
-from comity.api.gateway._models.examples import EXAMPLE_MRN, EXAMPLE_UCR
+from comity.api.gateway._models.examples import EXAMPLE_MRN, EXAMPLE_VIEWS
 from comity.api.gateway._models.records import (
     BeginningsDocument,
     CountsDocument,
@@ -30,6 +30,7 @@ from comity.api.gateway.core import Gateway
 from comity.api.gateway.counts import CACHE_TTL_S, COUNT_LIMIT
 from comity.api.gateway.routes._records.contracts import MAX_CONTRACT_CHARS
 from comity.api.gateway.routes._reports.filters import FIGURE_REQUEST, FlowDep, PostDep
+from comity.api.gateway.routes._spelling import require_one_of
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -128,7 +129,7 @@ Cursor = Annotated[str | None, Query(max_length=512, description="`next` of the 
     ),
     response_model=DeclarationPage,
     responses={
-        200: example({"declarations": [{"ucr": EXAMPLE_UCR, "status": "released"}], "next": "M6hTTl1L5hplc2NvcnQv"}),
+        200: example({"declarations": [EXAMPLE_VIEWS["declaration"]], "next": "M6hTTl1L5hplc2NvcnQv"}),
         **_LISTED,
     },
 )
@@ -170,6 +171,11 @@ async def list_declarations(
     ] = None,
 ) -> Response:
     limit = page_size(gateway, limit)
+    # Until a validator has answered, the gateway does not know the authorities.
+    if (network := gateway.pool.best_status()) is not None:
+        authorities = [each.name for each in network.authorities]
+        require_one_of("home", home, authorities)
+        require_one_of("partner", partner, authorities)
     sides = [(each,) if each else () for each in (home, partner)]
     states = [(each,) if each else () for each in (status, recognition)]
     facets: list[tuple[str, ...]]
@@ -242,8 +248,7 @@ async def get_work(
     post: PostDep = "",
 ) -> Response:
     limit = page_size(gateway, limit)
-    if contract is not None and contract not in LISTINGS:
-        raise Problem("bad_request", f"contract: expected one of {', '.join(LISTINGS)}, got {contract!r}")
+    require_one_of("contract", contract or "", LISTINGS)
     filters = "\n".join((gateway.config.origin, caller.id, WORK, "ranked", f"{contract}{post}", *sorted(caller.roles)))
     after = position_of(cursor, filters, gateway.cursors)
     page = await listed_records(

@@ -4,35 +4,30 @@ from __future__ import annotations
 
 import datetime
 import time
-from collections.abc import Iterator
 from typing import Annotated, NamedTuple
 
 from fastapi import Depends, Query, Request
-from fastapi.dependencies.models import Dependant
 
 from comity.api.gateway._records.totals import known_routes
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.routes._remote_state import evaluate
+from comity.api.gateway.routes._spelling import parameter_names, refuse_misspelt_parameters
 from comity.api.gateway.routes.common import CallerDep, GatewayDep
 from comity.api.problems import Problem
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.queries import dwell
 from comity.contracts.queries._figures.trade import BILATERAL, TRANSIT
+from comity.contracts.queries._names import suggestion
 
 MAX_PLACE_CHARS = 64
 MAX_TRAFFIC_DAYS = 366
 
 
-def _parameter_names(dependant: Dependant) -> Iterator[str]:
-    yield from (each.alias for each in dependant.query_params)
-    for each in dependant.dependencies:
-        yield from _parameter_names(each)
-
-
 async def _check_request(request: Request, caller: CallerDep) -> None:
     if not caller.sees_all:
         raise Problem("not_found")
-    known = sorted(set(_parameter_names(request.scope["route"].dependant)))
+    refuse_misspelt_parameters(request)
+    known = sorted(set(parameter_names(request.scope["route"].dependant)))
     for name in request.query_params:
         if name not in known:
             raise Problem("bad_request", f"query: expected only {', '.join(known) or 'the path'}, got {name[:40]!r}")
@@ -66,7 +61,7 @@ async def _post(
     except IdentifierError as error:
         raise Problem("bad_identifier", f"post: {error}") from error
     if code and code not in await agreed_posts(gateway) and code not in (known := await all_posts(gateway)):
-        raise Problem("bad_request", f"post: expected one of {', '.join(known)}, got {code}")
+        raise Problem("bad_request", f"post: expected one of {', '.join(known)}, got {code}{suggestion(code, known)}")
     return code
 
 

@@ -122,7 +122,7 @@ async def test_every_kind_has_its_schema_and_the_description_has_them_all(runnin
             response = await running.http.get(f"/v1/schemas/{name}.{event}")
             assert response.headers["content-type"] == "application/schema+json"
             jsonschema.Draft202012Validator.check_schema(response.json())
-            assert components[f"payload.{name}.{event}"]["properties"] == response.json()["properties"]
+            assert components[f"payload.{name}.{event}"]["properties"].keys() == response.json()["properties"].keys()
     assert (await running.http.get("/v1/schemas/escort.fly")).status_code == 404
 
 
