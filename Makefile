@@ -8,7 +8,7 @@ SOURCES := comity docker/bundle requirements/install.py
 # benchmark compiles everything again, and takes twice as long to start.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup web-tools web-check web-format vendor auditor demo up picture test test-all check docs bench soak chaos model fuzz bundle image generate lock release clean
+.PHONY: setup web-tools web-check web-format vendor typescript auditor demo up picture test test-all check docs bench soak chaos model fuzz bundle image generate lock release clean
 
 # $(call installed,NAMES) are the prerequisites that install requirements/NAME.txt. All locks pin the same versions, so
 # they can be added to one environment in any order.
@@ -46,6 +46,7 @@ web-check: web-tools
 	node_modules/.bin/biome ci --error-on-warnings
 	node_modules/.bin/tsc
 	node_modules/.bin/tsc --project tsconfig.strict.json
+	node_modules/.bin/tsc --project api/client/_typescript --noEmit
 	node tests/browser/vendor.mjs --check
 
 web-format: web-tools
@@ -54,6 +55,10 @@ web-format: web-tools
 # Copy the console's libraries, at the versions of package-lock.json, to api/console/vendor.
 vendor: web-tools
 	node tests/browser/vendor.mjs
+
+# The TypeScript package, as build/comity-VERSION.tgz.
+typescript: web-tools
+	node api/client/_typescript/pack.mjs build
 
 # Regenerate the screenshot of the console.
 picture: setup

@@ -1,6 +1,9 @@
 """Public API for programs that sign statements and talk to a gateway: trucks, gates, carriers and brokers.
 
-Needs the extra `client`. `DeviceClient` needs the extra `device`. Use `comity.verify` to check what a gateway returns.
+Begin with `connect` or `connect_async`. The modules `records` and `payloads` have the types of what they read and sign.
+`Client` is the HTTP client below them, whose results you must check with `comity.verify`.
+
+Needs the extra `client`. `DeviceClient` needs the extra `device`.
 """
 
 from __future__ import annotations
@@ -10,6 +13,11 @@ from typing import TYPE_CHECKING
 
 from comity.api.attachments.documents import Document, open_document, seal_document
 from comity.api.attachments.sealing import proven_envelope_keys
+from comity.api.client._sdk import payloads, records
+from comity.api.client._sdk.blocking_connection import Connection, MovementHandle, connect
+from comity.api.client._sdk.connection import AsyncConnection, AsyncMovementHandle, connect_async
+from comity.api.client._sdk.results import Certificate, Result
+from comity.api.client._sdk.signing import broken, intact
 from comity.api.client.async_http import AsyncClient
 from comity.api.client.errors import (
     ClientError,
@@ -43,12 +51,17 @@ if TYPE_CHECKING:
 
 __all__ = [
     "AsyncClient",
+    "AsyncConnection",
+    "AsyncMovementHandle",
+    "Certificate",
     "Client",
     "ClientError",
+    "Connection",
     "Document",
     "Event",
     "Fix",
     "MalformedStatement",
+    "MovementHandle",
     "NotAuthenticated",
     "NotCopied",
     "NotFinal",
@@ -61,6 +74,7 @@ __all__ = [
     "PublicKey",
     "Receipt",
     "RejectedStatement",
+    "Result",
     "Retry",
     "Statement",
     "StatementRecord",
@@ -70,10 +84,16 @@ __all__ = [
     "Unreachable",
     "UntrueAnswer",
     "UntrueStatement",
+    "broken",
+    "connect",
+    "connect_async",
+    "intact",
     "open_document",
     "parse_statement",
+    "payloads",
     "private_key",
     "proven_envelope_keys",
+    "records",
     "seal_document",
     "sign_statement",
 ]

@@ -65,6 +65,47 @@ def _metrics_reference() -> dict[str, bytes]:
     return {PAGE: text().encode()}
 
 
+def _example_views() -> dict[str, bytes]:
+    from tests.api.gateway.example_views import render
+
+    return {"api/gateway/_models/example_views.json": render().encode()}
+
+
+def _formatted(name: str, code: str) -> bytes:
+    """Return Python code without unused imports, as `ruff format` would leave it."""
+    formatted = code.encode()
+    for arguments in (("check", "--fix-only", "--select", "F401,I"), ("format",)):
+        command = [sys.executable, "-m", "ruff", *arguments, "--quiet", "--stdin-filename", name]
+        formatted = subprocess.run(command, cwd=ROOT, input=formatted, stdout=subprocess.PIPE, check=True).stdout
+    return formatted
+
+
+def _python_statements() -> dict[str, bytes]:
+    """The clients import these, so they come before all that imports the clients."""
+    from comity.nodes.docgen._sdk.blocking import blocking_module
+    from comity.nodes.docgen._sdk.python import payload_modules
+
+    files = dict(zip(("api/client/_sdk/payloads.py", "api/client/_sdk/statements.py"), payload_modules(), strict=True))
+    for name, source in (
+        ("api/client/_blocking_operations.py", "api/client/_operations.py"),
+        ("api/client/_sdk/blocking_connection.py", "api/client/_sdk/connection.py"),
+    ):
+        files[name] = blocking_module((ROOT / source).read_text(encoding="utf-8"), source)
+    return {name: _formatted(name, code) for name, code in files.items()}
+
+
+def _sdk_types() -> dict[str, bytes]:
+    from comity.nodes.docgen._sdk import python, typescript
+    from comity.nodes.docgen.http_reference import description
+
+    described, records = description(), "api/client/_sdk/records.py"
+    return {
+        records: _formatted(records, python.records_module(described)),
+        "api/client/_typescript/records.ts": typescript.records_module(described).encode(),
+        "api/client/_typescript/payloads.ts": typescript.payloads_module().encode(),
+    }
+
+
 def _http_reference() -> dict[str, bytes]:
     from comity.nodes.docgen.http_reference import PAGE, text
 
@@ -116,6 +157,9 @@ def _access_table() -> dict[str, bytes]:
 
 GENERATORS: tuple[Callable[[], dict[str, bytes]], ...] = (
     _protocol_code,
+    _python_statements,
+    _example_views,
+    _sdk_types,
     _contract_reference,
     _payload_schemas,
     _diagrams,

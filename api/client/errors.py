@@ -19,6 +19,10 @@ class Unreachable(ClientError):
     """The gateway did not respond. `__cause__` is the last connection failure, if there was one."""
 
 
+class _ClientClosed(Unreachable, RuntimeError):
+    """The client was closed before the request ended. It is a RuntimeError too, as that of httpx is."""
+
+
 class UnexpectedAnswer(ClientError):
     """The response is malformed: it does not follow the gateway's API."""
 

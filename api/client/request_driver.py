@@ -8,7 +8,7 @@ from __future__ import annotations
 import hashlib
 import random
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 from urllib.parse import urlencode
 
@@ -155,6 +155,12 @@ class RequestDriver:
     def record(self, collection: str, contract: str, name: str) -> Conversation[dict[str, Any]]:
         path = f"/v1/{collection}/{exchange.segment(name)}"
         return exchange.record(path, f"{contract}/{name}", self.retry, self._rng)
+
+    def listed(self, path: str, items: str, filters: Mapping[str, object], cursor: str | None) -> Conversation[Page]:
+        return exchange.page_of(path, items, {**filters, "cursor": cursor}, self.retry, self._rng)
+
+    def queried(self, path: str, query: Mapping[str, object]) -> Conversation[dict[str, Any]]:
+        return exchange.fetch_query(path, query, self.retry, self._rng)
 
     def page(self, state: str, carrier: str, cursor: str | None, page_items: int) -> Conversation[Page]:
         query = {"state": state or None, "carrier": carrier or None, "cursor": cursor, "limit": page_items}

@@ -29,11 +29,54 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "course_sections": "api.certificates._timeline_sections:timeline_sections",
         "register_fonts": "api.certificates.typography:register_fonts",
     },
+    "api.client.async_http": {
+        "ClientError": "api.client.exchange:ClientError",
+        "Conversation": "api.client.exchange:Conversation",
+        "Document": "api.attachments.documents:Document",
+        "Event": "api.client.exchange:Event",
+        "EventParser": "api.client.exchange:EventParser",
+        "NoReply": "api.client.exchange:NoReply",
+        "Page": "api.client.exchange:Page",
+        "Pause": "api.client.exchange:Pause",
+        "ProblemError": "api.client.exchange:ProblemError",
+        "Receipt": "api.client.exchange:Receipt",
+        "Reply": "api.client.exchange:Reply",
+        "Request": "api.client.exchange:Request",
+        "STATUS_REQUEST": "api.client._ledger_discovery:STATUS_REQUEST",
+        "StatementRecord": "api.client.exchange:StatementRecord",
+        "Unreachable": "api.client.exchange:Unreachable",
+        "discovery_error": "api.client._ledger_discovery:discovery_error",
+        "exchange": "api.client:exchange",
+        "no_reply_of": "api.client.httpx_transport:no_reply_of",
+        "reply_of": "api.client.httpx_transport:reply_of",
+        "stream_timeout": "api.client.httpx_transport:stream_timeout",
+        "too_large": "api.client.httpx_transport:too_large",
+    },
+    "api.client.http": {
+        "Conversation": "api.client.exchange:Conversation",
+        "Document": "api.attachments.documents:Document",
+        "EventParser": "api.client.exchange:EventParser",
+        "NoReply": "api.client.exchange:NoReply",
+        "Page": "api.client.exchange:Page",
+        "Pause": "api.client.exchange:Pause",
+        "Reply": "api.client.exchange:Reply",
+        "Request": "api.client.exchange:Request",
+        "STATUS_REQUEST": "api.client._ledger_discovery:STATUS_REQUEST",
+        "discovery_error": "api.client._ledger_discovery:discovery_error",
+        "exchange": "api.client:exchange",
+        "no_reply_of": "api.client.httpx_transport:no_reply_of",
+        "reply_of": "api.client.httpx_transport:reply_of",
+        "stream_timeout": "api.client.httpx_transport:stream_timeout",
+        "too_large": "api.client.httpx_transport:too_large",
+    },
     "api.formats.exporting": {
         "Draft": "api.formats.interface:Draft",
     },
     "api.formats.wco.importer": {
         "GOODS_ITEM_3": "contracts.declaration.v3.payloads:GOODS_ITEM_3",
+    },
+    "api.gateway._server.http": {
+        "ProblemDocument": "api.gateway._models.records:ProblemDocument",
     },
     "api.gateway._server.serve": {
         "Problem": "api.problems:Problem",
@@ -58,7 +101,13 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "api.gateway.routes._proofs.certificates": {
         "CourseSelector": "contracts.proofs.certificate_selection:CourseSelector",
     },
+    "api.gateway.routes._records.records": {
+        "EXAMPLE_MRN": "api.gateway._models.examples:EXAMPLE_MRN",
+        "EXAMPLE_UCR": "api.gateway._models.examples:EXAMPLE_UCR",
+        "RecordDocument": "api.gateway._models.records:RecordDocument",
+    },
     "api.gateway.routes._records.work": {
+        "EXAMPLE_UCR": "api.gateway._models.examples:EXAMPLE_UCR",
         "listed_page": "api.gateway._records.lists:listed_page",
     },
     "api.gateway.routes._reports.statistics": {
@@ -146,6 +195,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "contracts.declaration.v1.contract": {
         "parse_national_number": "contracts.kernel.identifiers:parse_national_number",
     },
+    "contracts.declaration.views": {
+        "View": "contracts.kernel.plain_view:View",
+    },
     "contracts.escort.changeover": {
         "Course": "contracts.escort.timeline:Course",
     },
@@ -218,8 +270,12 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "place_of": "contracts.escort.v3.guards:place_of",
     },
     "contracts.escort.views": {
+        "View": "contracts.kernel.plain_view:View",
         "course_of": "contracts.escort.changeover:course_of",
         "course_view": "contracts.escort._timeline_views:timeline_view",
+    },
+    "contracts.kernel.notes": {
+        "View": "contracts.kernel.plain_view:View",
     },
     "contracts.kernel.parameters": {
         "parse_place": "contracts.kernel.identifiers:parse_place",
@@ -253,6 +309,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "contracts.registry.v4.contract": {
         "ROLES": "contracts.kernel.machine:ROLES",
+    },
+    "contracts.registry.views": {
+        "View": "contracts.kernel.plain_view:View",
     },
     "ledger.archive.trust": {
         "verify_checkpoint": "ledger.tlog.policy:verify_checkpoint",

@@ -3,16 +3,14 @@
 from __future__ import annotations
 
 import asyncio
-import secrets
 import time
 from collections.abc import Awaitable, Callable, Mapping
 from pathlib import Path
 from typing import Any, Final, TypeVar
 
-from comity.api.client.http import AsyncClient, NotCopied, NotFound, TokenSigner
+from comity.api.client._sdk.connection import AsyncConnection, connect_async
+from comity.api.client.http import AsyncClient, NotCopied, NotFound
 from comity.ledger.algorithms import PrivateKey
-from comity.ledger.binding import genesis_sha256_of
-from comity.ledger.statement import CTI_BYTES, sign_statement
 from comity.nodes.demo.checks.archive import CommandResult, run_comity
 from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.steps import CheckFailed, require
@@ -45,41 +43,29 @@ class Participants:
         self.running = running
         self.keys = keys
         self._work = work
-        self._ledger = genesis_sha256_of(running.network.genesis.read_bytes())
-        self._clients: dict[str, AsyncClient] = {}
+        self._connections: dict[str, AsyncConnection] = {}
 
     def side_of(self, who: str) -> str:
         namespace, sides = who.partition("/")[0], self.running.network.authorities
         return next(side.name for side in sides if namespace in (side.name, side.country.lower()))
 
     async def aclose(self) -> None:
-        for client in self._clients.values():
-            await client.close()
+        for connection in self._connections.values():
+            await connection.close()
+
+    def connection(self, who: str) -> AsyncConnection:
+        if who not in self._connections:
+            side = next(each for each in self.running.network.authorities if each.name == self.side_of(who))
+            url, trust = self.running.url(side.name), side.policy.with_suffix(".trust")
+            self._connections[who] = connect_async(url, participant=who, key=self.keys[who], trust=trust)
+        return self._connections[who]
 
     def client(self, who: str) -> AsyncClient:
-        if who not in self._clients:
-            side = self.side_of(who)
-            signer = TokenSigner(self.keys[who], participant=who, origin=self.running.network.origin, authority=side)
-            self._clients[who] = AsyncClient(self.running.url(side), signer=signer)
-        return self._clients[who]
+        return self.connection(who).client
 
     async def say(self, who: str, kind: str, subject: str, payload: Mapping[str, Any] | None = None) -> str:
         """Sign a statement, wait until it is final, and return its id."""
-        members: Any = payload or {}
-        statement = sign_statement(
-            self.keys[who],
-            kind=kind,
-            iss=who,
-            sub=subject,
-            iat_s=int(time.time()),
-            cti=secrets.token_bytes(CTI_BYTES),
-            payload=members,
-            genesis_sha256=self._ledger,
-        )
-        client = self.client(who)
-        await client.submit(statement.raw, wait="committed")
-        await client.proof(statement.id_hex, wait_s=_PATIENCE_S)
-        return statement.id_hex
+        return (await self.connection(who).submit(kind, subject, payload)).statement.id_hex
 
     async def command(self, who: str, *arguments: str, gateway_option: str = "--gateway") -> CommandResult:
         """Run `comity` as a participant. It must succeed."""

@@ -40,24 +40,29 @@ function head(major, count) {
 /**
  * Encode a value as deterministic CBOR (RFC 8949 section 4.2.1). Members that are undefined are left out.
  * @param {unknown} value
+ * @param {string} [path] where the value is within a payload, for errors
  * @returns {Uint8Array<ArrayBuffer>}
  */
-export function encode(value) {
+export function encode(value, path = "") {
   if (value === false) return Uint8Array.of(0xf4);
   if (value === true) return Uint8Array.of(0xf5);
   if (value === null) return Uint8Array.of(0xf6);
   if (typeof value === "string") return concat(head(3, utf8(value).length), utf8(value));
   if (value instanceof Uint8Array) return concat(head(2, value.length), value);
   if (typeof value === "number" && !Number.isSafeInteger(value)) {
-    throw new TypeError(`expected a whole number, got ${value}`);
+    throw new TypeError(`${path || "value"}: expected an integer, got ${value}: round it, or give a decimal as text`);
   }
   if (typeof value === "number" || typeof value === "bigint") {
     return value < 0 ? head(1, -1n - BigInt(value)) : head(0, value);
   }
-  if (Array.isArray(value)) return concat(head(4, value.length), ...value.map(encode));
+  if (Array.isArray(value))
+    return concat(head(4, value.length), ...value.map((each, at) => encode(each, `${path}[${at}]`)));
+  if (!(value instanceof Map) && Object.prototype.toString.call(value) !== "[object Object]") {
+    throw new TypeError(`${path || "value"}: expected text, an integer, bytes, an array or an object, got ${value}`);
+  }
   const members = (value instanceof Map ? [...value] : Object.entries(/** @type {object} */ (value)))
     .filter(([, each]) => each !== undefined)
-    .map(([name, each]) => [encode(name), encode(each)])
+    .map(([name, each]) => [encode(name), encode(each, path ? `${path}.${name}` : String(name))])
     .sort(([one], [other]) => compare(one, other));
   return concat(head(5, members.length), ...members.flat());
 }

@@ -2,7 +2,7 @@
 
 import { payloadOf } from "./bytes.js";
 import { Observable } from "./observable.js";
-import { signToken, TOKEN_LIFETIME_S } from "./signing.js";
+import { now_s, renewingTokens, signToken, TOKEN_RENEWAL_S } from "./signing.js";
 
 /**
  * @typedef {import("./signing.js").SigningKey} SigningKey
@@ -23,7 +23,6 @@ import { signToken, TOKEN_LIFETIME_S } from "./signing.js";
 const ROOT = new URL("../..", import.meta.url);
 const TIMEOUT_MS = 15_000;
 const STATUS_STORAGE_KEY = "comity.status";
-const TOKEN_MARGIN_S = 30;
 const PROBLEM_TYPE = /^urn:comity:problem:([\w-]+)$/;
 
 /** A failed request. `code` is the gateway's problem code, a contract's outcome, or `away` if nothing answered. */
@@ -76,23 +75,11 @@ export function authenticate(tokens, { audience = "", ledger = "" } = {}) {
   storedScope = { audience, ledger };
 }
 
-const now_s = () => Math.floor(Date.now() / 1000);
-
 /**
  * @param {SigningKey} key
- * @returns {TokenSource} a source that signs a new token shortly before the last one expires
+ * @returns {TokenSource}
  */
-export function tokensOf(key) {
-  let last = { from_s: 0, scope: "", token: Promise.resolve("") };
-  return () => {
-    const age_s = now_s() - last.from_s;
-    const current = JSON.stringify(scope());
-    if (last.scope !== current || age_s < 0 || age_s > TOKEN_LIFETIME_S - TOKEN_MARGIN_S) {
-      last = { from_s: now_s(), scope: current, token: signToken(key, scope(), now_s()) };
-    }
-    return last.token;
-  };
-}
+export const tokensOf = (key) => renewingTokens(key, scope);
 
 /**
  * Sign tokens in advance, so that reading can continue for a while after the key has been dropped.
@@ -102,10 +89,12 @@ export function tokensOf(key) {
  */
 export async function tokensInAdvance(key, duration_s) {
   const start_s = now_s();
-  const step_s = TOKEN_LIFETIME_S - TOKEN_MARGIN_S;
-  const starts = Array.from({ length: Math.ceil(duration_s / step_s) }, (_, at) => start_s + at * step_s);
+  const starts = Array.from(
+    { length: Math.ceil(duration_s / TOKEN_RENEWAL_S) },
+    (_, at) => start_s + at * TOKEN_RENEWAL_S,
+  );
   const tokens = await Promise.all(starts.map((from_s) => signToken(key, scope(), from_s)));
-  return async () => tokens[Math.floor((now_s() - start_s) / step_s)];
+  return async () => tokens[Math.floor((now_s() - start_s) / TOKEN_RENEWAL_S)];
 }
 
 /**
@@ -223,7 +212,7 @@ export const countryOf = (authority) => authorities().find(({ name }) => name ==
 /**
  * Fetch a subject's statements from entry `from` to the end of the final log, each with its decoded `payload`.
  * @param {string} subject
- * @returns {Promise<{ events: any[], next: number }>}
+ * @returns {Promise<{ events: import("../records.js").Event[], next: number }>}
  */
 export async function statementsAbout(subject, from = 0) {
   const reading = new AbortController();

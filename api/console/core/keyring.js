@@ -1,8 +1,9 @@
 // The people who use this browser, each with a key of their own.
 
-import { encode, fromBase64, hex, sha256 } from "./bytes.js";
+import { hex } from "./bytes.js";
 import { duration } from "./format.js";
 import { scope } from "./gateway.js";
+import { publicKeyOf } from "./signing.js";
 import { read, readAll, remove, startingWith, transact, write } from "./store.js";
 import { CURVE, openLock, UnlockError, unwrap, wrap } from "./vault.js";
 
@@ -75,9 +76,8 @@ export async function removePerson({ id }) {
  */
 export async function generateKey(lock) {
   const { privateKey, publicKey } = await crypto.subtle.generateKey(CURVE, lock !== null, ["sign", "verify"]);
-  const { x = "", y = "" } = await crypto.subtle.exportKey("jwk", publicKey);
-  const cose = encode(new Map().set(1, 2).set(-1, 1).set(-2, fromBase64(x)).set(-3, fromBase64(y)));
-  return { cose, kid: await sha256(cose), ...(lock ? { wrapped: await wrap(privateKey, lock) } : { privateKey }) };
+  const { cose, kid } = await publicKeyOf(await crypto.subtle.exportKey("jwk", publicKey));
+  return { cose, kid, ...(lock ? { wrapped: await wrap(privateKey, lock) } : { privateKey }) };
 }
 
 /**

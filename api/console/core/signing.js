@@ -1,7 +1,7 @@
 // Signs statements (docs/formats.md) and bearer tokens. Statements use the ledger's canonical encoding, and ES256
-// signatures have a low `s`.
+// signatures have a low `s`. The TypeScript package (api/client/_typescript) signs with this module too.
 
-import { concat, encode, fromHex, hex, randomBytes, sha256, toBase64Url, utf8 } from "./bytes.js";
+import { concat, encode, fromBase64, fromHex, hex, randomBytes, sha256, toBase64Url, utf8 } from "./bytes.js";
 
 /**
  * @typedef {object} SigningKey An unlocked key.
@@ -12,12 +12,31 @@ import { concat, encode, fromHex, hex, randomBytes, sha256, toBase64Url, utf8 } 
  * @typedef {{ audience: string, ledger: string }} TokenScope `ledger` is the SHA-256 of the genesis record, in hex.
  */
 
-const ALGORITHM = { name: "ECDSA", hash: "SHA-256" };
+const ES256 = { webCrypto: { name: "ECDSA", hash: "SHA-256" }, cose: -7, jose: "ES256" };
+const EDDSA = { webCrypto: { name: "Ed25519" }, cose: -8, jose: "EdDSA" };
 const CURVE_ORDER = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;
 const BINDING_MARKER = Uint8Array.of(0xc0, 0xb1, 0x7d, 0x01);
 const NONCE_BYTES = 6;
 const TAG_BYTES = 6;
-export const TOKEN_LIFETIME_S = 240;
+const TOKEN_LIFETIME_S = 240;
+/** A token is replaced at this age, shortly before it expires. */
+export const TOKEN_RENEWAL_S = TOKEN_LIFETIME_S - 30;
+
+export const now_s = () => Math.floor(Date.now() / 1000);
+/** @param {SigningKey} key */
+const algorithmOf = (key) => (key.privateKey.algorithm.name === EDDSA.webCrypto.name ? EDDSA : ES256);
+
+/**
+ * Return an Ed25519 or P-256 public key as the COSE_Key that is enrolled, with its thumbprint.
+ * @param {JsonWebKey} jwk
+ */
+export async function publicKeyOf({ kty, x = "", y = "" }) {
+  const members = new Map().set(-2, fromBase64(x));
+  const cose = encode(
+    kty === "OKP" ? members.set(1, 1).set(-1, 6) : members.set(1, 2).set(-1, 1).set(-3, fromBase64(y)),
+  );
+  return { cose, kid: await sha256(cose) };
+}
 
 /**
  * Return the first 80 bits of a key's thumbprint as 25 digits, which two people can compare by telephone.
@@ -35,7 +54,8 @@ export function thumbprint(kid) {
  * @param {BufferSource} message
  */
 async function sign(key, message) {
-  const signature = new Uint8Array(await crypto.subtle.sign(ALGORITHM, key.privateKey, message));
+  const signature = new Uint8Array(await crypto.subtle.sign(algorithmOf(key).webCrypto, key.privateKey, message));
+  if (algorithmOf(key) === EDDSA) return signature;
   const s = BigInt(`0x${hex(signature.subarray(32))}`);
   if (s <= CURVE_ORDER / 2n) return signature;
   return concat(signature.subarray(0, 32), fromHex((CURVE_ORDER - s).toString(16).padStart(64, "0")));
@@ -61,9 +81,9 @@ async function newCti(ledger, subject) {
  */
 export async function signStatement(key, ledger, { kind, subject, payload }) {
   const claims = new Map().set(1, key.participant).set(2, subject);
-  claims.set(6, Math.floor(Date.now() / 1000)).set(7, await newCti(ledger, subject));
+  claims.set(6, now_s()).set(7, await newCti(ledger, subject));
   const contentType = `application/comity.${kind}.v1+cbor`;
-  const header = encode(new Map().set(1, -7).set(3, contentType).set(4, key.kid).set(15, claims));
+  const header = encode(new Map().set(1, algorithmOf(key).cose).set(3, contentType).set(4, key.kid).set(15, claims));
   const body = encode(payload);
   const signature = await sign(key, encode(["Signature1", header, new Uint8Array(), body]));
   const raw = concat(Uint8Array.of(0xd2), encode([header, {}, body, signature]));
@@ -76,7 +96,7 @@ export async function signStatement(key, ledger, { kind, subject, payload }) {
  * @param {number} from_s when the token's lifetime starts
  */
 export async function signToken(key, { audience, ledger }, from_s) {
-  const header = { alg: "ES256", typ: "JWT", kid: hex(key.kid) };
+  const header = { alg: algorithmOf(key).jose, typ: "JWT", kid: hex(key.kid) };
   const claims = {
     iss: key.participant,
     aud: audience,
@@ -86,4 +106,21 @@ export async function signToken(key, { audience, ledger }, from_s) {
   };
   const text = [header, claims].map((part) => toBase64Url(utf8(JSON.stringify(part)))).join(".");
   return `${text}.${toBase64Url(await sign(key, utf8(text)))}`;
+}
+
+/**
+ * Return a function that gives a valid token. It signs a new one when the last is old, or the scope has changed.
+ * @param {SigningKey} key
+ * @param {() => TokenScope} scope
+ */
+export function renewingTokens(key, scope) {
+  let last = { from_s: 0, scope: "", token: Promise.resolve("") };
+  return () => {
+    const age_s = now_s() - last.from_s;
+    const current = JSON.stringify(scope());
+    if (last.scope !== current || age_s < 0 || age_s > TOKEN_RENEWAL_S) {
+      last = { from_s: now_s(), scope: current, token: signToken(key, scope(), now_s()) };
+    }
+    return last.token;
+  };
 }

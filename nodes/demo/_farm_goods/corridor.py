@@ -7,7 +7,6 @@ import datetime
 from collections.abc import Mapping
 from typing import Any, Final
 
-from comity.api.attachments.kinds import PHOTO
 from comity.api.client.http import RejectedStatement
 from comity.contracts.kernel.identifiers import iso6346_check_digit
 from comity.contracts.official_documents.ids import document_id
@@ -16,7 +15,7 @@ from comity.nodes.demo._participants import Participants
 from comity.nodes.demo.authoring.custom_stories import recognition_of
 from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.network import RunningNetwork
-from comity.nodes.demo.pictures import hash_of, picture
+from comity.nodes.demo.pictures import picture
 from comity.nodes.demo.steps import CheckFailed, require
 from comity.nodes.provisioning.rehearsal_network import document_statements
 
@@ -143,16 +142,11 @@ class Corridor(Participants):
         await self.say(KZ_OFFICER, "escort.plan", mrn, plan)
         await self.say(KZ_GATE, "escort.load", mrn, {"containers": [], "mass_g": mass_g})
         seals = [{"id": f"HS{serial:08}", "class": "H"}]
-        await self.say(KZ_GATE, "escort.seal", mrn, {"seals": seals, "photo_sha256": await self._photo("seal", mrn)})
+        await self.say(KZ_GATE, "escort.seal", mrn, {"seals": seals, "photo": picture("seal", mrn)})
         return mrn
 
-    async def _photo(self, name: str, mrn: str) -> bytes:
-        photo = picture(name, mrn)
-        await self.client(KZ_GATE).put_attachment(PHOTO.media_type, photo)
-        return hash_of(photo)
-
     async def offer(self, mrn: str) -> None:
-        await self.read(KZ_GATE, "offer", mrn, photo_sha256=await self._photo("gate", mrn))
+        await self.read(KZ_GATE, "offer", mrn, photo=picture("gate", mrn))
 
     async def movement(self, mrn: str) -> dict[str, Any]:
         return dict((await self.client(KZ_OFFICER).movement(mrn))["record"])

@@ -8,14 +8,13 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, Final
 
-from comity.api.attachments.kinds import PHOTO
 from comity.contracts.kernel._corridor import Corridor
 from comity.contracts.kernel.identifiers import iso6346_check_digit
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.keys.loader import private_key
 from comity.nodes.demo._participants import Participants
 from comity.nodes.demo.network import RunningNetwork
-from comity.nodes.demo.pictures import hash_of, picture
+from comity.nodes.demo.pictures import picture
 from comity.nodes.provisioning.rehearsal_network import document_statements
 
 _TARE_G: Final = 15_000_000
@@ -77,7 +76,7 @@ class Border(Participants):
             self.gate, "escort.load", mrn, {"containers": [], "mass_g": _TARE_G + goods_g, "tare_g": _TARE_G}
         )
         seals = [{"id": seal, "class": "H"}]
-        await self.say(self.gate, "escort.seal", mrn, {"seals": seals, "photo_sha256": await self._photo("seal", mrn)})
+        await self.say(self.gate, "escort.seal", mrn, {"seals": seals, "photo": picture("seal", mrn)})
         return mrn
 
     async def cross(self, mrn: str, seal: str, goods_g: int) -> Mapping[str, Any]:
@@ -85,11 +84,6 @@ class Border(Participants):
         reading = {"seals": [{"id": seal, "state": "intact"}], "mass_g": _TARE_G + goods_g}
         await self.say(self.officer, "escort.start", mrn)
         await self.say(self.gate, "escort.reach_border", mrn)
-        await self.say(self.gate, "escort.offer", mrn, {**reading, "photo_sha256": await self._photo("gate", mrn)})
+        await self.say(self.gate, "escort.offer", mrn, {**reading, "photo": picture("gate", mrn)})
         await self.say(self.far_gate, "escort.accept", mrn, reading)
         return reading
-
-    async def _photo(self, name: str, mrn: str) -> bytes:
-        photo = picture(name, mrn)
-        await self.client(self.gate).put_attachment(PHOTO.media_type, photo)
-        return hash_of(photo)

@@ -16,11 +16,13 @@ import { amountText } from "./coverage.js";
 import { FORMS } from "./forms.js";
 import { KINDS_PATH, kindTitle, useKinds } from "./kinds.js";
 
+/** @import { OfficialDocument } from "../../records.js" */
+
 const link = (contract, subject) =>
   subject &&
   html`<${RecordLink} contract=${contract} subject=${subject}>${contract === "document" ? documentNumber(subject) : subject}<//>`;
 
-function Standing({ record }) {
+function Standing(/** @type {{ record: OfficialDocument }} */ { record }) {
   const sides = {
     [record.authority]: { of: "document", ...record.since, state: record.state, reason: record.reason },
     [record.partner]: { of: "recognition", ...record.recognition },

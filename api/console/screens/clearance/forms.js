@@ -11,6 +11,8 @@ import { useLayoutEffect, useState } from "../../vendor/hooks.js";
 import { SchemaField } from "../records/schema-fields.js";
 import { loadChanges } from "./changes.js";
 
+/** @import { Declaration } from "../../records.js" */
+
 const BASIS_KEY = "legal-basis";
 
 /** The latest legal basis that both sides have registered or, without a register, the one that this side cited last. */
@@ -62,7 +64,7 @@ function NationalNumber({ form, schema }) {
     hint=${example && t("form.example", { text: example })} />`;
 }
 
-const openImports = (record) => record.imports.filter(({ state }) => state !== "cancelled");
+const openImports = (/** @type {Declaration} */ record) => record.imports.filter(({ state }) => state !== "cancelled");
 
 const ImportNumber = ({ form, record }) =>
   html`<${SelectField} form=${form} name="number" label=${t("declaration.import")}

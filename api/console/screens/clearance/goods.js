@@ -20,6 +20,8 @@ import {
 import { OpenFile } from "../records/files.js";
 import { sumOf, valueSums } from "./figures.js";
 
+/** @import { Declaration } from "../../records.js" */
+
 const RETRY_MS = 3_000;
 const PAGE_ITEMS = 50;
 
@@ -56,7 +58,7 @@ async function fetchContent({ ucr, content, content_statement: statement }, call
  * user. The gateway logs every opening, so each version is asked for once.
  * @returns {{ content: any, isOpened?: boolean, refusal?: any }}
  */
-export function useContent(record, caller) {
+export function useContent(/** @type {Declaration} */ record, caller) {
   const { envelope_sha256: envelope, goods_list: list } = record.content;
   const key = envelope || list ? `content/${record.ucr}/${record.version}/${envelope}/${list?.sha256}` : null;
   const load = () => cached(`${key}/once`, () => fetchContent(record, caller), Infinity);

@@ -19,6 +19,8 @@ import { Confidential, DangerNotice, Documents, GoodsTable, useContent } from ".
 import { Imports } from "./imports.js";
 import { hasGoodsLeft } from "./remainder.js";
 
+/** @import { Declaration } from "../../records.js" */
+
 // Members of the content that have a card of their own, or that mean nothing to people.
 const ELSEWHERE = /^(documents|goods_list|commitments|envelope_sha256|attachments|original)$/;
 
@@ -56,7 +58,7 @@ function About({ view: { record }, caller, changes }) {
   `;
 }
 
-function Decisions({ record }) {
+function Decisions(/** @type {{ record: Declaration }} */ { record }) {
   const { recognition } = record;
   const [homeNumber, partnerNumber] = Object.values(record.numbers);
   const sides = {

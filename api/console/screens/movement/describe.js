@@ -8,13 +8,15 @@ import { readReason } from "../../core/reasons.js";
 import { authorityName, eventName, postName } from "../../core/terms.js";
 import { areKinds, kindTitle } from "../certificates/kinds.js";
 
+/** @import { Finding, Movement } from "../../records.js" */
+
 const EARTH_RADIUS_M = 6_371_000;
 const DRIVING = ["started", "handed_over", "sent_back"];
 const DENIABLE_STEPS = ["truck_at_border", "gate_at_border", "offered", "arrived"];
 const MASS_KINDS = ["mass", "excess", "tare", "unweighed"];
 
 export const capitalised = (text) => text.charAt(0).toUpperCase() + text.slice(1);
-export const openFindings = (record) => record.finding_details.filter(({ open }) => open);
+export const openFindings = (/** @type {Movement} */ record) => record.finding_details.filter(({ open }) => open);
 
 /** A finding's expected or seen value. */
 export function findingValue({ kind }, value) {
@@ -25,6 +27,7 @@ export function findingValue({ kind }, value) {
   return hasWord(`seal.state.${value}`) ? t(`seal.state.${value}`) : String(value ?? "");
 }
 
+/** @param {{ kind: string, subject: any, expected?: Finding["expected"], seen?: Finding["seen"] }} finding */
 export function findingText({ kind, subject, expected = null, seen = null }) {
   if (kind === "mass" && typeof expected === "number" && typeof seen === "number") {
     return t(seen < expected ? "finding.mass.less" : "finding.mass.more", { mass: mass(Math.abs(seen - expected)) });
@@ -90,7 +93,7 @@ export function differenceText(text) {
   return state && pair(`${t("seal")} ${seal}`, state);
 }
 
-function causes(record) {
+function causes(/** @type {Movement} */ record) {
   const found = openFindings(record).map(findingText);
   if (record.state === "disputed" && !record.finding_details.length)
     found.push(...record.differences.map(differenceText));

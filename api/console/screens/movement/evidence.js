@@ -36,12 +36,14 @@ import {
   termsOf,
 } from "./describe.js";
 
+/** @import { Movement } from "../../records.js" */
+
 const OBSTACLES_REFRESH_MS = 5_000;
 // The page's headline and facts tell these of a single lot.
 const ORDINARY = ["planned", "loaded", "under_way", "crossed"];
 
 /** What the handover would find now. Open findings have their own card. */
-export function Obstacles({ record }) {
+export function Obstacles(/** @type {{ record: Movement }} */ { record }) {
   useKinds();
   const path = ["departing", "offered"].includes(record.phase) ? `v1/movements/${record.mrn}/obstacles` : null;
   const found = useData(path, { every_ms: OBSTACLES_REFRESH_MS }).data?.obstacles ?? [];
@@ -102,7 +104,7 @@ function Answer({ finding }) {
   `;
 }
 
-export function Findings({ record }) {
+export function Findings(/** @type {{ record: Movement }} */ { record }) {
   const rows = record.finding_details;
   if (!rows.length) {
     // Versions 1 to 3 of the contract have only texts.
@@ -133,7 +135,7 @@ export function Findings({ record }) {
   return html`
     <${Card} id="findings" flush title=${t("timeline.findings")} count=${rows.length}>
       <${Table} plain label=${t("timeline.findings")} columns=${columns} pageSize=${10} rowTone=${({ open }) => open && "danger"}
-        rows=${rows.toSorted((one, other) => other.open - one.open || other.number - one.number)} />
+        rows=${rows.toSorted((one, other) => Number(other.open) - Number(one.open) || other.number - one.number)} />
     <//>
   `;
 }
@@ -221,7 +223,7 @@ export function Rulings({ record, history }) {
   return html`<${Card} id="rulings" flush title=${t("timeline.rulings")}>${proposed.map(proposal)}${record.rulings.map(ruling)}<//>`;
 }
 
-export function Amendments({ record }) {
+export function Amendments(/** @type {{ record: Movement }} */ { record }) {
   const rows = record.amendments.flatMap(({ changes, ...amendment }) =>
     changes.map((change) => ({ ...amendment, ...change })),
   );

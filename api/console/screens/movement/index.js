@@ -36,6 +36,8 @@ import { capitalised, movementHeadline, whereabouts } from "./describe.js";
 import { Account, Amendments, Findings, Obstacles, Rulings, Sides } from "./evidence.js";
 import { disputeText, FORMS } from "./forms.js";
 
+/** @import { Movement } from "../../records.js" */
+
 // A declaration can be corrected while its truck is under way.
 const DECLARATIONS_MAX_AGE_MS = 30_000;
 const STAGES = ["planned", "started", "at_border", "handed_over", "arrived", "discharged"];
@@ -57,12 +59,12 @@ async function fetchDeclarations({ declarations }) {
   return (await Promise.all(declarations.map(fetchOne))).filter(Boolean);
 }
 
-const declarationsSource = (record) => ({
+const declarationsSource = (/** @type {Movement} */ record) => ({
   key: `declarations-of/${record.declarations.map(({ ucr }) => ucr)}`,
   load: () => fetchDeclarations(record),
 });
 
-function Journey({ record }) {
+function Journey(/** @type {{ record: Movement }} */ { record }) {
   const stage = STAGES.indexOf(STAGE_OF[record.milestone] ?? record.milestone);
   const isTroubled = toneOf(record.state) === "danger";
   const hasSkipped = record.state === "discharged" && record.custody.authority !== record.destination;
@@ -133,7 +135,7 @@ function Body({ view, caller }) {
 }
 
 /** Both sides read a printed certificate, so it has the user's language and, by default, the other country's. */
-function Papers({ record }) {
+function Papers(/** @type {{ record: Movement }} */ { record }) {
   const [chosen, setChosen] = useState(/** @type {string | null} */ (null));
   const { mrn } = record;
   const second = chosen === null || chosen === language.value ? secondLanguage() : chosen;

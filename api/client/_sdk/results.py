@@ -1,0 +1,120 @@
+"""What a connection returns, and the checks that make it more than the gateway's word. No network is used."""
+
+from __future__ import annotations
+
+import os
+import time
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any, Generic, NamedTuple, TypeVar
+
+from comity.api.client._sdk import records
+from comity.api.client._sdk.record import Record
+from comity.api.client.errors import NotFound, UntrueAnswer
+from comity.api.client.responses import Event
+from comity.contracts.proofs._assessment.result import Assessment, InOrder
+from comity.contracts.proofs.file_verifier import verify_file
+from comity.contracts.proofs.verifier_types import Context, Verification
+from comity.ledger.errors import LedgerError
+from comity.ledger.statement import Statement
+from comity.ledger.tlog.policy import Policy
+from comity.ledger.tlog.proof import parse_proof, verify_proof
+from comity.ledger.tlog.proof_check import Verdict
+
+T = TypeVar("T", covariant=True)
+_ADVICE = "if keys were replaced, update the trust file with `comity trust update`; otherwise distrust this gateway"
+
+
+class Provable(NamedTuple):
+    """The records of a contract that have a status proof: their name in the gateway's paths, and their type."""
+
+    collection: str
+    type: type[Record]
+
+
+PROVABLE = {
+    "escort": Provable("movements", records.Movement),
+    "declaration": Provable("declarations", records.Declaration),
+    "document": Provable("documents", records.OfficialDocument),
+    "registry": Provable("participants", records.Participant),
+}
+
+
+@dataclass(frozen=True)
+class Result(Generic[T]):
+    """A statement that is final, and whose proof has been verified. That does not say that its news is good.
+
+    Attributes:
+        statement: What was signed.
+        index: Its position in the log.
+        proof: Its tlog-proof, which anybody can verify offline together with `statement.raw`.
+        state: The state in which it left its record, or None if the gateway does not know that.
+        later: The statements about the record that came after it, and that `record` already shows. Usually none.
+    """
+
+    statement: Statement = field(repr=False)
+    index: int
+    proof: bytes = field(repr=False)
+    state: str | None
+    later: tuple[Event, ...]
+    _record: T | None = field(repr=False)
+
+    @property
+    def record(self) -> T:
+        """The record as the statement left it, unless there are `later` ones or a deadline has passed since.
+
+        Raises `NotFound` if the signer may not read the record.
+        """
+        if self._record is None:
+            detail = f"the statement is final, but {self.statement.iss} may not read {self.statement.sub}"
+            raise NotFound("not_found", {"status": 404, "detail": detail})
+        return self._record
+
+
+@dataclass(frozen=True)
+class Certificate:
+    """A crossing certificate that has been verified as authentic.
+
+    Attributes:
+        raw: The file.
+        assessment: What stands against the crossing, and as of when.
+        summary: Its content in one sentence.
+    """
+
+    raw: bytes = field(repr=False)
+    assessment: Assessment = field(repr=False)
+    summary: str
+
+    @property
+    def in_order(self) -> bool:
+        """Whether the crossing has ended, and nothing adverse is on record."""
+        return self.assessment.in_order is InOrder.YES
+
+    def save(self, path: str | os.PathLike[str]) -> None:
+        """Write the file, for `comity verify` or a bank."""
+        Path(path).write_bytes(self.raw)
+
+
+def proven_index(proof: bytes, statement_id: bytes, policy: Policy) -> int:
+    """Return the position at which a proof shows the statement in the log. Raises UntrueAnswer."""
+    try:
+        parsed = parse_proof(proof)
+        verify_proof(parsed, statement_id, policy)
+    except LedgerError as error:
+        raise UntrueAnswer(f"the proof of statement {statement_id.hex()} is invalid: {error}; {_ADVICE}") from error
+    return parsed.index
+
+
+def verified(file: bytes, trust: bytes) -> Verification:
+    """Verify a file that a gateway has just sent. Raises UntrueAnswer."""
+    found = verify_file(file, "", Context(trust, at_s=int(time.time()), present=True))
+    if not found.holds:
+        faults = "; ".join(f"{each.name}: {each.detail}" for each in found.checks if each.verdict is Verdict.FAILS)
+        raise UntrueAnswer(f"the {found.kind} does not verify: {faults}; {_ADVICE}")
+    return found
+
+
+def record_in(found: Verification, contract: str) -> Any:
+    """Return the record of a verified status proof, or None if it proves that there is none."""
+    view = found.facts["record"]
+    return None if view is None else PROVABLE[contract].type(view)

@@ -1,0 +1,371 @@
+// A participant's connection to a gateway, in the shape of the Python one (api/client/_sdk/connection.py).
+//
+// Guarantees: a call signs at most once, and a call that failed without a verdict is not signed again if it is
+// repeated. Results, events and certificates have been verified against the trust file. Records are the gateway's word.
+
+import { fromBase64, hex, sha256, payloadOf as signedPayload } from "../../console/core/bytes.js";
+import { parseCrossing } from "../../verify/checks.js";
+import { parseCheckpoint, parseNote } from "../../verify/notes.js";
+import { NotFinal, NotFound, problem, RejectedStatement, UntrueAnswer } from "./errors.js";
+import { Http, type Query, sleep } from "./http.js";
+import {
+  type Assessment,
+  callOf,
+  type Identity,
+  identityOf,
+  type Key,
+  payloadOf,
+  readStatement,
+  type Statement,
+} from "./identity.js";
+import * as payloads from "./payloads.js";
+import type * as records from "./records.js";
+
+export interface Options {
+  /** The id under which the key is enrolled. */
+  participant: string;
+  key: Key;
+  /** The contents of the trust file that your authority gave you. */
+  trust: string | Uint8Array;
+  /** Whose gateway it is, if not the trust file's authority. */
+  authority?: string;
+  /** How long to wait for a committed statement to become final, or for a gateway that is behind. By default 60. */
+  timeout_s?: number;
+  /** How often to try a request that fails for the time being. By default 8. */
+  attempts?: number;
+  fetch?: typeof fetch;
+}
+
+/** A statement that is final, and whose proof has been verified. That does not say that its news is good. */
+export interface Result<T> {
+  statement: Statement;
+  index: number;
+  /** Its tlog-proof, which anybody can verify offline together with `statement.raw`. */
+  proof: Uint8Array;
+  /** The state in which it left its record, or null if the gateway does not know that. */
+  state: string | null;
+  /** The statements about the record that came after it, and that `record` already shows. Usually none. */
+  later: records.Event[];
+  /** The record as the statement left it, unless there are `later` ones. Throws `NotFound` if you may not read it. */
+  readonly record: T;
+}
+
+/** A crossing certificate that has been verified as authentic. */
+export interface Certificate {
+  raw: Uint8Array;
+  /** Whether the crossing has ended, and nothing adverse is on record. */
+  in_order: boolean;
+  assessment: Assessment;
+  summary: string;
+}
+
+export interface Movement extends records.Movement {
+  /** The findings that no officer has answered yet. */
+  open_findings: records.Finding[];
+}
+
+/** One record. It also has a method for each statement of its contract, which signs, sends, waits and verifies. */
+export interface Handle<T, Offline> {
+  subject: string;
+  /** The same methods without a network. They return the signed statement, for the connection's `send`. */
+  sign: Offline;
+  /** Return the present record. */
+  get(): Promise<T>;
+  /** Yield the record's statements so far, and then each new one. */
+  events(range?: { first?: number; until?: number }): AsyncGenerator<records.Event>;
+}
+
+export interface MovementHandle
+  extends Handle<Movement, payloads.MovementStatements<Statement>>,
+    payloads.MovementStatements<Result<Movement>> {
+  /** Fetch the crossing certificate, and verify it. Throws `UntrueAnswer` if it is not authentic. */
+  certificate(): Promise<Certificate>;
+}
+export interface DeclarationHandle
+  extends Handle<records.Declaration, payloads.DeclarationStatements<Statement>>,
+    payloads.DeclarationStatements<Result<records.Declaration>> {}
+export interface DocumentHandle
+  extends Handle<records.OfficialDocument, payloads.DocumentStatements<Statement>>,
+    payloads.DocumentStatements<Result<records.OfficialDocument>> {}
+export interface ParticipantHandle
+  extends Handle<records.Participant, payloads.ParticipantStatements<Statement>>,
+    payloads.ParticipantStatements<Result<records.Participant>> {}
+export interface TripHandle
+  extends Handle<Untyped, payloads.TripStatements<Statement>>,
+    payloads.TripStatements<Result<Untyped>> {}
+export interface ProposalHandle
+  extends Handle<Untyped, payloads.ProposalStatements<Statement>>,
+    payloads.ProposalStatements<Result<Untyped>> {}
+
+type Untyped = Record<string, unknown>;
+type Days = { first?: string; last?: string; post?: string; utc_offset_min?: number };
+type Months = { first?: string; last?: string; post?: string; transit?: boolean };
+
+const POLL_MS = 200;
+const FINAL_WAIT_MS = 10_000;
+
+const withOpenFindings = (record: records.Movement): Movement => ({
+  ...record,
+  open_findings: record.finding_details.filter(({ open }) => open),
+});
+
+/** Return a connection to the gateway at `url`. Nothing is sent yet, so this also works offline. */
+export async function connect(url: string | URL, options: Options): Promise<Connection> {
+  const { participant, key, trust, authority, timeout_s = 60, attempts = 8 } = options;
+  if (!/^https?:\/\//.test(`${url}`))
+    throw new TypeError(`the address of a gateway begins with https:// or http://, got ${url}`);
+  const identity = await identityOf(participant, key, trust, authority);
+  const http = new Http(new URL(`${url}`.replace(/\/?$/, "/")), identity.token, attempts, options.fetch ?? fetch);
+  return new Connection(participant, identity, http, timeout_s * 1000);
+}
+
+/** A gateway, a participant and a trust file. `connect` makes one. */
+export class Connection {
+  private readonly unconfirmedByCall = new Map<string, Statement>();
+  private lastIndex = -1;
+
+  constructor(
+    readonly participant: string,
+    private readonly identity: Identity,
+    private readonly http: Http,
+    private readonly timeout_ms: number,
+  ) {}
+
+  movement(mrn: string): MovementHandle {
+    return { ...this.handle<MovementHandle>("escort", mrn), certificate: () => this.certificate(mrn) };
+  }
+
+  declaration(ucr: string): DeclarationHandle {
+    return this.handle("declaration", ucr);
+  }
+
+  /** The handle of an official document, such as `phytosanitary/KZ/2026-004711`. */
+  document(id: string): DocumentHandle {
+    return this.handle("document", id);
+  }
+
+  /** The handle of a participant's roles and keys. */
+  enrolment(participant: string): ParticipantHandle {
+    return this.handle("registry", participant);
+  }
+
+  trip(reference: string): TripHandle {
+    return this.handle("trip", reference);
+  }
+
+  proposal(id: string): ProposalHandle {
+    return this.handle("governance", id);
+  }
+
+  private handle<H>(contract: keyof typeof payloads.KINDS, subject: string): H {
+    const methods = (act: (kind: string, given: object) => unknown) =>
+      Object.fromEntries(
+        Object.entries(payloads.KINDS[contract]).map(([name, kind]) => [name, (given = {}) => act(kind, given)]),
+      );
+    return {
+      ...methods((kind, given) => this.submit(kind, subject, given)),
+      subject,
+      sign: methods(async (kind, given) => this.identity.sign(kind, subject, await payloadOf(given))),
+      get: async () => (await this.read(contract, subject)).record,
+      events: (range = {}) => this.events({ ...range, subject, kinds: [`${contract}.*`] }),
+    } as H;
+  }
+
+  /** The statements whose calls failed without a verdict. Before the program ends, save them for `send`. */
+  get unconfirmed(): Statement[] {
+    return [...this.unconfirmedByCall.values()];
+  }
+
+  /** Sign and send a statement of any kind. The methods of the handles do this, with typed arguments. */
+  async submit<T = Untyped>(kind: string, subject: string, given: object = {}): Promise<Result<T>> {
+    const payload = await payloadOf(given);
+    const statement = this.unconfirmedByCall.get(callOf(kind, subject, payload));
+    return this.send(statement ?? (await this.identity.sign(kind, subject, payload)), given);
+  }
+
+  /** Send a signed statement and the photo that it names, wait until it is final, and verify its proof. */
+  async send<T = Untyped>(signed: Statement | Uint8Array, { photo }: { photo?: Uint8Array } = {}): Promise<Result<T>> {
+    const { statement, payload } = await readStatement(signed instanceof Uint8Array ? signed : signed.raw);
+    if (photo) {
+      const [named, hash] = [payload.get("photo_sha256"), hex(await sha256(new Uint8Array(photo)))];
+      if (!(named instanceof Uint8Array) || hex(named) !== hash)
+        throw new TypeError("photo: expected the file that the statement names");
+      await this.http.bytes(`v1/attachments/${hash}`, { method: "PUT", type: "image/jpeg", body: photo });
+    }
+    const call = callOf(statement.kind, statement.sub, payload);
+    const forget = () => this.unconfirmedByCall.get(call)?.id === statement.id && this.unconfirmedByCall.delete(call);
+    try {
+      const result = await this.confirm<T>(statement);
+      forget();
+      return result;
+    } catch (error) {
+      if (error instanceof RejectedStatement) forget();
+      else if (!this.unconfirmedByCall.has(call)) this.unconfirmedByCall.set(call, statement);
+      throw error;
+    }
+  }
+
+  private async confirm<T>(statement: Statement): Promise<Result<T>> {
+    const timeout_ms = Math.max(1, Math.floor(Math.min(this.timeout_ms, FINAL_WAIT_MS)));
+    const query = { wait: "final", timeout_ms };
+    await this.http.bytes("v1/statements", { method: "POST", type: "application/cose", body: statement.raw, query });
+    const { proof, index } = await this.prove(statement, this.timeout_ms - timeout_ms);
+    const [contract] = statement.kind.split(".");
+    const found = await this.read<T>(contract, statement.sub).catch((error) => {
+      if (error instanceof NotFound) return null; // some may report on a record without being allowed to read it
+      throw error;
+    });
+    // The ledger keeps only the latest record, so find out whether anything has come between.
+    const events: records.Event[] = [];
+    const about = { subject: statement.sub, kind: `${contract}.*` };
+    for await (const event of this.http.events(about, index, found?.size ?? index, Date.now() + this.timeout_ms))
+      events.push(event);
+    const state = events.find((each) => each.index === index)?.state ?? null;
+    const result = { statement, index, proof, state, later: events.filter((each) => each.index > index) };
+    if (found) return { ...result, record: found.record };
+    const get = () => {
+      throw problem("not_found", 404, `the statement is final, but ${statement.iss} may not read ${statement.sub}`);
+    };
+    return Object.defineProperty(result, "record", { get }) as Result<T>;
+  }
+
+  /** Repeat `attempt` while it throws `NotFinal`. */
+  private async patiently<T>(wait_ms: number, attempt: () => Promise<T>): Promise<T> {
+    for (let waited_ms = POLL_MS; ; waited_ms += POLL_MS) {
+      try {
+        return await attempt();
+      } catch (error) {
+        if (!(error instanceof NotFinal) || waited_ms > wait_ms) throw error;
+      }
+      await sleep(POLL_MS);
+    }
+  }
+
+  private async prove({ id, raw }: Statement, wait_ms: number) {
+    const proof = await this.patiently(wait_ms, () => this.http.bytes(`v1/statements/${id}/proof`));
+    await this.identity.verified("tlog-proof", proof, raw);
+    const index = Number(new TextDecoder().decode(proof).match(/^index (\d+)$/m)?.[1]);
+    this.lastIndex = Math.max(this.lastIndex, index);
+    return { proof, index };
+  }
+
+  /** Fetch something until it is of a log that has all that this connection has seen to be final. */
+  private fresh<T extends { size: number }>(load: () => Promise<T>): Promise<T> {
+    const needed = this.lastIndex + 1;
+    return this.patiently(this.timeout_ms, async () => {
+      const found = await load();
+      if (found.size >= needed) return found;
+      throw problem("not_final", 409, `the gateway is behind: expected ${needed} entries, got ${found.size}`);
+    });
+  }
+
+  private async read<T>(contract: string, subject: string): Promise<{ record: T; size: number }> {
+    const path = `v1/records/${contract}/${encodeURIComponent(subject)}`;
+    const { key, size, record } = await this.fresh(() =>
+      this.http.json<{ key: string; size: number; record: T }>(path),
+    );
+    if (key !== `${contract}/${subject}`) throw new UntrueAnswer(`record: expected ${contract}/${subject}, got ${key}`);
+    return { size, record: contract === "escort" ? (withOpenFindings(record as records.Movement) as T) : record };
+  }
+
+  private async certificate(mrn: string): Promise<Certificate> {
+    const { raw, assessment, summary } = await this.fresh(async () => {
+      const raw = await this.http.bytes(`v1/movements/${encodeURIComponent(mrn)}/certificate`);
+      const found = await this.identity.verified("crossing", raw);
+      const { mrn: got, note } = await parseCrossing(raw);
+      if (got !== mrn) throw new UntrueAnswer(`certificate: expected movement ${mrn}, got ${got}`);
+      return { ...found, raw, size: Number(parseCheckpoint(parseNote(note).text).size) };
+    });
+    return { raw, assessment, summary, in_order: assessment.in_order === "yes" };
+  }
+
+  /**
+   * Yield the final statements that you may see, from the index `first` on, and verify the proof of each. `kinds` are
+   * such as `escort.incident` or `escort.*`. It reconnects by itself, and ends only before the index `until`.
+   */
+  async *events(
+    filter: { subject?: string; kinds?: string[]; first?: number; until?: number } = {},
+  ): AsyncGenerator<records.Event> {
+    const { subject, kinds, first = 0, until } = filter;
+    for await (const event of this.http.events({ subject, kind: kinds?.join(",") || undefined }, first, until)) {
+      const { statement } = await readStatement(fromBase64(event.statement)).catch((cause) => {
+        throw new UntrueAnswer(`event ${event.index} is not a statement: ${cause.message}`, { cause });
+      });
+      const { id, kind, iss, sub } = statement;
+      if ((await this.prove(statement, this.timeout_ms)).index !== event.index || (subject && sub !== subject)) {
+        throw new UntrueAnswer(`event ${event.index}: its statement has another index or subject`);
+      }
+      // What was signed is taken from the proven bytes, not from the gateway's copy.
+      yield { ...event, id, kind, iss, sub, payload: signedPayload(event.statement) };
+    }
+  }
+
+  /** Iterate over the movements that you may see, by MRN. All lists and figures are only the gateway's word. */
+  async *movements(
+    filter: { state?: Movement["state"]; carrier?: string; post?: string; under_way?: boolean } = {},
+  ): AsyncGenerator<Movement> {
+    const listed = this.http.list<records.Movement>("v1/movements", "movements", filter, ({ mrn }) => mrn);
+    for await (const each of listed) yield withOpenFindings(each);
+  }
+
+  declarations(
+    filter: {
+      status?: records.Declaration["status"];
+      recognition?: records.Recognition["state"];
+      declarant?: string;
+      home?: string;
+    } = {},
+  ) {
+    return this.http.list<records.Declaration>("v1/declarations", "declarations", filter, ({ ucr }) => ucr);
+  }
+
+  async *documents({
+    status,
+    kind,
+    ...others
+  }: {
+    status?: records.OfficialDocument["status"];
+    kind?: string;
+  } = {}): AsyncGenerator<records.OfficialDocument> {
+    type Listed = { key: string; record: records.OfficialDocument };
+    const query = { ...others, state: status, category: kind };
+    for await (const each of this.http.list<Listed>("v1/records/document", "records", query, ({ key }) => key))
+      yield each.record;
+  }
+
+  participants(filter: { role?: string } = {}) {
+    return this.http.list<records.Participant>("v1/participants", "participants", filter, ({ id }) => id);
+  }
+
+  /** Iterate over the records that mention a plate, container, seal, number or participant, newest first. */
+  find(identifier: string) {
+    return this.http.list<records.FoundRecord>("v1/lookup", "found", { q: identifier }, ({ key }) => key);
+  }
+
+  /** Iterate over the records that wait for you, in the order in which to serve them. */
+  work(filter: { contract?: string } = {}) {
+    return this.http.list<records.Work>("v1/work", "work", filter, ({ key }) => key);
+  }
+
+  private figures<T>(name: string, { first, last, ...others }: Query): Promise<T> {
+    return this.http.json(`v1/statistics/${name}`, { query: { ...others, from: first, to: last } });
+  }
+
+  /** The trucks and tonnes of each day (`YYYY-MM-DD`), by default today's. All figures are for customs and auditors. */
+  traffic(days: Days = {}): Promise<records.TrafficDocument> {
+    return this.figures("traffic", days);
+  }
+
+  dwellTimes(days: Days = {}): Promise<records.DwellTimes> {
+    return this.figures("dwell", days);
+  }
+
+  /** The trade by tariff heading, in the months (`YYYY-MM`) from `first` to `last`. */
+  trade(months: Months = {}): Promise<records.TradeStatistics> {
+    return this.figures("trade", months);
+  }
+
+  mirror(months: Months = {}): Promise<records.MirrorDocument> {
+    return this.figures("mirror", months);
+  }
+}

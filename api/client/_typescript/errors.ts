@@ -1,0 +1,68 @@
+// The errors of a connection. They have the names of those in Python.
+
+export class ClientError extends Error {
+  override name = this.constructor.name;
+}
+
+/** The gateway did not respond, although the request was repeated. */
+export class Unreachable extends ClientError {}
+
+/** A proof does not verify, or an answer is about something else: the gateway is faulty or dishonest. */
+export class UntrueAnswer extends ClientError {}
+
+/** A problem document (RFC 9457). `outcome` is set if a contract rejected a statement. */
+export interface Problem {
+  type?: string;
+  title?: string;
+  status: number;
+  detail?: string;
+  outcome?: string;
+  outcome_code?: number;
+  retry_after_ms?: number;
+}
+
+/** The gateway refused a request. `code` is the last part of the problem's type. */
+export class ProblemError extends ClientError {
+  readonly code: string;
+  readonly status: number;
+
+  constructor(readonly document: Problem) {
+    const code = codeOf(document);
+    super(`${code}: ${document.detail ?? document.title ?? `HTTP ${document.status}`}`);
+    this.code = code;
+    this.status = document.status;
+  }
+}
+
+/** It does not exist, or you may not see it. */
+export class NotFound extends ProblemError {}
+
+/** The statement is committed, but not final yet; or the gateway is behind. */
+export class NotFinal extends ProblemError {}
+
+/** The gateway is overloaded, or cannot reach the validators. Send the same statement again later. */
+export class Unavailable extends ProblemError {}
+
+/** A contract rejected the statement. */
+export class RejectedStatement extends ProblemError {
+  get outcome(): string {
+    return this.document.outcome ?? "";
+  }
+}
+
+const TYPE_PREFIX = "urn:comity:problem:";
+
+function codeOf({ type }: Problem): string {
+  return type?.startsWith(TYPE_PREFIX) ? type.slice(TYPE_PREFIX.length).replaceAll("-", "_") : "about:blank";
+}
+
+export function errorOf(document: Problem): ProblemError {
+  if (document.outcome_code !== undefined) return new RejectedStatement(document);
+  if (codeOf(document) === "not_final") return new NotFinal(document);
+  if (document.status === 404) return new NotFound(document);
+  const isTemporary = [408, 429].includes(document.status) || document.status >= 500;
+  return isTemporary ? new Unavailable(document) : new ProblemError(document);
+}
+
+export const problem = (code: string, status: number, detail: string) =>
+  errorOf({ type: TYPE_PREFIX + code, status, detail });

@@ -1,0 +1,128 @@
+// Who a connection signs as, and whom it trusts. The console's modules do the signing, and the verifier's the checks.
+
+import { encode, fromBase64, hex, sha256, utf8 } from "../../console/core/bytes.js";
+import { now_s, publicKeyOf, renewingTokens, signStatement } from "../../console/core/signing.js";
+import { verify } from "../../verify/checks.js";
+import { parseStatement } from "../../verify/records.js";
+import { parseAnyPolicy } from "../../verify/trust.js";
+import { UntrueAnswer } from "./errors.js";
+
+/** The contents of a key file (unencrypted PKCS #8 in PEM), or a WebCrypto pair. The key is Ed25519 or P-256. */
+export type Key = string | Uint8Array | CryptoKeyPair;
+
+/** A signed statement. `raw` is what is sent, and `id` its hash in hex. */
+export interface Statement {
+  raw: Uint8Array;
+  id: string;
+  kind: string;
+  iss: string;
+  sub: string;
+}
+
+/** Whether a file is authentic, in order and current: the fields that `comity verify --json` prints. */
+export interface Assessment {
+  authentic: boolean;
+  in_order: "yes" | "no" | "not_yet" | "not_shown" | "unknown";
+  remarks: Array<{ topic: string; value: string; severity: string; subject: string; resolved: boolean }>;
+  as_of_ms: number | null;
+  signers: string[];
+}
+
+/** `holds` says that every check passed, and not that the news is good. `assessment` says that. */
+export interface Verification {
+  kind: string;
+  holds: boolean;
+  checks: Array<{ name: string; verdict: string; detail: string }>;
+  summary: string;
+  assessment: Assessment;
+}
+
+const ALGORITHMS = [{ name: "Ed25519" }, { name: "ECDSA", namedCurve: "P-256" }];
+const bytesOf = (file: string | Uint8Array) => (typeof file === "string" ? utf8(file) : new Uint8Array(file));
+
+/** Verify a certificate, pass, status proof, or the proof of `statement`, offline. An invalid file does not throw. */
+export async function verifyFile(
+  file: Uint8Array,
+  { trust, statement }: { trust: string | Uint8Array; statement?: Uint8Array },
+): Promise<Verification> {
+  const context = { policy: bytesOf(trust), statement: statement ? bytesOf(statement) : null, now: now_s() };
+  const report = (await verify(bytesOf(file), context)) as unknown as Verification;
+  const checks = report.checks.map(({ name, verdict, detail }) => ({ name, verdict, detail: String(detail) }));
+  const { kind, holds, summary, assessment } = report;
+  return { kind, holds, checks, summary: String(summary), assessment };
+}
+
+export async function readStatement(raw: Uint8Array) {
+  const { id, kind, issuer, subject, payload } = await parseStatement(raw);
+  const statement: Statement = { raw, id: hex(id), kind, iss: issuer, sub: subject };
+  return { statement, payload: payload as Map<string, unknown> };
+}
+
+/** Return what makes two calls the same one. */
+export const callOf = (kind: string, subject: string, payload: object) => `${kind} ${subject} ${hex(encode(payload))}`;
+
+/** Return the payload of a call, with the hash of a `photo` in its place. */
+export async function payloadOf({ photo, ...payload }: { photo?: Uint8Array }): Promise<object> {
+  if (photo === undefined) return payload;
+  if ("photo_sha256" in payload) throw new TypeError("photo: expected it or photo_sha256, got both");
+  if (!(photo instanceof Uint8Array) || hex(photo.subarray(0, 3)) !== "ffd8ff") {
+    throw new TypeError("photo: expected the bytes of a JPEG file");
+  }
+  return { ...payload, photo_sha256: await sha256(bytesOf(photo)) };
+}
+
+async function importKey(key: Key): Promise<{ privateKey: CryptoKey; jwk: JsonWebKey }> {
+  if (typeof key === "object" && "privateKey" in key) {
+    return { privateKey: key.privateKey, jwk: await crypto.subtle.exportKey("jwk", key.publicKey) };
+  }
+  const pem = new TextDecoder().decode(bytesOf(key)).match(/-----BEGIN PRIVATE KEY-----([^-]+)-----END/)?.[1];
+  for (const algorithm of pem ? ALGORITHMS : []) {
+    const importing = crypto.subtle.importKey("pkcs8", fromBase64(pem ?? ""), algorithm, true, ["sign"]);
+    const privateKey = await importing.catch(() => null);
+    if (privateKey) return { privateKey, jwk: await crypto.subtle.exportKey("jwk", privateKey) };
+  }
+  throw new TypeError("key: expected the contents of an Ed25519 or P-256 key file, not its name or its .pub file");
+}
+
+export interface Identity {
+  token(): Promise<string>;
+  sign(kind: string, subject: string, payload: object): Promise<Statement>;
+  /** Verify a file of this kind that a gateway has just sent. Throws `UntrueAnswer`. */
+  verified(kind: string, file: Uint8Array, statement?: Uint8Array): Promise<Verification>;
+}
+
+export async function identityOf(
+  participant: string,
+  key: Key,
+  trust: string | Uint8Array,
+  authority?: string,
+): Promise<Identity> {
+  const policy = await parseAnyPolicy(bytesOf(trust)).catch((cause) => {
+    throw new TypeError(`trust: expected the contents of a trust file: ${cause.message}`, { cause });
+  });
+  if (!("trust" in policy)) throw new TypeError("trust: expected a trust file, got a policy, which names no ledger");
+  const file = policy.trust as { authority: string; registers: Array<{ origin: string; network: string }> };
+  const [{ origin, network: ledger }] = file.registers;
+  const { privateKey, jwk } = await importKey(key);
+  const signer = { participant, privateKey, kid: (await publicKeyOf(jwk)).kid };
+  return {
+    token: renewingTokens(signer, () => ({ audience: `${origin}#${authority ?? file.authority}`, ledger })),
+    async sign(kind, subject, payload) {
+      return {
+        ...(await signStatement(signer, ledger, { kind, subject, payload })),
+        kind,
+        iss: participant,
+        sub: subject,
+      };
+    },
+    async verified(kind, data, statement) {
+      const found = await verifyFile(data, { trust, statement });
+      if (found.holds && found.kind === kind) return found;
+      const faults = found.checks
+        .filter(({ verdict }) => verdict === "fails")
+        .map((each) => `${each.name}: ${each.detail}`);
+      const advice = "if keys were replaced, update the trust file; otherwise distrust this gateway";
+      throw new UntrueAnswer(`the ${kind} does not verify: ${faults.join("; ") || `got a ${found.kind}`}; ${advice}`);
+    },
+  };
+}

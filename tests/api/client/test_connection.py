@@ -1,0 +1,219 @@
+"""Both SDKs against real validators, through a link that loses answers and a gateway that lies."""
+
+import asyncio
+import json
+import os
+import shutil
+from pathlib import Path
+
+import httpx
+import pytest
+
+from comity.client import (
+    NotFinal,
+    NotFound,
+    PayloadError,
+    ProblemError,
+    RejectedStatement,
+    Retry,
+    Unreachable,
+    UntrueAnswer,
+    connect,
+    connect_async,
+    intact,
+)
+from comity.verify import LedgerError
+from tests import installed_typescript
+from tests.api.connect.world_support import CN, EXAMPLES, KZ, TRADER, World, side_of
+from tests.browser.console_support import browsing
+from tests.contracts import corridor as c
+from tests.waiting import PATIENCE_S
+
+pytestmark = pytest.mark.processes
+OFFICER, KZ_GATE, CN_GATE = "kz-kgd/officer", "kz/terminal/bakhty", "cn/terminal/baketu"
+PHOTO = (EXAMPLES / "seal.jpg").read_bytes()
+
+
+@pytest.fixture(scope="module")
+def world(tmp_path_factory):
+    with World(tmp_path_factory.mktemp("world")).running() as running:
+        yield running
+
+
+class Link(httpx.BaseTransport):
+    """Passes requests on. `alter` gets each request whose path ends in `ending`, and its real response."""
+
+    def __init__(self, ending, alter):
+        self.ending, self.alter, self.submitted, self._real = ending, alter, [], httpx.HTTPTransport()
+
+    def handle_request(self, request):
+        if request.method == "POST":
+            self.submitted.append(request.read())
+        response = self._real.handle_request(request)
+        if not request.url.path.endswith(self.ending):
+            return response
+        return httpx.Response(response.status_code, content=self.alter(response.read()))
+
+
+def connected(world, who, how=connect, url=None, **options):
+    side, options = side_of(who), {"timeout_s": PATIENCE_S, **options}
+    return how(url or world.urls[side], participant=who, key=world.key(who), trust=world.trust(side), **options)
+
+
+def lose(_):
+    raise httpx.ReadError("the answer was lost")
+
+
+def test_an_acceptance_with_goods_missing_says_so(world):
+    mrn, seals = world.trip(1, "start", manned=True), [intact("HS00000001")]
+    gate = connected(world, KZ_GATE).movement(mrn)
+    with pytest.raises(RejectedStatement, match=rf"{mrn} is started; {KZ_GATE} can now send .*escort\.reach_border"):
+        gate.seal(seals=[{"id": "HS2", "class": "H"}], photo=PHOTO)
+    gate.reach_border()
+    offered = gate.offer(mass_g=c.MASS, seals=seals, photo=PHOTO)
+    assert (offered.state, offered.record.open_findings, offered.record.seals[0].class_) == ("offered", [], "H")
+    assert world.client(KZ_GATE).attachment(offered.statement.payload["photo_sha256"].hex()) == PHOTO
+    result = connected(world, CN_GATE).movement(mrn).accept(mass_g=c.MASS - 9_000_000, seals=seals)
+    (finding,) = result.record.open_findings
+    assert (result.state, result.record.state, result.later) == ("disputed", "disputed", ())
+    assert (finding.kind, finding.expected - finding.seen) == ("mass", 9_000_000)
+    assert not connected(world, f"{CN}/officer").movement(mrn).certificate().in_order
+
+
+def test_a_rejection_does_not_tell_a_stranger_the_state(world):
+    mrn = world.trip(2, "load")
+    with pytest.raises(RejectedStatement) as rejected:
+        connected(world, "kz/truck/t-002").movement(mrn).position(fix=c.FIX)
+    assert "loaded" not in str(rejected.value)
+
+
+def test_a_call_that_is_repeated_after_lost_answers_signs_nothing_new(world):
+    ucr, link = world.lodged()[0], Link("/statements", lose)
+    officer = connected(world, OFFICER, transport=link, retry=Retry(attempts=2))
+    with pytest.raises(Unreachable):
+        officer.declaration(ucr).note(kind="remark", note="once")
+    (waiting,) = officer.unconfirmed
+    link.alter = bytes
+    assert officer.declaration(ucr).note(kind="remark", note="once").statement == waiting
+    assert (link.submitted, officer.unconfirmed) == ([waiting.raw] * 3, ())
+    assert len(officer.declaration(ucr).note(kind="remark", note="once").record.notes) == 2
+
+
+async def test_a_cancelled_call_is_not_signed_again(world):
+    ucr, arrived = (await asyncio.to_thread(world.lodged))[0], asyncio.Event()
+
+    class Stalling(httpx.AsyncHTTPTransport):
+        async def handle_async_request(self, request):
+            response = await super().handle_async_request(request)
+            if not arrived.is_set():
+                arrived.set()
+                await asyncio.Future()
+            return response
+
+    async with connected(world, OFFICER, connect_async, transport=Stalling()) as officer:
+        call = asyncio.create_task(officer.declaration(ucr).register())
+        await arrived.wait()
+        call.cancel()
+        await asyncio.wait([call])
+        assert (await officer.declaration(ucr).register()).record.status == "registered"
+
+
+def test_a_statement_signed_offline_reports_what_came_after_it(world):
+    ucr, number, _ = world.lodged()
+    statement = connected(world, OFFICER, url="http://127.0.0.1:1").declaration(ucr).sign.register()
+    officer = connected(world, OFFICER)
+    officer.send(statement.raw)
+    officer.declaration(ucr).accept(number=number)
+    again = officer.send(statement)
+    assert (again.state, again.record.status) == ("registered", "accepted")
+    assert [each.kind for each in again.later] == ["declaration.accept"]
+
+
+def test_the_proof_of_another_statement_is_refused(world):
+    ucr = world.lodged()[0]
+    other = connected(world, OFFICER).declaration(ucr).note(kind="remark", note="other").proof
+    lied_to = connected(world, OFFICER, transport=Link("/proof", lambda _: other)).declaration(ucr)
+    with pytest.raises(UntrueAnswer):
+        lied_to.register()
+    with pytest.raises(UntrueAnswer):
+        next(lied_to.events())
+
+
+@pytest.mark.parametrize(("ending", "serial"), [("/status-proof", 3), ("/certificate", 5)])
+def test_an_altered_or_stale_file_is_refused(world, ending, serial):
+    mrn, seen = world.trip(serial, "plan"), []
+    link = Link(ending, lambda body: seen.append(body) or body)
+    officer = connected(world, OFFICER, transport=link, timeout_s=0.5)
+    read = officer.movement(mrn).get if ending == "/status-proof" else officer.movement(mrn).certificate
+    read()
+    link.alter = lambda body: body.replace(b"fleet/BKT", b"fleet/XXX")
+    with pytest.raises(UntrueAnswer, match="does not verify"):
+        read()
+    refusal = connected(world, OFFICER).movement(mrn).refuse_start(reason="cancelled")
+    next(officer.events(first=refusal.index))
+    link.alter = lambda _: seen[0]
+    with pytest.raises(NotFinal, match="is behind"):
+        read()
+
+
+def test_lists_and_figures_are_typed(world):
+    ucrs = {world.lodged()[0] for _ in range(2)}
+    officer = connected(world, OFFICER)
+    assert ucrs <= {each.ucr for each in officer.declarations(status="lodged", declarant=TRADER)}
+    assert ucrs <= {each.subject for each in officer.work(contract="declaration")}
+    assert [each.subject for each in officer.find(min(ucrs))] == [min(ucrs)]
+    assert [each.id for each in officer.participants(role="truck")] == ["kz/truck/t-001", "kz/truck/t-002"]
+    assert officer.enrolment(KZ_GATE).get().keys[0].state == "active"
+    assert list(officer.documents(kind="phytosanitary")) == []
+    with pytest.raises(ProblemError, match="did you mean phytosanitary"):
+        list(officer.documents(kind="phytosanitry"))
+    assert officer.trade(first="2020-01", last="2020-02").from_ == "2020-01"
+    assert officer.mirror(first="2020-01", last="2020-02").figures == []
+    assert officer.dwell_times(first="2020-01-01", last="2020-01-02").to == "2020-01-02"
+    assert officer.traffic(first="2020-01-01", last="2020-01-02").trucks == 0
+    with pytest.raises(NotFound):
+        officer.declaration("KZ-NONE").get()
+
+
+def test_bad_arguments_are_refused_before_anything_is_sent(world):
+    link = Link("", bytes)
+    gate = connected(world, KZ_GATE, transport=link).movement(c.MRN)
+    with pytest.raises(PayloadError, match="mass_g: expected an integer, got a float: round it"):
+        gate.load(containers=[], mass_g=45e6)
+    with pytest.raises(PayloadError, match="photo: expected a JPEG"):
+        gate.reach_border(photo=b"text")
+    assert link.submitted == []
+    with pytest.raises(LedgerError, match="expected a trust file"):
+        connect("", participant=KZ_GATE, key=world.key(KZ_GATE), trust=world.trust(KZ).with_suffix(".policy"))
+
+
+@pytest.fixture(scope="module")
+def package(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("typescript")
+    installed_typescript.project(folder, tools=False)
+    return folder
+
+
+def options_of(world, who):
+    return {"participant": who, "key": world.key(who).read_text(), "trust": world.trust(KZ).read_text()}
+
+
+def test_the_typescript_package_resends_and_verifies(world, package):
+    mrn = world.trip(7, "plan")
+    given = {"url": world.urls[KZ], "options": options_of(world, OFFICER), "ucr": world.lodged()[0], "mrn": mrn}
+    shutil.copy(Path(__file__).with_name("connection.test.mjs"), package)
+    installed_typescript.run(package, "node", "connection.test.mjs", env=os.environ | {"GIVEN": json.dumps(given)})
+
+
+def test_the_typescript_package_signs_in_a_browser(world, package):
+    script = """async ([options, ucr]) => {
+      const { connect } = await import("/package/client/_typescript/index.js");
+      const officer = await connect(location.origin, options);
+      return (await officer.declaration(ucr).register()).record.status;
+    }"""
+    files = package / "node_modules/comity/dist"
+    with browsing() as browser:
+        page = browser.new_page()
+        page.route("**/package/**", lambda route: route.fulfill(path=files / route.request.url.split("/package/")[1]))
+        page.goto(f"{world.urls[KZ]}/v1/status")
+        assert page.evaluate(script, [options_of(world, OFFICER), world.lodged()[0]]) == "registered"
