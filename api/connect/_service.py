@@ -214,7 +214,7 @@ class Connector:
         reader = self._start(_LEDGER, following)
         if config.inputs:
             catch_up = partial(following.wait_past, wake=reader.wake)
-            decider = Decider(config, session.ledger, inbox, session.judge(store), catch_up)
+            decider = Decider(config, session.ledger, inbox, session.judge(store), catch_up, self._stopping.is_set)
             self._start(_DECISIONS, _WhenCaughtUp(decider, following))
 
     def _is_settled(self) -> bool:

@@ -102,6 +102,7 @@ class Decider:
         inbox: Inbox,
         judge: Judge,
         catch_up: Callable[[int], None],
+        is_stopping: Callable[[], bool] = lambda: False,
     ) -> None:
         self._inputs: Mapping[str, Input] = {each.name: each for each in config.inputs}
         self._patience_s = config.patience_s
@@ -110,6 +111,7 @@ class Decider:
         self._inbox = inbox
         self._judge = judge
         self._catch_up = catch_up
+        self._is_stopping = is_stopping
         # For each record: our statement that the validators have taken and the follower has yet to see, and until when.
         self._in_flight: dict[str, tuple[Intent, float]] = {}
         self._retry_order = RetryOrder()
@@ -128,6 +130,8 @@ class Decider:
         batch: dict[str, _OutgoingStatement] = {}
         consulted = self._judge.records.consulted
         for message in ready:
+            if self._is_stopping():  # the rest of the batch waits for the next start
+                break
             consulted.clear()
             try:
                 with for_one_message(message.name):

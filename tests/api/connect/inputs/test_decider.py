@@ -3,9 +3,11 @@
 from contextlib import closing
 from types import SimpleNamespace
 
+import httpx
 import pytest
 
-from comity.api.client.errors import ProblemError
+from comity.api.client.errors import ProblemError, Unreachable
+from comity.api.client.http import Client
 from comity.api.client.responses import Receipt
 from comity.api.connect._errors import BadMessageError
 from comity.api.connect._followers.records import Intent, Records
@@ -24,11 +26,15 @@ class Desk:
         self.store, self.inbox = store, Inbox(store)
         self.records = Records(store, SimpleNamespace(authority="kz-kgd"), bytes(32), is_complete=True)
         self.refused, self.log = set(), []
+        self.planned, self.is_stopping = [], lambda: False
         config = SimpleNamespace(inputs=[SimpleNamespace(name="in")], patience_s=60, dead_letters=folder)
-        self.decider = Decider(config, SimpleNamespace(client=self), self.inbox, self, lambda index: None)
+        self.decider = Decider(
+            config, SimpleNamespace(client=self), self.inbox, self, lambda index: None, lambda: self.is_stopping()
+        )
 
     def plan(self, source, message, body):
         name, subject, *earlier = body.decode().split()
+        self.planned.append(name)
         intent = Intent("declaration.amend", subject, name.encode())
         self.records.get(intent.key)
         return Plan(None if self.records.is_signed(intent) or set(earlier) - set(self.log) else intent)
@@ -88,3 +94,22 @@ def test_only_the_dead_letter_keeps_a_reason_that_quotes_the_message(desk, tmp_p
     assert "48,250" in note.read_text()
     assert note.name in caplog.text
     assert "48,250" not in caplog.text + str(desk.store.rows("SELECT * FROM inbox"))
+
+
+def test_a_stop_leaves_the_rest_of_the_batch_waiting(desk):
+    desk.is_stopping = lambda: len(desk.planned) == 2
+    desk.receive("a A", "b B", "c C", "d D")
+    assert desk.planned == desk.log == ["a", "b"]
+    desk.is_stopping = lambda: False
+    assert desk.finish() == ["a", "b", "c", "d"]
+
+
+def test_a_message_whose_look_up_outlasts_the_session_stays_waiting(desk, tmp_path):
+    client = Client("http://127.0.0.1:1", transport=httpx.MockTransport(lambda _: httpx.Response(200, json={})))
+    client.close()
+    desk.plan = lambda *_: client.status()
+    with pytest.raises(Unreachable, match="has been closed"):
+        desk.receive("lodge A")
+    assert not list(tmp_path.glob("dead/*/*"))
+    del desk.plan
+    assert desk.finish() == ["lodge"]
