@@ -22,6 +22,7 @@ plugins:
             show_root_heading: true
             show_source: false
             show_bases: false
+            inherited_members: true
             filters: ["!^_"]
             separate_signature: true
             docstring_style: null
@@ -55,6 +56,6 @@ nav:
       - corridors.md
       - performance.md
   - Auditor: [start/auditor.md, audit.md, figures.md, tables.md, threat-model.md, access.md, model/README.md]
-  - Integrator: [start/integrator.md, connect.md, client.md, api.md, http.md, wco.md, epcis.md, formats.md, c2sp.md]
+  - Integrator: [start/integrator.md, connect.md, python.md, typescript.md, other-languages.md, client.md, api.md, http.md, wco.md, epcis.md, formats.md, c2sp.md]
   - Contributor: [start/contributor.md, architecture.md, design.md, writing-a-contract.md, testing.md, test-results.md]
   - Reference: [commands.md, contracts.md, outcomes.md, limits.md, metrics.md, glossary.md]

@@ -19,7 +19,7 @@ from tests.waiting import PATIENCE_S
 DOCUMENTED_GRPC = "127.0.0.1:7007"
 DOCUMENTED_MOVEMENT = "26KZ000000000001J9"
 LEFT_OUT = "Make a key, and have it enrolled"
-SEEN = "\nprint(sent.final, sent.refusals, found.holds)\n"
+SEEN = "\nprint(sent.final, sent.refusals, movement.state)\n"
 
 
 def lines_of(*command: str) -> list[str]:
@@ -42,7 +42,7 @@ def test_programs_can_be_tried_with_a_truck_of_the_demonstration(
 
     titles = list(sections)
     followed = [PRACTICE, *titles[titles.index(LEFT_OUT) + 1 :]]
-    programs = {"python": "", "js": ""}
+    programs = {"python": ""}
     for language, text in blocks("".join(sections[title] for title in followed)):
         for name, instead in names.items():
             text = text.replace(name, instead)
@@ -59,8 +59,5 @@ def test_programs_can_be_tried_with_a_truck_of_the_demonstration(
     assert names[DOCUMENTED_MOVEMENT] == trip.mrn
     Path("truck.py").write_text(programs["python"] + SEEN)
     said = lines_of(sys.executable, "truck.py")
-    assert said[-1] == "1 [] True"
+    assert said[-1] == "1 [] started"
     assert len({line for line in said if line.startswith("final: ")}) == 10
-    if node := shutil.which("node"):
-        Path("truck.mjs").write_text(programs["js"])
-        assert lines_of(node, "truck.mjs")[0].startswith("final ")

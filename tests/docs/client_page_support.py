@@ -23,7 +23,7 @@ TRUCK, CARRIER = "kz/truck/t-001", "kz/carrier/steppe"
 def blocks(text: str = "") -> list[tuple[str, str]]:
     """Return the language and text of each runnable block that uses a real authority, in page order."""
     text = text or re.sub(rf"(?ms)^## {PRACTICE}$.*?(?=^## )", "", PAGE.read_text())
-    return re.findall(r"```(sh|python|js)\n(.*?)```", text, re.DOTALL)
+    return re.findall(r"```(sh|python)\n(.*?)```", text, re.DOTALL)
 
 
 def start_movement(url: str, network: Network, enrolled: tuple[str, ...] = (TRUCK, CARRIER)) -> None:

@@ -1,4 +1,4 @@
-"""docs/client.md, followed from its first line to its last against real nodes: commands, Python, JavaScript.
+"""docs/client.md, followed from its first line to its last against real nodes: commands and Python.
 
 As a carrier would: with the installed wheel, in an environment that has no more than the extra that the page names.
 """
@@ -23,8 +23,8 @@ from tests.waiting import PATIENCE_S
 # Added to the page's Python: what it has come to, and whose code it was.
 SEEN = """
 import comity
-print(truck.waiting, sent.final, sent.refusals)
-print(found.holds, found.facts["key"])
+print(outbox.waiting, sent.final, sent.refusals)
+print(movement.mrn, movement.position_count)
 print(comity.__file__)
 """
 
@@ -49,8 +49,8 @@ def run(command: list[str | Path], directory: Path) -> list[str]:
     return done.stdout.splitlines()
 
 
-def follow(url: str, network: Network, directory: Path) -> tuple[list[str], list[str]]:
-    """Runs the page; returns what its Python and its JavaScript printed."""
+def follow(url: str, network: Network, directory: Path) -> list[str]:
+    """Runs the page; returns what its Python printed."""
     shutil.copy(network.authorities[0].policy.with_suffix(".trust"), directory / "kz-kgd.trust")
     installed.build("wheel", installed.ROOT, directory / "dist")
     programs = installed.empty_environment(directory / "env", "client")
@@ -58,7 +58,6 @@ def follow(url: str, network: Network, directory: Path) -> tuple[list[str], list
     programs_of_page = [text for language, text in blocks() if language == "python" and "DeviceClient" not in text]
     python = "\n".join(programs_of_page).replace(DOCUMENTED_GATEWAY, url)
     (directory / "programs.py").write_text(python + SEEN)
-    printed: list[str] = []
     seen: list[str] = []
     for language, text in blocks():
         if language == "sh":
@@ -67,10 +66,7 @@ def follow(url: str, network: Network, directory: Path) -> tuple[list[str], list
             run_commands(text, url, directory, programs)
         elif language == "python" and not seen:
             seen = run([programs / "python", "programs.py"], directory)
-        elif language == "js" and (node := shutil.which("node")):
-            (directory / "truck.mjs").write_text(text.replace(DOCUMENTED_GATEWAY, url))
-            printed = run([node, "truck.mjs"], directory)
-    return seen, printed
+    return seen
 
 
 @pytest.mark.processes
@@ -79,11 +75,8 @@ async def test_the_client_page_can_be_followed_with_the_installed_wheel(tmp_path
         running(tmp_path / "border", validators_per_authority=1) as processes,
         gateway_of(processes, "kz-kgd") as url,
     ):
-        seen, printed = await asyncio.to_thread(follow, url, processes.network, tmp_path)
+        seen = await asyncio.to_thread(follow, url, processes.network, tmp_path)
     *_, sent, proven, home = seen
     assert sent == "0 1 []"
-    assert proven == f"True escort/{c.MRN}"
+    assert proven == f"{c.MRN} 2"
     assert Path(home).is_relative_to(tmp_path / "env")
-    if printed:
-        assert printed[0].startswith("final ")
-        assert printed[1] == "c2sp.org/tlog-proof@v1"

@@ -1,0 +1,112 @@
+"""The guides for programmers, followed on a practice network with the installed packages and generated clients."""
+
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import cddl_verifier
+import pytest
+
+from tests import installed, installed_typescript
+from tests.docs.tutorial_support import DOCS, terminals
+from tests.waiting import PATIENCE_S, scaled
+
+BLOCK = re.compile(r"(?s)```(\w+)\n(.*?)```\n(?:\n```output\n(.*?)```)?")
+TSC = "npx tsc --strict --module nodenext --types node"
+EXAMPLES = {"python.md": "crossing.py", "typescript.md": "crossing.mts"}
+
+
+def blocks(page):
+    """Return the language, the text and the shown output of each block."""
+    return BLOCK.findall((DOCS / page).read_text(encoding="utf-8"))
+
+
+class Reader:
+    def __init__(self, folder, gateways):
+        self.folder = folder
+        self.environment = os.environ | dict(zip(("GATEWAY", "GATEWAY_CN"), gateways, strict=True))
+        self.environment["PATH"] = f"{folder}/env/bin:{Path(sys.executable).parent}:{os.environ['PATH']}"
+
+    def run(self, script, status=0):
+        where = {"cwd": self.folder, "env": self.environment, "timeout": scaled(2 * PATIENCE_S)}
+        done = subprocess.run(["bash", "-euc", script], capture_output=True, text=True, **where)
+        assert done.returncode == status, (script, done.stdout[-3000:], done.stderr[-3000:])
+        return done.stdout
+
+    def follow(self, page, suffix, runner):
+        """Save each program, and run each block that shows its output. Return the programs' names."""
+        names = []
+        for language, text, shown in blocks(page):
+            if language in ("python", "ts"):
+                names.append(f"program_{len(names)}{suffix}" if names else f"declare{suffix}")
+                (self.folder / names[-1]).write_text(text)
+                text = runner.format(name=Path(names[-1]).stem)
+            if shown:
+                assert self.run(text) == shown
+        return names
+
+
+@pytest.fixture(scope="module")
+def reader(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("programmer")
+    wheel = installed.build("wheel", installed.ROOT, folder / "dist")
+    installed.pip(installed.empty_environment(folder / "env", "client"), "install", f"{wheel}[client]")
+    installed_typescript.project(folder)
+    with terminals(folder) as network:
+        found = Reader(folder, network.gateways)
+        found.run(next(text for language, text, _ in blocks("python.md") if language == "sh"))
+        yield found
+
+
+@pytest.mark.parametrize(("page", "name"), EXAMPLES.items())
+def test_the_page_shows_the_whole_crossing_in_30_lines(page, name):
+    program = (DOCS / "examples" / name).read_text()
+    assert program in [text for _, text, _ in blocks(page)]
+    assert len(program.splitlines()) <= 30
+    assert max(map(len, program.splitlines())) <= 120
+
+
+@pytest.mark.processes
+def test_the_python_page_runs_and_passes_the_type_checker(reader):
+    names = reader.follow("python.md", ".py", "python {name}.py")
+    crossing = (reader.folder / "examples/crossing.py").read_text()
+    misspelt = crossing.replace("tare_g", "tara_g").replace('"class"', '"klass"').replace(".open_findings", ".open")
+    (reader.folder / "misspelt.py").write_text(misspelt)
+    mypy = f"{shlex.quote(sys.executable)} -m mypy --strict --python-executable env/bin/python"
+    errors = re.findall(r"(?m)^(\S+):\d+: error: (.*)", reader.run(f"{mypy} misspelt.py {' '.join(names)}", status=1))
+    assert {name for name, _ in errors} == {"misspelt.py"}
+    assert all(f'"{word}"' in str(errors) for word in ("tara_g", "klass", "open"))
+    certificate = (reader.folder / "python.crossing").read_bytes()
+    assert cddl_verifier.validate(
+        reader.folder / "examples/certificate.cddl", certificate, root_type="certificate"
+    ).valid
+
+
+@pytest.mark.processes
+def test_the_typescript_page_runs_and_passes_the_type_checker(reader):
+    reader.follow("typescript.md", ".mts", TSC + " {name}.mts && node {name}.mjs")
+    crossing = (reader.folder / "examples/crossing.mts").read_text()
+    (reader.folder / "misspelt.mts").write_text(crossing.replace("tare_g", "tara_g").replace(".open_findings", ".open"))
+    errors = reader.run(f"{TSC} misspelt.mts", status=2)
+    assert {line.partition("(")[0] for line in errors.splitlines()} == {"misspelt.mts"}
+    assert all(f"'{word}'" in errors for word in ("tara_g", "open"))
+
+
+@pytest.mark.processes
+def test_generated_clients_compile_and_read_a_real_movement(reader):
+    if not (shutil.which("go") and shutil.which("java")):
+        pytest.skip("the generator needs Java, and its client needs Go")
+    shutil.copytree(installed.ROOT / "tests/interop/openapi/readers", reader.folder, dirs_exist_ok=True)
+    (commands,) = (text for _, text, _ in blocks("other-languages.md") if "openapi-generator-cli" in text)
+    reader.run(commands)
+    reader.run(f"{TSC} read.mts && go build -o read-go ./read")
+    token = "TOKEN=$(comity token --gateway $GATEWAY --as kz-kgd/officer --key kz-officer.key)"
+    expected = reader.run("python read.py")
+    mrn, planned_ms = expected.split()
+    assert int(planned_ms) > 2**32
+    for program in ("node read.mjs", "./read-go"):
+        assert reader.run(f"{token} {program} {mrn}") == expected
