@@ -28,6 +28,7 @@ _FEW_ITEMS = 5
 _MERGED_BY_FIELD = (Party, Address, Valuation, Producer)
 _FIGURES = {"packages": "packages", "net_mass_kg": "net_mass", "gross_mass_kg": "gross_mass", "value": "value"}
 _OF_HEADER = ("consignor", "consignee", "vehicles", "containers", "incoterm")
+_COUNTS = {"H87", "SET"}  # one list may say pieces where the other says sets
 _KILOGRAMS = {"KGM": 1, "TNE": 1000}
 # Goods are sold by a rounded mass, or by one that is corrected for moisture.
 _MASS_TOLERANCE = Decimal("0.02")
@@ -239,13 +240,21 @@ class _Join:
         differing = []
         for index in sorted(rows):
             item, other, path = self._first.items[index], added_up(rows[index]), f"items[{index}]"
-            if self._report.is_goods_list and any(_contradicted(item, each) for each in other.quantities):
+            packed = other.quantities
+            # Goods that are sold by mass must have that mass in the packing list.
+            if not packed and other.net_mass_kg and any(_contradicted(other, each) for each in item.quantities):
+                packed = [Quantity(other.net_mass_kg, "KGM", "commercial")]
+            if self._report.is_goods_list and (
+                packed != other.quantities or any(_contradicted(item, each) for each in packed)
+            ):
                 if self._answers.get("quantities") == "second":
-                    item.quantities = other.quantities
+                    item.quantities = packed
                     self._of_items.discard([f"{path}.quantities"], "the other list's quantity is used")
                 else:
                     ours = quantity_text([item]) or figure_text(item.net_mass_kg or 0, "kg")
-                    differing.append(f"{self._ours[index].label:.60}: {ours} / {quantity_text([other])}")
+                    differing.append(
+                        f"{self._ours[index].label:.60}: {ours} / {quantity_text([Item(quantities=packed)])}"
+                    )
                     other = dataclasses.replace(other, quantities=[])
                     overruled.append(f"{path}.quantities")
             conflicts += _merge_item(item, other, path, overruled, of_rows)
@@ -319,7 +328,9 @@ def _quantity_conflicts(item: Item, other: Item, path: str) -> Iterator[Conflict
 
 def _contradicted(item: Item, theirs: Quantity) -> Quantity | None:
     """Return the item's quantity or net mass that another file's quantity contradicts."""
-    if same_unit := [each for each in item.quantities if each.unit == theirs.unit]:
+    if same_unit := [
+        each for each in item.quantities if each.unit == theirs.unit or {each.unit, theirs.unit} == _COUNTS
+    ]:
         return None if any(each.amount == theirs.amount for each in same_unit) else same_unit[0]
     if theirs.unit not in _KILOGRAMS or not item.net_mass_kg:
         return None

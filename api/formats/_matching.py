@@ -121,6 +121,11 @@ def _one_to_one(
             found = candidates.get(key, [])
             # Among equal rows, such as pallets, every pairing gives the same items.
             if len(found) == len(group) and (_are_equal(found, ours) or _are_equal(group, theirs)):
+                amounts = [
+                    {_quantity(side[at]) for at in each} - {None} for side, each in ((ours, found), (theirs, group))
+                ]
+                if len(group) > 1 and all(amounts) and amounts[0] != amounts[1]:
+                    continue
                 for their, our in zip(group, found, strict=True):
                     pair(their, our)
     for their, our in _abbreviated(ours, theirs):
@@ -177,6 +182,11 @@ def added_up(rows: Sequence[Item]) -> Item:
     fields |= {name: "" for name in ("specification", "origin") if len({getattr(row, name) for row in rows}) > 1}
     quantities = [Quantity(total, each.unit, each.kind) for each, total in sums.items() if total is not None]
     return replace(rows[0], quantities=quantities, **fields)
+
+
+def only_unit(quantities: Iterable[Quantity]) -> str:
+    units = {each.unit for each in quantities}
+    return units.pop() if len(units) == 1 else ""
 
 
 def quantity_text(items: Iterable[Item]) -> str:

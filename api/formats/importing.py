@@ -18,6 +18,7 @@ from comity.api.formats._control_totals import ControlTotal, control_totals, sta
 from comity.api.formats._countries import unknown_countries
 from comity.api.formats._crossing.cited import cited_goods
 from comity.api.formats._crossing.differences import warn_of_differences, warn_of_other_home
+from comity.api.formats._matching import only_unit
 from comity.api.formats._overrides import apply_overrides
 from comity.api.formats._questions import Question
 from comity.api.formats._to_content import ContentBuilder, filled
@@ -226,6 +227,9 @@ def _read_files(file: InputFile, options: ImportOptions, report: Report) -> tupl
     for goods in options.goods:
         supplier = next((each.get("supplier", "") for each in report.mappings_to_save), declaration.consignor.name)
         own = replace(reading, sheet=options.goods_sheet or reading.sheet)
+        # A packing list need not repeat the invoice's unit. If it counts something else, the quantities will differ.
+        if found.goods_only and (unit := only_unit(each for item in declaration.items for each in item.quantities)):
+            own = replace(own, columns={"unit": unit, **own.columns})
         _add_goods(declaration, report, goods, with_supplier(own, supplier))
     if options.goods:
         supply_codes(declaration.items, options.read.columns.get("codes", {}), report)

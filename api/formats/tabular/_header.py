@@ -35,13 +35,14 @@ _INVOICE = r"(?:invoice|inv(?=\.| ?(?:no|[№#]))|инвойс[ау]?|сч[её]
 _LABELS = {
     "date": rf"invoice date|date of invoice|дата {_INVOICE}|发票日期|date[d]?|дата|日期",
     "number": rf"{_INVOICE}{_NO}?|(?:№|номер) ?{_INVOICE}|发票(?:编?号码?)?",
-    "consignor": "consignor|shipper|(?:грузо)?отправитель|发货[人方]",
-    "seller": "seller|exporter|supplier|продавец|поставщик|экспорт[её]р|卖方|出口商",
-    "consignee": "consignee|(?:грузо)?получатель|收货[人方]",
-    "buyer": "buyer|importer|sold to|bill to|messrs|покупатель|импорт[её]р|买方|进口商",
+    "consignor": "(?:the )?(?:consignor|shipper)|(?:грузо)?отправитель|发货[人方]",
+    "seller": "(?:the )?(?:sellers?|exporter|supplier)|продавец|поставщик|экспорт[её]р|卖方|出口商",
+    "consignee": "(?:the )?consignee|(?:грузо)?получатель|收货[人方]",
+    "buyer": "(?:the )?(?:buyers?|importer)|sold to|bill to|messrs|покупатель|импорт[её]р|买方|进口商",
     "vehicles": rf"(?:truck|vehicle|trailer|wagon|plate|автомобиль|авто|а/м|машина|прицеп|вагон){_NO}?"
     r"|(?:№|(?:гос\W*)?номер) ?(?:автомобиля|авто|а/м|машины|тс|прицепа|вагона)|гос\W*номер|车牌号?码?|车号",
     "origin": "(?:country of )?origin|страна происхождения|原产[国地]",
+    "bare_number": "no|№|номер|编号",  # of the sheet itself, which its title names
     # These only end the value before them.
     "contract": rf"(?:contract|order|s/c|p/?o|l/c|контракт|договор){_NO}?|合同(?:编?号)?",
     "other": rf"add(?:ress)?|tel|phone|fax|e-?mail|attn|(?:delivery |price )?terms|(?:container|seal){_NO}?"
@@ -51,6 +52,7 @@ _ANY_LABEL = "|".join(f"(?P<{name}>{pattern})" for name, pattern in _LABELS.item
 _LABEL = re.compile(rf"(?<![a-zа-я])(?:{_ANY_LABEL})(?![a-zа-я])(?P<end>[ .)）]*[:：]?)", re.IGNORECASE)
 _STARTS_AS_NUMBER = re.compile(r"[№# ]*(?:[A-ZА-Я]{1,5} )?(?=\w)[\w/.-]*\d")
 _AFTER_NUMBER = re.compile(r"[,;，；]| (?:[a-zа-я]{2}|(?i:от|dated?|dd)\b)|日期|$")
+_TITLE = re.compile(r"(?i)(\W*(commercial|proforma|коммерческий|商业|形式|invoice|инвойс|发票))+\W*")
 _MONTHS = "jan|янв feb|фев mar|мар apr|апр may|ма[йя] jun|июн jul|июл aug|авг sep|сен oct|окт nov|ноя dec|дек"
 _DATE = re.compile(
     r"(?P<y>20\d\d) ?[-./年] ?(?P<m>\d\d?) ?[-./月] ?(?P<d>\d\d?)"
@@ -62,7 +64,9 @@ _DATE = re.compile(
 _CONTAINER = re.compile(r"(?<![A-Z0-9])[A-Z]{3}U ?\d{6}[ -]?\d(?!\d)")
 _TERMS = re.compile(r"(?<![A-Za-z])(EXW|FCA|FAS|FOB|CFR|CIF|CPT|CIP|DAP|DPU|DDP)(?![A-Za-z])[ ,-]*([^\W\d][\w .'-]*)?")
 _AFTER_PLACE = re.compile(r"(?i)\s*\b(incoterms?|инкотермс|usd|cny|kzt|eur|total|price|value|amount|\d).*")
-_AFTER_NAME = re.compile(r"(?i)[,，;](?! ?(ltd|limited|inc|llc|llp)\b).*|(?<=\bltd\.) .*|(?<=\bltd) .*|(?<=有限公司).+")
+_AFTER_NAME = re.compile(
+    r"(?i)[,，;](?! ?(ltd|limited|inc|llc|llp)\b|[^«\"]*\w[»\"]).*|(?<=\bltd\.) .*|(?<=\bltd) .*|(?<=有限公司).+"
+)
 _NO_NAME = re.compile(r"(?i)same\b|to (the )?order|(тот|он) же|同|[\W_]*$")
 _LONGEST_CELL, _LONGEST_NAME, _LONGEST_ID, _MOST_ROWS = 400, 120, 35, 120
 
@@ -139,6 +143,8 @@ def read_header(table: Table) -> list[HeaderValue]:
     labelled = list(_labelled(sheet, above))
     # Below the table, the parties sign, and an account is the bank's.
     labelled += (each for each in _labelled(sheet, below) if each[0] in ("vehicles", "origin"))
+    if any(_TITLE.fullmatch(cell.text[:_LONGEST_CELL]) for row in above for cell in sheet.rows[row].values()):
+        labelled += [("number", text, cell) for name, text, cell in labelled if name == "bare_number"]
     first: dict[str, list[tuple[str, Cell]]] = {}
     for name, text, cell in labelled:
         if _is_value(name, text) and (name == "vehicles" or name not in first):

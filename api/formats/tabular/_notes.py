@@ -34,7 +34,8 @@ _IN = re.compile(r"\b(?:in|в) (\S+(?: \S+)?)")
 _OTHER_MONEY = re.compile(r"\b(rate|bank|account|a/c|iban|курс\w*|банк\w*|р/с|иик)\b|汇率|银行|账[号户]")
 _UNIT = re.compile(r"\b(units?|uom|qty|quantit\w+|ед|единиц\w+|кол-во|количеств\w+)\b|单位|数量")
 _EACH = re.compile(
-    r"\b(per|each|max\w*|кажд\w+|одно\w+)\b|[每单][箱件袋包]|\bпо \d|\bза 1\b|/ ?(ctn|bag|box|pc|меш|кор|[箱件袋])"
+    r"\b((?<!as )per(?! (the|our|contract|invoice|order)\b)|each|max\w*|кажд\w+|одно\w+)\b"
+    r"|[每单][箱件袋包]|\bпо \d|\bза 1\b|/ ?(ctn|bag|box|pc|меш|кор|[箱件袋])"
 )
 # What a note may speak of, and the figures that it would then be about.
 _SUBJECTS = (

@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 from comity.api._messages import Message
+from comity.api.formats._matching import only_unit
 from comity.api.formats._questions import FIGURE_NAMES, overlaid, with_answers
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError, require
@@ -175,6 +176,8 @@ def _read_tables(
         for question in table.questions:
             table.sheet.report.ask(question)
         listings += [listing] if listing.lines else []
+        unit = only_unit(line.values["quantity"] for line in listing.lines if "quantity" in line.values)
+        mapping = replace(mapping, unit=mapping.unit or unit)  # the next sheet need not repeat it
     if not listings and not any(table.sheet.report.questions for table in tables):
         raise FormatError("malformed", Message("sheet.no_items"), where=tables[0].sheet.name)
     for sheet in sheets:

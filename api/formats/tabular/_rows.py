@@ -113,6 +113,8 @@ def sort_rows(table: Table, mapping: ColumnMapping) -> list[Row]:
         _Sorter(table, decided := decided | struck).sort(rows)
     if confirmed := _confirmed_by_last_total(rows):
         _Sorter(table, decided | confirmed).sort(rows)
+    if table.completes_another and "value" not in table.columns:
+        _take_lone_total(table, rows)
     _doubt_total_above(rows, stated)
     unsure = _continue_names(rows)
     _doubt_unconfirmed_items(table, rows, stated, mapping)
@@ -127,7 +129,7 @@ def sort_rows(table: Table, mapping: ColumnMapping) -> list[Row]:
     item: Row | None = None
     for row in rows:
         if row.role is Role.SKIP:
-            table.sheet.skip_row(row.number, "the mapping skips this row")
+            table.sheet.skip_row(row.number, "struck out" if row.number in struck else "the mapping skips this row")
         elif row.role is Role.TEXT:
             table.sheet.skip_row(row.number, "text outside the goods items")
         elif row.role is Role.CONTINUATION:
@@ -424,6 +426,15 @@ def _confirmed_by_last_total(rows: list[Row]) -> dict[int, Role]:
     return {row.number: Role.TOTAL for row in doubts} if as_totals and not as_items else {}
 
 
+def _take_lone_total(table: Table, rows: list[Row]) -> None:
+    """A packing list may give only its total, which is then that of the goods named above it."""
+    with_figures = [row for row in rows if row.role not in (Role.TEXT, Role.SKIP)]
+    if len(with_figures) == 1 and (total := with_figures[0]).role is Role.TOTAL:
+        named = [row for row in rows if row.number < total.number and row.name]
+        total.role, table.is_nameless = Role.ITEM, table.is_nameless or len(named) != 1
+        total.cells |= {"description": named[0].cells["description"]} if len(named) == 1 else {}
+
+
 def _doubt_total_above(rows: list[Row], stated: set[int]) -> None:
     """Some lists begin with their total."""
     items = [row for row in rows if row.role is Role.ITEM]
@@ -540,6 +551,7 @@ def _struck_out(table: Table, rows: list[Row], stated: set[int]) -> dict[int, Ro
     total = next((row for row in reversed(rows) if row.role is Role.TOTAL), None)
     rest = [row for row in rows if row.role in (Role.ITEM, Role.CHARGE, Role.TARE) and row.number not in numbers]
     if struck and total and _adds_up(total, rest):
+        table.sheet.report.warn(Message("sheet.struck_left_out", rows=tuple(sorted(numbers)[:20])))
         return dict.fromkeys(numbers, Role.SKIP)
     for row in struck:
         row.alternative, row.exclusion = Role.SKIP, Message("sheet.is_struck")

@@ -39,6 +39,9 @@ def goods(result, *names):
         ("Invoice: 8;Due date: 2026-03-04", "invoice.date", None),
         ("Расчетный счет № 40702810", "invoice.number", None),
         ("Invoice No: 26-PO-7 B dated 4 March 2026", "invoice.number", "26-PO-7 B"),
+        ("COMMERCIAL INVOICE\nNo.: 445", "invoice.number", "445"),
+        ("PACKING LIST\nNo.: 445", "invoice.number", None),
+        ("THE SELLER: ТОО «Шам, Нур», г. Семей", "consignor.name", "ТОО «Шам, Нур»"),
         ("Invoice value 300 USD", "invoice.number", None),
         ("Shipper: Ili Lights Co., Ltd. 5 North Road Tel: 7", "consignor.name", "Ili Lights Co., Ltd."),
         ("Bank of seller: First Bank", "consignor.name", None),
@@ -69,7 +72,7 @@ def test_pallets_are_added_up_into_the_items_of_the_invoice(form):
     result = {
         "files": joined(INVOICE, PALLETS),
         "packing list first": joined(PALLETS, INVOICE),
-        "sheets": imported(as_xlsx(rows_of(INVOICE), Packing=rows_of(PALLETS))),
+        "sheets": imported(as_xlsx(rows_of(INVOICE), Packing=rows_of(PALLETS.replace(" (pcs)", "")))),
     }[form]
     assert goods(result, "hs", "packages", "gross_mass_g") == [("940521", 9, 185_000), ("841451", 10, 150_000)]
     assert (result.warnings, result.totals[-1].sum_of_items) == ((), "130 H87")
@@ -80,6 +83,8 @@ def test_pallets_are_added_up_into_the_items_of_the_invoice(form):
     "packing",
     [
         "Bag No.;N.W. (kg);G.W. (kg)\n1;1000;1010\n2;1000;1010\nTotal;2000;2020",
+        "Goods;N.W. (kg);G.W. (kg)\nRice;;\nTotal;2000;2020",
+        "Goods;Qty;G.W. (kg)\nTotal;2;2020",
         "Invoice No. 5\nТовар;Брутто, кг\nРис;1010\nРис;1010",
         "Товар;Кол-во, т;Брутто, кг\nРис, партия 1;1.5;1515\nРис, партия 2;0.5;505",
     ],
@@ -95,6 +100,9 @@ def test_one_item_takes_the_totals_of_its_packing_list(packing):
         (RICE, "Goods;G.W. (kg)\nBricks;9000", "'Bricks' (9000 kg)"),
         (INVOICE, PALLETS.replace("Fan;40", "Heater;70"), "'Heater' (70 H87)"),
         (INVOICE, PALLETS.replace("Lamp;30", "Lamp;36"), "Lamp: 90 H87 / 96 H87"),
+        (INVOICE, PALLETS.replace("pcs", "sets").replace("Lamp;30", "Lamp;36"), "Lamp: 90 H87 / 96 SET"),
+        (RICE, "Goods;N.W. (kg);G.W. (kg)\nRice;9000;9020", "Rice: 2 TNE / 9000 KGM"),
+        (INVOICE.replace("Fan", "Lamp"), "Goods;Qty (pcs);G.W. (kg)" + "\nLamp;65;70" * 2, "'Lamp' (65 H87)"),
         (INVOICE, PALLETS.replace("2;Fan;40;10;150\n", ""), "Only on the invoice: 'Fan' (40 H87)"),
     ],
 )
@@ -136,7 +144,10 @@ NAMES = {
         ["Lathe USED, 2015", "Spindle for Lathe"],
     ),
     "a name that runs on": ("Goods;G.W. (kg)\nParts of;20\nlathes;\nDrill;5", ["Parts of lathes", "Drill"]),
-    "a footer": ("Goods;G.W. (kg)\nLathe;900\nDrill;5\nThank you;\nPrices and weights may vary;", ["Lathe", "Drill"]),
+    "a footer": (
+        "Goods;G.W. (kg);CTNS\nLathe;900;2\nDrill;5;1\nThank you;\nWeights as per contract;",
+        ["Lathe", "Drill"],
+    ),
     "no marks": ("Marks and number of packages;Goods;G.W. (kg)\nN/M;Lathe;900", ["Lathe"]),
     "an official form": ("№;Товар;Код ТН ВЭД;Брутто, кг;Страна\n1;1а;1б;2;10\n1;Станок;845811;900;156", ["Станок"]),
     "a total with a remark": (

@@ -11,7 +11,7 @@ from tests.api.formats.tabular.sheets import imported, read, totals_of
 
 XLS = Path(__file__).with_name("invoice.xls").read_bytes()
 NAMESPACES = " ".join(
-    f'xmlns:{name}="urn:oasis:names:tc:opendocument:xmlns:{name}:1.0"' for name in ("office", "table", "text")
+    f'xmlns:{name}="urn:oasis:names:tc:opendocument:xmlns:{name}:1.0"' for name in ("office", "table", "text", "style")
 )
 
 
@@ -76,3 +76,9 @@ def test_errors_and_dates_of_an_xls_file_are_not_read_as_figures():
 def test_a_damaged_or_oversized_file_is_refused(data, message):
     with pytest.raises(FormatError, match="old or encrypted|damaged" if message == "damaged" else message):
         read(data)
+
+
+def test_a_struck_out_row_of_an_ods_file_is_a_question():
+    style = '<style:style style:name="s"><style:text-properties style:text-line-through-style="solid"/></style:style>'
+    data = as_ods(style, row("Goods", "G.W. (kg)"), row("Lamp", 5), row(cell("Fan", 'table:style-name="s"'), 7))
+    assert [each.message[:19] for each in imported(data).questions] == ["Row 3 is struck out"]
