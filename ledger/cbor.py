@@ -441,10 +441,10 @@ def _decode(data: bytes, start: int, depth: int) -> tuple[Value, int]:
     return _decode_simple(initial, start), end
 
 
-class _FloatFound(Malformed):
-    """A float. The containers around it add their keys and indexes to `path`, so that a signer can find the field."""
-
-    path = ""
+def _add_to_path(error: Malformed, step: str) -> None:
+    """Note the key or index under which a float was found, so that its signer can be told the field."""
+    if error._float_path is not None:
+        error._float_path = step + error._float_path
 
 
 def _decode_simple(initial: int, start: int) -> Value:
@@ -456,8 +456,9 @@ def _decode_simple(initial: int, start: int) -> Value:
         return None
     if initial >> 5 == _TAG:
         raise Malformed("unsupported_cbor", f"unsupported tag at byte {start}")
-    detail = f"float, undefined or other simple value at byte {start}: got {initial:#04x}"
-    raise (_FloatFound if initial in _FLOATS else Malformed)("unsupported_cbor", detail)
+    error = Malformed("unsupported_cbor", f"float, undefined or other simple value at byte {start}: got {initial:#04x}")
+    error._float_path = "" if initial in _FLOATS else None
+    raise error
 
 
 def _decode_array(data: bytes, start: int, count: int, depth: int) -> tuple[list[Value], int]:
@@ -465,8 +466,8 @@ def _decode_array(data: bytes, start: int, count: int, depth: int) -> tuple[list
     for index in range(count):
         try:
             item, start = _decode(data, start, depth)
-        except _FloatFound as found:
-            found.path = f"[{index}]{found.path}"
+        except Malformed as error:
+            _add_to_path(error, f"[{index}]")
             raise
         items.append(item)
     return items, start
@@ -486,7 +487,7 @@ def _decode_map(data: bytes, start: int, count: int, depth: int) -> tuple[dict[s
         previous = encoded
         try:
             items[key], start = _decode(data, end, depth)
-        except _FloatFound as found:
-            found.path = f".{ascii(key).strip(_QUOTES):.40}{found.path}"
+        except Malformed as error:
+            _add_to_path(error, f".{ascii(key).strip(_QUOTES):.40}")
             raise
     return items, start

@@ -20,6 +20,8 @@ class LedgerError(Exception):
 class _CodedError(LedgerError):
     """An error with a stable `code` for programs and a message for people."""
 
+    _float_path: str | None = None  # where `ledger.cbor` met a float, if that is the cause
+
     def __init__(self, code: str, message: str) -> None:
         super().__init__(message)
         self.code = code

@@ -144,9 +144,11 @@ def parse_statement(raw: bytes) -> Statement:
     alg, kind, kid, iss, sub, iat_s, cti = _parse_header_fast(protected) or _parse_header(protected)
     try:
         members = cbor.decode(payload, max_bytes=MAX_STATEMENT_BYTES, max_items=MAX_PAYLOAD_ITEMS)
-    except cbor._FloatFound as found:
-        remedy = "round it, and encode it as a CBOR integer"
-        raise Malformed(found.code, f"payload{found.path}: expected an integer, got a float: {remedy}") from found
+    except Malformed as error:
+        if error._float_path is None:
+            raise
+        detail = "expected an integer, got a float: round it, and encode it as a CBOR integer"
+        raise Malformed(error.code, f"payload{error._float_path}: {detail}") from error
     if type(members) is not dict:
         raise Malformed("bad_payload", f"payload must be a map: got {type(members).__name__}")
     algorithms.check_signature_spelling(alg, signature)
