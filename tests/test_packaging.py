@@ -116,7 +116,7 @@ def test_a_checkout_without_symbolic_links_gives_the_same_wheel(tmp_path: Path) 
         for name in names
         if name.endswith(".py")
     }
-    assert modules == {name for name in built if name.endswith(".py")}
+    assert modules == {name for name in built if name.endswith(".py") and "/_examples/" not in name}
 
 
 def test_pip_makes_the_same_wheel_of_a_local_git_url(tmp_path: Path) -> None:

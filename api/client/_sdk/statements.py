@@ -160,7 +160,8 @@ class MovementStatements(Statements[R]):
         ]
         | None = None,
     ) -> R:
-        """Customs of departure cancels the plan; its containers are free again.
+        """Customs of departure cancels the plan; its containers are free again. Under the newest contract version,
+        use `escort.end` with `result` `cancelled`.
 
         - `reason`: in words; required without `reason_code`
         - `reason_code`: the reason, which each side reads in its language
@@ -268,7 +269,8 @@ class MovementStatements(Statements[R]):
         by_line: list[LineFinding] | None = None,
         photo: bytes | None = None,
     ) -> R:
-        """The destination terminal finds differences from the offer; the authorities decide.
+        """The destination terminal finds differences from the offer; the authorities decide. Under the newest
+        contract version, use `escort.accept`.
 
         - `seals`: every seal in force
         - `not_weighed`: why there is no mass
@@ -342,7 +344,8 @@ class MovementStatements(Statements[R]):
         | None = None,
     ) -> R:
         """An officer of each authority says how the dispute should end. It ends when both say the same. If seals
-        were not intact, the goods need new ones before the handover.
+        were not intact, the goods need new ones before the handover. Under the newest contract version, use
+        `escort.rule`.
 
         - `reason`: in words; required without `reason_code`
         - `seals`: new seals
@@ -375,7 +378,8 @@ class MovementStatements(Statements[R]):
         ]
         | None = None,
     ) -> R:
-        """An officer of the departure side takes a truck back from the border, with its goods.
+        """An officer of the departure side takes a truck back from the border, with its goods. Under the newest
+        contract version, use `escort.end` with `result` `returned`.
 
         - `reason`: in words; required without `reason_code`
         - `reason_code`: the reason, which each side reads in its language
@@ -433,7 +437,8 @@ class MovementStatements(Statements[R]):
         by_declaration: list[Finding] | None = None,
         by_line: list[LineFinding] | None = None,
     ) -> R:
-        """Customs of destination records the differences from the declarations.
+        """Customs of destination records the differences from the declarations. Under the newest contract version,
+        use `escort.read`.
 
         - `by_declaration`: the differences for each declaration
         - `by_line`: differences in single lines of the manifest
@@ -464,7 +469,8 @@ class MovementStatements(Statements[R]):
         ]
         | None = None,
     ) -> R:
-        """Customs of the side that has custody begins to recover what is owed.
+        """Customs of the side that has custody begins to recover what is owed. Under the newest contract version,
+        use `escort.note` with `kind` `recovery`.
 
         - `reason`: in words; required without `reason_code`
         - `reason_code`: the reason, which each side reads in its language
@@ -643,7 +649,8 @@ class MovementStatements(Statements[R]):
         ]
         | None = None,
     ) -> R:
-        """An officer of the side that has custody ends a held movement.
+        """An officer of the side that has custody ends a held movement. Under the newest contract version, use
+        `escort.end` with `result` `aborted`.
 
         - `reason`: in words; required without `reason_code`
         - `reason_code`: the reason, which each side reads in its language
@@ -676,7 +683,8 @@ class MovementStatements(Statements[R]):
         ]
         | None = None,
     ) -> R:
-        """An officer of the side that has custody gives a late movement a new limit, or ends it.
+        """An officer of the side that has custody gives a late movement a new limit, or ends it. Under the newest
+        contract version, use `escort.amend` or `escort.end` with `result` `aborted`.
 
         - `limit_s`: the new limit from now, if it continues
         - `reason`: in words; required without `reason_code`
@@ -818,7 +826,8 @@ class MovementStatements(Statements[R]):
         ]
         | None = None,
     ) -> R:
-        """Customs of departure reroutes a movement through other posts, for example if one is closed.
+        """Customs of departure reroutes a movement through other posts, for example if one is closed. Under the
+        newest contract version, use `escort.amend`.
 
         - `limit_s`: time limit from now to the new post; required after the start
         - `reason`: in words; required without `reason_code`
@@ -835,7 +844,8 @@ class MovementStatements(Statements[R]):
         sha256: bytes | None = None,
         note: str | None = None,
     ) -> R:
-        """Customs or a scanner reports a control. One that found something opens a finding.
+        """Customs or a scanner reports a control. One that found something opens a finding. Under the newest
+        contract version, use `escort.read` or `document.issue` with `kind` `inspection`.
 
         - `not_done`: why it could not be done
         - `sha256`: hash of the picture or report, which is stored off the ledger
@@ -854,7 +864,8 @@ class MovementStatements(Statements[R]):
         photo: bytes | None = None,
     ) -> R:
         """A gate or an officer of either side reports what it saw, in any phase. What the side with custody sees
-        leaving after the handover is free for the next movement.
+        leaving after the handover is free for the next movement. Under the newest contract version, use
+        `escort.read`.
 
         - `containers`: containers seen leaving on another journey
         - `vehicle_left`: true: the vehicle has left on another journey
@@ -920,7 +931,8 @@ class MovementStatements(Statements[R]):
         ]
         | None = None,
     ) -> R:
-        """An officer of either side ends a movement about which nothing was decided for a long time.
+        """An officer of either side ends a movement about which nothing was decided for a long time. Under the
+        newest contract version, use `escort.end` with `result` `abandoned`.
 
         - `reason`: in words; required without `reason_code`
         - `reason_code`: the reason, which each side reads in its language

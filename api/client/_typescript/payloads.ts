@@ -697,7 +697,7 @@ export interface MovementStartPayload {
   note?: string;
 }
 
-/** Customs of departure cancels the plan; its containers are free again. */
+/** Customs of departure cancels the plan; its containers are free again. Under the newest contract version, use `escort.end` with `result` `cancelled`. */
 export interface MovementRefuseStartPayload {
   /** in words; required without `reason_code` */
   reason?: string;
@@ -774,7 +774,7 @@ export interface MovementAcceptPayload {
   photo?: Uint8Array;
 }
 
-/** The destination terminal finds differences from the offer; the authorities decide. */
+/** The destination terminal finds differences from the offer; the authorities decide. Under the newest contract version, use `escort.accept`. */
 export interface MovementAcceptWithDifferencesPayload {
   /** every seal in force */
   seals: Array<SealReading>;
@@ -809,7 +809,7 @@ export interface MovementRefuseHandoverPayload {
   reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
 }
 
-/** An officer of each authority says how the dispute should end. It ends when both say the same. If seals were not intact, the goods need new ones before the handover. */
+/** An officer of each authority says how the dispute should end. It ends when both say the same. If seals were not intact, the goods need new ones before the handover. Under the newest contract version, use `escort.rule`. */
 export interface MovementResolvePayload {
   decision: "handed_over" | "returned";
   /** in words; required without `reason_code` */
@@ -822,7 +822,7 @@ export interface MovementResolvePayload {
   reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
 }
 
-/** An officer of the departure side takes a truck back from the border, with its goods. */
+/** An officer of the departure side takes a truck back from the border, with its goods. Under the newest contract version, use `escort.end` with `result` `returned`. */
 export interface MovementTurnBackPayload {
   /** in words; required without `reason_code` */
   reason?: string;
@@ -869,7 +869,7 @@ export interface MovementUnloadPayload {
   by_line?: Array<LineFinding>;
 }
 
-/** Customs of destination records the differences from the declarations. */
+/** Customs of destination records the differences from the declarations. Under the newest contract version, use `escort.read`. */
 export interface MovementDiscrepancyPayload {
   findings: Array<string>;
   /** the differences for each declaration */
@@ -878,7 +878,7 @@ export interface MovementDiscrepancyPayload {
   by_line?: Array<LineFinding>;
 }
 
-/** Customs of the side that has custody begins to recover what is owed. */
+/** Customs of the side that has custody begins to recover what is owed. Under the newest contract version, use `escort.note` with `kind` `recovery`. */
 export interface MovementRecoverPayload {
   /** in words; required without `reason_code` */
   reason?: string;
@@ -948,7 +948,7 @@ export interface MovementResumePayload {
   photo?: Uint8Array;
 }
 
-/** An officer of the side that has custody ends a held movement. */
+/** An officer of the side that has custody ends a held movement. Under the newest contract version, use `escort.end` with `result` `aborted`. */
 export interface MovementAbortPayload {
   /** in words; required without `reason_code` */
   reason?: string;
@@ -956,7 +956,7 @@ export interface MovementAbortPayload {
   reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
 }
 
-/** An officer of the side that has custody gives a late movement a new limit, or ends it. */
+/** An officer of the side that has custody gives a late movement a new limit, or ends it. Under the newest contract version, use `escort.amend` or `escort.end` with `result` `aborted`. */
 export interface MovementResolveOverduePayload {
   decision: "continue" | "abort" | "recover";
   /** the new limit from now, if it continues */
@@ -1040,7 +1040,7 @@ export interface MovementTakeBackPayload {
   photo?: Uint8Array;
 }
 
-/** Customs of departure reroutes a movement through other posts, for example if one is closed. */
+/** Customs of departure reroutes a movement through other posts, for example if one is closed. Under the newest contract version, use `escort.amend`. */
 export interface MovementReroutePayload {
   exit_post: string;
   entry_post: string;
@@ -1053,7 +1053,7 @@ export interface MovementReroutePayload {
   reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
 }
 
-/** Customs or a scanner reports a control. One that found something opens a finding. */
+/** Customs or a scanner reports a control. One that found something opens a finding. Under the newest contract version, use `escort.read` or `document.issue` with `kind` `inspection`. */
 export interface MovementControlPayload {
   control: "documentary" | "physical" | "scan";
   result?: "satisfactory" | "findings";
@@ -1064,7 +1064,7 @@ export interface MovementControlPayload {
   note?: string;
 }
 
-/** A gate or an officer of either side reports what it saw, in any phase. What the side with custody sees leaving after the handover is free for the next movement. */
+/** A gate or an officer of either side reports what it saw, in any phase. What the side with custody sees leaving after the handover is free for the next movement. Under the newest contract version, use `escort.read`. */
 export interface MovementSeenPayload {
   /** containers seen leaving on another journey */
   containers?: Array<string>;
@@ -1089,7 +1089,7 @@ export interface MovementUndoPayload {
   reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
 }
 
-/** An officer of either side ends a movement about which nothing was decided for a long time. */
+/** An officer of either side ends a movement about which nothing was decided for a long time. Under the newest contract version, use `escort.end` with `result` `abandoned`. */
 export interface MovementGiveUpPayload {
   /** in words; required without `reason_code` */
   reason?: string;
@@ -1282,7 +1282,7 @@ export interface MovementStatements<R> {
   seal(payload?: MovementSealPayload): Promise<R>;
   /** Customs of departure starts the movement; the time limit to the border begins. */
   start(payload?: MovementStartPayload): Promise<R>;
-  /** Customs of departure cancels the plan; its containers are free again. */
+  /** Customs of departure cancels the plan; its containers are free again. Under the newest contract version, use `escort.end` with `result` `cancelled`. */
   refuseStart(payload?: MovementRefuseStartPayload): Promise<R>;
   /** The truck reports where it is, or the hash of a batch of fixes. */
   position(payload?: MovementPositionPayload): Promise<R>;
@@ -1292,21 +1292,21 @@ export interface MovementStatements<R> {
   offer(payload: MovementOfferPayload): Promise<R>;
   /** The destination side reads the seals, weighs, and reports any other difference. If nothing differs and nothing is open, custody and liability pass. */
   accept(payload: MovementAcceptPayload): Promise<R>;
-  /** The destination terminal finds differences from the offer; the authorities decide. */
+  /** The destination terminal finds differences from the offer; the authorities decide. Under the newest contract version, use `escort.accept`. */
   acceptWithDifferences(payload: MovementAcceptWithDifferencesPayload): Promise<R>;
   /** The destination side does not accept the goods; the departure side may offer them again. */
   refuseHandover(payload?: MovementRefuseHandoverPayload): Promise<R>;
-  /** An officer of each authority says how the dispute should end. It ends when both say the same. If seals were not intact, the goods need new ones before the handover. */
+  /** An officer of each authority says how the dispute should end. It ends when both say the same. If seals were not intact, the goods need new ones before the handover. Under the newest contract version, use `escort.rule`. */
   resolve(payload: MovementResolvePayload): Promise<R>;
-  /** An officer of the departure side takes a truck back from the border, with its goods. */
+  /** An officer of the departure side takes a truck back from the border, with its goods. Under the newest contract version, use `escort.end` with `result` `returned`. */
   turnBack(payload?: MovementTurnBackPayload): Promise<R>;
   /** The destination terminal reports the arrival. */
   arrive(payload?: MovementArrivePayload): Promise<R>;
   /** Customs of destination records the unloading. If the goods are as declared, this discharges the movement. */
   unload(payload: MovementUnloadPayload): Promise<R>;
-  /** Customs of destination records the differences from the declarations. */
+  /** Customs of destination records the differences from the declarations. Under the newest contract version, use `escort.read`. */
   discrepancy(payload: MovementDiscrepancyPayload): Promise<R>;
-  /** Customs of the side that has custody begins to recover what is owed. */
+  /** Customs of the side that has custody begins to recover what is owed. Under the newest contract version, use `escort.note` with `kind` `recovery`. */
   recover(payload?: MovementRecoverPayload): Promise<R>;
   /** Customs of the side that has custody discharges the movement and releases the guarantee. */
   discharge(payload?: MovementDischargePayload): Promise<R>;
@@ -1314,9 +1314,9 @@ export interface MovementStatements<R> {
   incident(payload: MovementIncidentPayload): Promise<R>;
   /** An officer lets a stopped movement continue, and confirms the open findings of their side. */
   resume(payload?: MovementResumePayload): Promise<R>;
-  /** An officer of the side that has custody ends a held movement. */
+  /** An officer of the side that has custody ends a held movement. Under the newest contract version, use `escort.end` with `result` `aborted`. */
   abort(payload?: MovementAbortPayload): Promise<R>;
-  /** An officer of the side that has custody gives a late movement a new limit, or ends it. */
+  /** An officer of the side that has custody gives a late movement a new limit, or ends it. Under the newest contract version, use `escort.amend` or `escort.end` with `result` `aborted`. */
   resolveOverdue(payload: MovementResolveOverduePayload): Promise<R>;
   /** Customs of destination sends the closed goods on to a third country. This ends the movement. */
   forward(payload: MovementForwardPayload): Promise<R>;
@@ -1324,15 +1324,15 @@ export interface MovementStatements<R> {
   sendBack(payload?: MovementSendBackPayload): Promise<R>;
   /** The departure side has the goods back, and custody with them. They do not count as an exit. */
   takeBack(payload: MovementTakeBackPayload): Promise<R>;
-  /** Customs of departure reroutes a movement through other posts, for example if one is closed. */
+  /** Customs of departure reroutes a movement through other posts, for example if one is closed. Under the newest contract version, use `escort.amend`. */
   reroute(payload: MovementReroutePayload): Promise<R>;
-  /** Customs or a scanner reports a control. One that found something opens a finding. */
+  /** Customs or a scanner reports a control. One that found something opens a finding. Under the newest contract version, use `escort.read` or `document.issue` with `kind` `inspection`. */
   control(payload: MovementControlPayload): Promise<R>;
-  /** A gate or an officer of either side reports what it saw, in any phase. What the side with custody sees leaving after the handover is free for the next movement. */
+  /** A gate or an officer of either side reports what it saw, in any phase. What the side with custody sees leaving after the handover is free for the next movement. Under the newest contract version, use `escort.read`. */
   seen(payload?: MovementSeenPayload): Promise<R>;
   /** The side that made the last decision undoes it, if nothing has followed from it. */
   undo(payload: MovementUndoPayload): Promise<R>;
-  /** An officer of either side ends a movement about which nothing was decided for a long time. */
+  /** An officer of either side ends a movement about which nothing was decided for a long time. Under the newest contract version, use `escort.end` with `result` `abandoned`. */
   giveUp(payload?: MovementGiveUpPayload): Promise<R>;
   /** Either side records what it saw, in any phase. Differences become findings. What the side with custody sees leaving after the handover is free for the next movement. */
   read(payload?: MovementReadPayload): Promise<R>;

@@ -129,7 +129,9 @@ def events_of(contract: str, shapes: Shapes) -> Iterator[tuple[str, Shape]]:
 
 def _arguments_of(schema: Schema) -> dict[str, Any]:
     """Return a payload's schema, in which a photo may stand for its hash."""
-    described = {**schema.json_schema(), "description": schema.meaning}
+    general = " or ".join(map(str, schema.superseded_by))
+    advice = f" Under the newest contract version, use {general}." if general else ""
+    described = {**schema.json_schema(), "description": schema.meaning + advice}
     if PHOTO_HASH in described["properties"]:
         photo = {"contentEncoding": "base16", "description": f"a JPEG file to upload, instead of `{PHOTO_HASH}`"}
         described["properties"]["photo"] = photo
