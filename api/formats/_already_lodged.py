@@ -22,8 +22,9 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
 
-from comity.api.formats import model
+from comity.api.formats import model, registry
 from comity.api.formats._combining import number_key
+from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError
 from comity.api.formats.importing import ImportOptions, ImportResult, import_file
 from comity.api.formats.interface import InputFile
@@ -212,11 +213,18 @@ def _by_details(ours: Content, lodged: Content, *, is_alike: bool) -> Verdict:
 def _identifiers(content: Content) -> dict[str, set[str]]:
     found = defaultdict(set)
     for document in content.get("documents", ()):
-        if document["kind"] in CONSIGNMENT_DOCUMENTS:
-            found[document["kind"]].add(number_key(document["number"]))
+        if (kind := _kind_of(document)) in CONSIGNMENT_DOCUMENTS:
+            found[kind].add(number_key(document["number"]))
     found["vehicles"] = {number_key(each["id"]) for each in content.get("vehicles", ())}
     found["containers"] = set(content.get("containers", ()))
     return {kind: numbers for kind, numbers in found.items() if numbers}
+
+
+def _kind_of(document: Content) -> str:
+    """A document may be lodged under its national code."""
+    formats = (each for each in registry.formats().values() if document.get("code_list") in each.countries)
+    tables = (CodeTables().get(each.document_table) for each in formats if each.document_table)
+    return next((table.to_standard(document["kind"]) for table in tables), document["kind"])
 
 
 def _identifiers_in(original: bytes) -> dict[str, set[str]]:

@@ -51,7 +51,7 @@ _LABELS = {
 _ANY_LABEL = "|".join(f"(?P<{name}>{pattern})" for name, pattern in _LABELS.items())
 _LABEL = re.compile(rf"(?<![a-zа-я])(?:{_ANY_LABEL})(?![a-zа-я])(?P<end>[ .)）]*[:：]?)", re.IGNORECASE)
 _STARTS_AS_NUMBER = re.compile(r"[№# ]*(?:[A-ZА-Я]{1,5} )?(?=\w)[\w/.-]*\d")
-_AFTER_NUMBER = re.compile(r"[,;，；]| (?:[a-zа-я]{2}|(?i:от|dated?|dd)\b)|日期|$")
+_AFTER_NUMBER = re.compile(r"[,;，；]| \(?(?:[a-zа-я]{2}|(?i:от|dated?|dd)\b)|日期|$")
 _TITLE = re.compile(r"(?i)(\W*(commercial|proforma|коммерческий|商业|形式|invoice|инвойс|发票))+\W*")
 _MONTHS = "jan|янв feb|фев mar|мар apr|апр may|ма[йя] jun|июн jul|июл aug|авг sep|сен oct|окт nov|ноя dec|дек"
 _DATE = re.compile(

@@ -22,7 +22,7 @@ from comity.api.formats.ucr import _secret_of
 from comity.contracts.declaration.record import content_of
 from comity.contracts.queries.mentions import search_terms
 from comity.ledger.algorithms import PrivateKey
-from tests.api.formats.support import EXAMPLE_UCR, NUMBER, imported, many_items, wheat
+from tests.api.formats.support import EXAMPLE_UCR, NUMBER, ROOT, imported, many_items, wheat
 
 KEYS = {name: bytes(BoxKey.generate().public_key) for name in ("kz-kgd", "cn-gacc")}
 OLD, NEW = b"old key", b"new key"
@@ -72,6 +72,13 @@ def test_a_file_is_found_whatever_it_was_lodged_with(before):
 def test_it_is_found_with_listed_goods_or_sealed_documents():
     assert Ledger(many_items(110), OLD).has(many_items(110), NEW)
     assert Ledger(wheat(), OLD, documents={"INV-412": bytes(32)}).has(wheat(), NEW)
+
+
+def test_documents_under_their_national_codes_identify_a_consignment():
+    result = imported((ROOT / "docs/examples/soy-r055.xml").read_bytes(), ucr_secret=NEW)
+    search = Search(result, NEW)
+    search.consider(Candidate(result.subject, result.payload["content"]))
+    assert (search.match is not None, search.doubt) == (True, None)
 
 
 def test_a_rival_cannot_block_a_file_with_the_unkeyed_ucr_or_the_same_fingerprint():

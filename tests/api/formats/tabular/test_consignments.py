@@ -42,6 +42,7 @@ def goods(result, *names):
         ("COMMERCIAL INVOICE\nNo.: 445", "invoice.number", "445"),
         ("PACKING LIST\nNo.: 445", "invoice.number", None),
         ("THE SELLER: ТОО «Шам, Нур», г. Семей", "consignor.name", "ТОО «Шам, Нур»"),
+        ("Invoice TM-9 (second copy)", "invoice.number", "TM-9"),
         ("Invoice value 300 USD", "invoice.number", None),
         ("Shipper: Ili Lights Co., Ltd. 5 North Road Tel: 7", "consignor.name", "Ili Lights Co., Ltd."),
         ("Bank of seller: First Bank", "consignor.name", None),
