@@ -62,3 +62,10 @@ def test_a_definition_under_the_wrong_version_is_refused(monkeypatch):
     monkeypatch.setitem(catalogue._DEFINITIONS, ("trip", 9), "trip.v1:TRIP")
     with pytest.raises(InvalidContract, match="expected contract trip version 9, got trip 1"):
         catalogue._load("trip", 9)
+
+
+def test_a_gateway_starts_without_the_formats_and_loads_them_for_the_first_file():
+    folders = tuple(f"api.formats.{name}" for name in ("r055", "_r048", "decmessage", "tabular", "sps"))
+    started = "import comity.api.gateway._server.serve, comity.nodes.config._gateway"
+    assert [name for name in modules_after(started) if name.startswith(folders)] == []
+    assert {*folders[:4]} <= modules_after(f"{started}; comity.api.formats.registry.formats()")

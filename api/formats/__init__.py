@@ -4,7 +4,8 @@
 model, and exports notifications. `sps` reads and writes sanitary certificates, and `epcis` exports movements.
 
 To add a declaration format, add a folder whose `__init__.py` defines `FORMAT`, an `interface.Format`. `registry` finds
-it there. Importing such a folder must not import lxml or openpyxl: WCO XML is imported without the extra `formats`.
+it there on first use, so other modules import it only inside their functions. Importing such a folder must not import
+lxml or openpyxl: WCO XML is imported without the extra `formats`.
 CONTRIBUTING.md says how to add a field.
 
     importing   a file to a payload and a report; `lodging` seals it; `ucr` derives its subject

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519
@@ -20,15 +20,15 @@ from comity.api._messages import Message, catalogue, message_of
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile
 from comity.api.formats.report import Report
-from comity.api.formats.tabular._grid import Cell, Kind, Sheet
-from comity.api.formats.tabular._mapping import ColumnMapping
-from comity.api.formats.tabular._reader import read_sheets
 from comity.contracts.kernel.machine import AGENCY, AUDITOR, OFFICER, REGISTRAR, ROLES, SYSTEM, TERMINAL
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import validate_payload, validate_subject
 from comity.contracts.registry.v3.contract import MAX_KEY_LIFE_MS
 from comity.ledger.algorithms import EDDSA, ES256, PublicKey
 from comity.ledger.errors import LedgerError
+
+if TYPE_CHECKING:
+    from comity.api.formats.tabular._grid import Cell, Sheet
 
 MAX_LISTED_PARTICIPANTS = 2_000
 MAX_LIST_BYTES = 2 * 1024 * 1024
@@ -70,8 +70,6 @@ _HEADINGS = {
     "post": ("post", "пост", "бекет", "口岸"),
 }
 _COLUMN_OF = {heading: column for column, headings in _HEADINGS.items() for heading in headings}
-# By these headings, the CSV reader recognises the separator and the code page.
-_MAPPING = ColumnMapping(columns={heading: heading for heading in _COLUMN_OF})
 _COLUMN_OF_FIELD = {"sub": "id", "valid_until_ms": "valid_until"}
 _FAULT_CODES = {"id": "enrol_list.bad_id", "description": "enrol_list.bad_description", "post": "enrol_list.bad_post"}
 _LEAP_YEAR_MS = 366 * 86_400_000
@@ -105,7 +103,12 @@ def read_enrolment_list(data: bytes, roles: Sequence[str] = ("truck",)) -> list[
     """Read every row. `roles` applies to rows that name none. Raises FormatError if the file has no such table."""
     if len(data) > MAX_LIST_BYTES:
         raise FormatError("too_large", Message("enrol_list.too_large", limit=MAX_LIST_BYTES, got=len(data)))
-    sheets = read_sheets(InputFile(data), _MAPPING, Report())
+    from comity.api.formats.tabular._mapping import ColumnMapping
+    from comity.api.formats.tabular._reader import read_sheets
+
+    # By these headings, the CSV reader recognises the separator and the code page.
+    mapping = ColumnMapping(columns={heading: heading for heading in _COLUMN_OF})
+    sheets = read_sheets(InputFile(data), mapping, Report())
     rows = [row for sheet in sheets if not sheet.hidden for row in _rows(sheet)]
     if not rows:
         raise FormatError("malformed", Message("enrol_list.no_heading"))
@@ -140,6 +143,8 @@ def _rows(sheet: Sheet) -> Iterator[tuple[int, dict[str, Cell]]]:
 
 def _refuse_unread_expiry(headings: Mapping[int, Cell], unread: list[Cell]) -> None:
     """A key without an expiry is valid for ever, so a column that may hold one is never passed over."""
+    from comity.api.formats.tabular._grid import Kind
+
     for cell in unread:
         heading = headings[cell.column].text if cell.column in headings else ""
         if cell.kind is Kind.DATE or _ANY_DATE.fullmatch(cell.text[:40]) or _ABOUT_EXPIRY.search(heading):

@@ -26,9 +26,6 @@ from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import Format, InputFile, ReadOptions
 from comity.api.formats.model import Declaration, Document
 from comity.api.formats.report import Report
-from comity.api.formats.tabular._codes import supply_codes
-from comity.api.formats.tabular._saved import answers_of, layout_id
-from comity.api.formats.tabular._supplier import supplier_fields, with_supplier
 from comity.api.formats.ucr import _invoice_ucrs, _keyed_ucrs, derived_ucrs
 from comity.api.formats.wco import importer as wco
 from comity.api.formats.wco.xml_reader import XmlRefused
@@ -136,12 +133,18 @@ class ImportResult:
                 "questions": [question.as_dict() for question in self.questions[:limit]],
                 "totals": [asdict(total) for total in self.totals],
                 "sheets": list(self.sheets),
-                "layouts": [{"id": layout_id(each), "answers": answers_of(each)} for each in self.mappings_to_save],
+                "layouts": [_layout(each) for each in self.mappings_to_save],
                 "fates": dict(self.counts),
                 "elements": [value.as_dict() for value in values],
                 "omitted": omitted,
             }
         )
+
+
+def _layout(mapping: Mapping[str, Any]) -> dict[str, Any]:
+    from comity.api.formats.tabular._saved import answers_of, layout_id
+
+    return {"id": layout_id(mapping), "answers": answers_of(mapping)}
 
 
 def _most_important(values: Sequence[Entry], limit: int) -> Sequence[Entry]:
@@ -218,6 +221,9 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
 
 def _read_files(file: InputFile, options: ImportOptions, report: Report) -> tuple[Format, Declaration, list[Document]]:
     """Read a file with its goods lists and the given fields. Also return the documents that no sheet has added."""
+    from comity.api.formats.tabular._codes import supply_codes
+    from comity.api.formats.tabular._supplier import supplier_fields, with_supplier
+
     reading = with_supplier(options.read, options.overrides.get("consignor.name", ""))
     reading = replace(reading, countries=_lodging_countries(options, report), has_other_files=bool(options.goods))
     found, declaration = registry.read(file, reading, report, options.format)

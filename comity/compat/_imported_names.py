@@ -72,6 +72,10 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "api.formats.exporting": {
         "Draft": "api.formats.interface:Draft",
     },
+    "api.formats.importing": {
+        "answers_of": "api.formats.tabular._saved:answers_of",
+        "layout_id": "api.formats.tabular._saved:layout_id",
+    },
     "api.formats.wco.importer": {
         "GOODS_ITEM_3": "contracts.declaration.v3.payloads:GOODS_ITEM_3",
     },

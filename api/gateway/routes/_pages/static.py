@@ -15,7 +15,6 @@ from fastapi.responses import Response
 
 from comity.api._messages import javascript_module
 from comity.api.formats.codes import CodeTables
-from comity.api.formats.tabular._units import spellings
 from comity.api.gateway.routes._log.log import etag_response
 from comity.api.problems import Problem
 
@@ -53,6 +52,8 @@ def pages_of(folder: str) -> dict[str, bytes]:
 
 def spellings_module(tables: CodeTables) -> bytes:
     """Return the spreadsheet importer's spellings of countries and units as a JavaScript module."""
+    from comity.api.formats.tabular._units import spellings
+
     return f"export const SPELLINGS = {json.dumps(spellings(tables))};\n".encode()
 
 

@@ -319,7 +319,7 @@ async def get_national_draft(
     ucr: UcrInPath,
     gateway: GatewayDep,
     caller: CallerDep,
-    name: Annotated[str, Query(alias="format", max_length=40, description=f"{' or '.join(exporting.format_names())}.")],
+    name: Annotated[str, Query(alias="format", max_length=40, description="One of `GET /v1/formats` with `drafts`.")],
     version: Annotated[str, Query(max_length=16, description="Version of the format; the newest if omitted.")] = "",
 ) -> Response:
     await check_sees_declaration(gateway, caller, ucr)
@@ -336,6 +336,18 @@ async def _national_draft(gateway: Gateway, caller: Principal, ucr: str, name: s
         raise Problem("bad_request", str(error)) from error
     head = {"subject": ucr, "version": opened.record.version, "format": name}
     return json_response(head | draft.as_dict(), 200, NO_STORE)
+
+
+_EXAMPLE_FORMAT = {
+    "name": "cn-decmessage",
+    "title": "China's single-window DecMessage",
+    "short_name": "DecMessage",
+    "countries": ["CN"],
+    "drafts": True,
+    "versions": [],
+    "receipts": True,
+    "numbers": [{"country": "CN", "form": "18 digits", "example": "940520261000000123"}],
+}
 
 
 def _format_entries() -> list[dict[str, Any]]:
@@ -360,7 +372,7 @@ def _format_entries() -> list[dict[str, Any]]:
     summary="The national formats, with their countries and number forms",
     description="For everybody.",
     response_model=FormatList,
-    responses={200: example({"formats": _format_entries()[:1]})},
+    responses={200: example({"formats": [_EXAMPLE_FORMAT]})},
 )
 async def _list_formats() -> Response:
     return json_response({"formats": _format_entries()}, 200, NO_STORE)

@@ -73,7 +73,7 @@ async def post_national_draft(
     ucr: UcrInPath,
     gateway: GatewayDep,
     caller: CallerDep,
-    name: Annotated[str, Query(alias="format", max_length=40, description=f"{' or '.join(exporting.format_names())}.")],
+    name: Annotated[str, Query(alias="format", max_length=40, description="One of `GET /v1/formats` with `drafts`.")],
     version: Annotated[str, Query(max_length=16, description="Version of the format; the newest if omitted.")] = "",
     file: Annotated[str, Query(max_length=255, description="The profile's name, for messages.")] = "importer.toml",
 ) -> Response:
