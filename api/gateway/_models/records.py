@@ -462,7 +462,8 @@ class PossibleEvent(Model):
         description="Why the ledger would reject it now, with any content; null if it would not."
     )
     superseded_by: list[GeneralStatement] = Field(
-        description="What to sign instead, if this kind is accepted only for the sake of earlier programs."
+        default_factory=list,
+        description="What to sign instead, if this kind is accepted only for the sake of earlier programs.",
     )
 
 
