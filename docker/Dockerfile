@@ -19,6 +19,9 @@ COPY consensus consensus
 COPY contracts contracts
 COPY api api
 COPY nodes nodes
+COPY requirements requirements
+COPY docs/examples docs/examples
+COPY docker/systemd docker/systemd
 RUN /opt/build/bin/pip wheel --no-cache-dir --no-deps --no-build-isolation --wheel-dir /wheels . \
     && /opt/comity/bin/pip install --no-cache-dir --no-deps /wheels/*.whl
 
@@ -29,6 +32,7 @@ LABEL org.opencontainers.image.title="comity" \
 RUN groupadd --gid 10001 comity \
     && useradd --uid 10001 --gid 10001 --no-create-home --shell /usr/sbin/nologin comity
 COPY --from=build /opt/comity /opt/comity
+COPY docker/run-node.sh /opt/comity/bin/run-node
 ENV PATH=/opt/comity/bin:$PATH \
     PYTHONUNBUFFERED=1 \
     PYTHONDONTWRITEBYTECODE=1

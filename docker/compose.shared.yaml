@@ -1,5 +1,5 @@
 # Adds shared storage to compose.yaml for kz-kgd: PostgreSQL, SeaweedFS, a second gateway, and a load balancer
-# at http://127.0.0.1:8084. For a new trial network, after `comity network init`:
+# at http://127.0.0.1:8084. For a new trial network, after the `comity` commands of compose.yaml:
 #   first=docker/network/gateways/kz-kgd-gateway-1
 #   cat docker/shared/storage.toml >> $first/gateway.toml
 #   (umask 077; openssl rand -hex 24 > $first/database-password.key; openssl rand -hex 24 > $first/bucket-secret.key)
@@ -12,13 +12,28 @@
 #   docker compose -f docker/compose.yaml -f docker/compose.shared.yaml up --build
 #
 # Each server runs once here. In production, replicate both (docs/shared-storage.md).
+x-health: &health
+  interval: 15s
+  timeout: 5s
+  start_period: 60s
+
 services:
   kz-kgd-gateway-1:
     networks: [kz-kgd-storage]
   kz-kgd-gateway-2:
     image: comity
     pull_policy: never
-    restart: "no"
+    entrypoint: [run-node]
+    restart: unless-stopped
+    healthcheck:
+      <<: *health
+      test:
+        - CMD
+        - python
+        - -c
+        - "import sys, urllib.request as u; u.build_opener(u.ProxyHandler({})).open(sys.argv[1], timeout=4)"
+        - http://127.0.0.1:7006/healthz
+    stop_grace_period: 20s
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
@@ -27,13 +42,17 @@ services:
       nofile: 65536
     command: [gateway, run, --config, /network/gateway.toml]
     volumes: ["./network/gateways/kz-kgd-gateway-2:/network:ro"]
-    networks: [kz-kgd, kz-kgd-storage]
+    networks: [kz-kgd, gateways, kz-kgd-storage]
     depends_on: [kz-kgd-1, kz-kgd-2]
   kz-kgd-balancer:
     image: nginx:stable
     volumes: ["./shared/nginx.conf:/etc/nginx/conf.d/default.conf:ro"]
     networks: [kz-kgd]
     ports: ["127.0.0.1:8084:8080"]
+    restart: unless-stopped
+    healthcheck:
+      <<: *health
+      test: [CMD, curl, --fail, --silent, --noproxy, "*", "http://127.0.0.1:8080/healthz"]
     depends_on: [kz-kgd-gateway-1, kz-kgd-gateway-2]
   kz-kgd-database:
     image: postgres:17
@@ -42,14 +61,39 @@ services:
       POSTGRES_PASSWORD: ${DATABASE_PASSWORD:?see the top of compose.shared.yaml}
     volumes: ["kz-kgd-database:/var/lib/postgresql/data"]
     networks: [kz-kgd-storage]
+    restart: unless-stopped
+    healthcheck:
+      <<: *health
+      test: [CMD, pg_isready, --host=127.0.0.1, --username=comity]
   # SeaweedFS asks for a key only on its S3 port. So it listens on loopback, and this proxy passes on that port alone.
   kz-kgd-bucket:
     image: nginx:stable
     volumes: ["./shared/bucket.conf:/etc/nginx/conf.d/default.conf:ro"]
+    restart: unless-stopped
+    healthcheck:
+      <<: *health
+      test: [CMD, curl, --fail, --silent, --noproxy, "*", "http://127.0.0.1:9000/healthz"]
     networks: [kz-kgd-storage]
   kz-kgd-seaweedfs:
     image: chrislusf/seaweedfs:4.18
-    command: [server, -dir=/data, -ip=127.0.0.1, -ip.bind=127.0.0.1, -s3, -master.telemetry=false]
+    # This version syncs no S3 upload, whatever `fs.configure -fsync` says. The attribute S, which new files inherit on
+    # ext4 and XFS, makes the kernel sync each write of its volumes and its metadata.
+    entrypoint: [sh, -c, 'chattr -R +S /data && exec weed "$$@"', weed]
+    command:
+      - server
+      - -dir=/data
+      - -ip=127.0.0.1
+      - -ip.bind=127.0.0.1
+      - -s3
+      - -master.telemetry=false
+      # Erased bytes stay in a volume until it is rewritten. The periodic vacuum then rewrites any that has some.
+      - -master.garbageThreshold=0.000000001
+      - -master.volumeSizeLimitMB=1024
+      - -volume.max=0
+    restart: unless-stopped
+    healthcheck:
+      <<: *health
+      test: [CMD, wget, -q, -Y, "off", -O, /dev/null, "http://127.0.0.1:8333/healthz"]
     environment:
       AWS_ACCESS_KEY_ID: gateways
       AWS_SECRET_ACCESS_KEY: ${BUCKET_SECRET:?see the top of compose.shared.yaml}
@@ -63,6 +107,7 @@ services:
         until printf 's3.bucket.create -name comity\ns3.bucket.list\n' |
           weed shell -master 127.0.0.1:9333 | grep -q 'comity.*size:'; do sleep 2; done
     network_mode: service:kz-kgd-bucket
+    restart: on-failure
     depends_on: [kz-kgd-seaweedfs]
 
 networks:

@@ -1,0 +1,21 @@
+#!/bin/sh
+# Runs `comity` with the given arguments, under a restart policy that knows no exit statuses.
+#
+# Some statuses need an operator: invalid configuration, inconsistent store, halted, removed (docs/repair.md). After
+# these the container stays up without its node, and so turns unhealthy instead of being restarted.
+comity "$@" &
+child=$!
+stopping=
+trap 'stopping=yes; kill -TERM "$child" 2>/dev/null' TERM INT HUP
+
+# A signal ends `wait` early, so wait again for as long as the node lives.
+while wait "$child"; status=$?; kill -0 "$child" 2>/dev/null; do :; done
+
+case "$stopping$status" in
+2 | 4 | 5 | 6)
+    echo "comity has exited with status $status, and is not restarted: see docs/repair.md" >&2
+    trap 'stopping=yes' TERM INT HUP
+    while [ -z "$stopping" ]; do sleep 1; done
+    ;;
+esac
+exit "$status"
