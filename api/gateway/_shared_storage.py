@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Annotated
 
-from comity.api.runtime._settings import Matches
+from comity.api.runtime._settings import Matches, OneOf
 from comity.ledger.errors import Misuse
 
 _REGION = Matches(r"[A-Za-z][A-Za-z0-9-]{0,61}[A-Za-z0-9]", "a name such as us-east-1")
@@ -14,7 +14,10 @@ _REGION = Matches(r"[A-Za-z][A-Za-z0-9-]{0,61}[A-Za-z0-9]", "a name such as us-e
 
 @dataclass(frozen=True, slots=True)
 class BucketSettings:
-    """An S3 bucket. `prefix` is empty or ends with a slash. `ca_certificate` replaces the system's trusted roots."""
+    """An S3 bucket. `prefix` is empty or ends with a slash. `ca_certificate` replaces the system's trusted roots.
+
+    With `addressing` "virtual", the bucket's name is part of the host name. `proxy` is the URL of an HTTP proxy.
+    """
 
     endpoint: str
     name: Annotated[str, Matches(r"[a-z0-9][a-z0-9.-]{1,62}", "a bucket's name of a-z, 0-9, dots and hyphens")]
@@ -23,6 +26,8 @@ class BucketSettings:
     region: Annotated[str, _REGION] = "us-east-1"
     prefix: Annotated[str, Matches(r"([A-Za-z0-9_-]+(/|$))*", "folder names of letters, digits, - and _")] = ""
     ca_certificate: Path | None = None
+    addressing: Annotated[str, OneOf(("path", "virtual"))] = "path"
+    proxy: str | None = None
 
     def __post_init__(self) -> None:
         # The client would fill a gap with Amazon's public endpoint, or with the machine's own credentials.

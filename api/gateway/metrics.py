@@ -13,6 +13,7 @@ from comity.api.gateway.expiry import ExpiryGauges, ExpiryTime
 from comity.api.gateway.files._copy_metrics import CopyMetrics
 from comity.api.gateway.files._storage.database_id import database_id
 from comity.api.gateway.files._storage.interfaces import BUCKET, DATABASE
+from comity.api.gateway.files._storage.settings import set_setting
 from comity.api.gateway.files.store import AttachmentStore
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected
@@ -121,8 +122,13 @@ class GatewayMetrics:
         )
         self._storage_up = Gauge(
             "comity_gateway_storage_up",
-            "Whether the shared database and the bucket answer",
+            "Whether the shared database takes a write, and the bucket answers",
             ["part"],
+            registry=self.registry,
+        )
+        self._deletion_paused = Gauge(
+            "comity_gateway_deletion_paused",
+            "Whether nothing is deleted because the database and the stored files have disagreed",
             registry=self.registry,
         )
         self._database_id = Gauge(
@@ -203,7 +209,10 @@ class GatewayMetrics:
                 self._attachments.labels(kind).set(number)
                 self._attachment_bytes.labels(kind).set(size_bytes)
             self._free_bytes.labels("shared" if self._is_shared else "folder").set(self._store.free_bytes)
+            self._deletion_paused.set(self._store._journals.is_paused())
             if self._store.shared is not None:
+                with self._store.shared.transaction() as db:  # a standby or a full disk still answers reads
+                    set_setting(db, "probed_s", str(int(time.time())))
                 self._database_id.labels("shared").set(database_id(self._store.shared))
 
     def _read_files(self) -> None:

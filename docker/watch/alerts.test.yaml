@@ -62,6 +62,8 @@ tests:
         values: 0+0x180
       - series: 'comity_gateway_attachments_damaged{job="comity-gateway", instance="g"}'
         values: 0+0x180
+      - series: 'comity_gateway_deletion_paused{job="comity-gateway", instance="g"}'
+        values: 1+0x180
       - series: 'comity_gateway_erasures_asked{job="comity-gateway", instance="g"}'
         values: 0+0x180
       - series: 'comity_ends_timestamp_seconds{job="comity-validator", instance="v", what="certificate of kz-kgd-1"}'
@@ -337,6 +339,8 @@ tests:
           - labels: '{alertname="ComityAttachmentsFillUp"}'
             value: 1
           - labels: '{alertname="ComityStorageDown"}'
+            value: 1
+          - labels: '{alertname="ComityDeletionPaused"}'
             value: 1
           - labels: '{alertname="ComityStorageNotShared"}'
             value: 1

@@ -261,6 +261,16 @@ groups:
           description: >-
             Requests that need it get 503. The log event storage_unavailable has the reason; run comity doctor.
           runbook: docs/shared-storage.md#outages
+      - alert: ComityDeletionPaused
+        expr: comity_gateway_deletion_paused == 1
+        labels: {severity: page}
+        annotations:
+          summary: >-
+            The database and the files of {{ $labels.instance }} have disagreed, so it deletes nothing
+          description: >-
+            One of them was rolled back, or a gateway uses a copy of the database. Missing holds have been brought
+            back. Find the cause, and run comity backup restore.
+          runbook: docs/shared-storage.md#when-the-stores-disagree
       - alert: ComityStorageNotShared
         # Any other label, such as a corridor's, separates groups of gateways.
         expr: |
@@ -286,8 +296,8 @@ groups:
         annotations:
           summary: The gateways use different databases, or copies of one
           description: >-
-            Each ignores the holds and erasures of the others. Compare comity_gateway_database_id, stop the gateways on
-            the wrong database, correct their address, and repeat what was done through them.
+            They share only holds and erasures, through the bucket. Compare comity_gateway_database_id, stop the
+            gateways on the wrong database, and correct their address.
           runbook: docs/shared-storage.md#outages
       - alert: ComityErasureAsked
         expr: comity_gateway_erasures_asked > 0

@@ -15,18 +15,17 @@ from typing import Any
 import grpc
 import httpx
 
-from comity.api.gateway._backup_times import BACKUPS, last_backup_s
+from comity.api.gateway._backup_times import BACKUPS
 from comity.api.gateway.config import AttachmentLimits, CopySource, GatewayConfig, TlsPaths, ValidatorEndpoint
-from comity.api.gateway.files._storage.interfaces import Database
+from comity.api.gateway.files._transfer.source_folder import SourceFolder
 from comity.api.gateway.upstream.channel import channel_to
 from comity.api.proto import validator_pb2, validator_pb2_grpc
 from comity.api.runtime.connection_errors import detail_of, explain_connection_error
 from comity.contracts._corridors.in_force import corridor_gaps, corridor_of
-from comity.nodes._doctor import certificates, link, machine, node_http
+from comity.nodes._doctor import attachments, certificates, link, machine, node_http
 from comity.nodes._doctor.findings import Finding, failed, ok, warning
 from comity.nodes.config import Address, load_gateway_config
 
-BACKUP_STALE_S = 3 * 3600  # as the alert ComityBackupStale
 _RENEW_PUBLIC = "Get a new certificate for the public name. The file has it first, then its issuers."
 
 
@@ -100,30 +99,13 @@ def _check_corridor(config: GatewayConfig, http: Address, status: dict[str, Any]
 def _check_storage(limits: AttachmentLimits, authority: str) -> Iterator[Finding]:
     if limits.shared is None:
         yield from machine.check_disk(limits.directory)
-        yield from (_check_backup(limits.directory, what) for what in BACKUPS)
+        with closing(SourceFolder(limits.directory, authority)) as folder:
+            yield from attachments.check_pause(folder)
+        yield from (attachments.check_backup(limits.directory, what) for what in BACKUPS)
         return
-    from comity.api.gateway.files._storage.retention import Retention
-    from comity.api.gateway.files._transfer.shared_state import SharedState
-    from comity.nodes._doctor import shared_storage
+    from comity.nodes._doctor.shared_storage import check_shared_storage  # needs the extra `storage`
 
-    with closing(SharedState(limits.shared)) as shared:
-        yield (database := shared_storage.check_database(shared))
-        if database.verdict != "failed":
-            yield from shared_storage.check_contents(shared, limits.directory, authority)
-            yield from shared_storage.check_retention(shared, Retention.of(limits))
-            yield from (_check_backup(shared.database, what) for what in BACKUPS)
-
-
-def _check_backup(place: Path | Database, what: str) -> Finding:
-    try:
-        last_s = last_backup_s(place, what)
-    except OSError as error:
-        return failed("backup", what, str(error.strerror), "Check the database, and run this again.")
-    age_s = time.time() - last_s
-    detail = f"{age_s / 3600:.1f} hours old" if last_s else "there is none yet"
-    if age_s <= BACKUP_STALE_S:
-        return ok("backup", what, detail)
-    return warning("backup", what, detail, f"Enable comity-backup-{what}@.timer, or read its journal.")
+    yield from check_shared_storage(limits, limits.shared, authority)
 
 
 async def _check_validator(endpoint: ValidatorEndpoint, tls: TlsPaths) -> Finding:

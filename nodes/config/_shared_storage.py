@@ -61,17 +61,29 @@ def _database_address(table: ConfigTable) -> str:
     return f"{url}{'&' if parts.query else '?'}{added}" if added else url
 
 
-def _bucket(table: ConfigTable) -> BucketSettings:
-    endpoint = read_url(table, "endpoint", "https://", "http://")
-    parts = urlsplit(endpoint)
+def _server(table: ConfigTable, key: str) -> str:
+    url = read_url(table, key, "https://", "http://")
+    parts = urlsplit(url)
     if not re.fullmatch(r"[A-Za-z0-9.:\[\]-]+", parts.netloc) or parts.query or parts.fragment:
         # The URL is not repeated: it may have a secret.
-        raise table.fault("endpoint", "expected https://HOST:PORT, with only letters, digits, . and - in the host")
+        raise table.fault(key, "expected https://HOST:PORT, with only letters, digits, . and - in the host")
+    return url
+
+
+def _bucket(table: ConfigTable) -> BucketSettings:
+    endpoint = _server(table, "endpoint")
     _require_tls(table, "endpoint", endpoint, _bucket_has_tls(endpoint), "https://")
+    proxy = _server(table, "proxy") if "proxy" in table else None
+    if proxy is not None:
+        _require_tls(table, "proxy", proxy, _bucket_has_tls(endpoint), "an https:// endpoint")
     secret = table.secret("secret_key_file")
     if not secret:
         raise table.fault("secret_key_file", "the file is empty")
-    bucket = read_table(BucketSettings, table, endpoint=endpoint, secret_key=secret)
+    bucket = read_table(BucketSettings, table, endpoint=endpoint, secret_key=secret, proxy=proxy)
+    # The client would silently put the name in the path.
+    has_address = re.fullmatch(r"[0-9.]+|.*:.*", urlsplit(endpoint).hostname or "")
+    if bucket.addressing == "virtual" and (has_address or "." in bucket.name):
+        raise table.fault("addressing", "virtual needs a host name in endpoint, and a bucket's name without dots")
     return replace(bucket, prefix=bucket.prefix and f"{bucket.prefix.removesuffix('/')}/")
 
 
@@ -104,6 +116,6 @@ def shared_storage_tables(storage: SharedStorage) -> tuple[dict[str, dict[str, A
     bucket = as_table(given, file_of("bucket"), secret_key=None, secret_key_file=secret_key_file)
     if not (_database_has_tls(storage.database) or is_loopback(url)):
         database["plaintext"] = True
-    if not (_bucket_has_tls(given.endpoint) or is_loopback(given.endpoint)):
+    if not (_bucket_has_tls(given.endpoint) or all(map(is_loopback, filter(None, (given.endpoint, given.proxy))))):
         bucket["plaintext"] = True
     return {"database": database, "bucket": bucket}, files

@@ -17,6 +17,7 @@ from comity.api.problems import Problem
 
 _RETRY_S = 1.0
 _SETTLE_INTERVAL_S = 60.0
+_COMPARE_INTERVAL_S = 10.0
 
 log = structlog.get_logger("comity.api.gateway")
 
@@ -48,7 +49,19 @@ async def maintain_attachments(gateway: Gateway, interval_s: float) -> None:
     store = gateway.attaching.kept
     if store is not None:
         job = partial(_maintain, gateway, store, interval_s)
-        await run_with_lease(store.shared, "maintenance", job, lambda: gateway.pool.best_status() is not None)
+        async with asyncio.TaskGroup() as tasks:
+            tasks.create_task(_compare_stores(store))
+            await run_with_lease(store.shared, "maintenance", job, lambda: gateway.pool.best_status() is not None)
+
+
+async def _compare_stores(store: AttachmentStore) -> None:
+    """Notice an old database before anybody asks for a deletion, and copy what other writers have left uncopied."""
+    while True:
+        try:
+            await asyncio.to_thread(store._journals.sync)  # without a time limit: the first copy may be large
+        except OSError as error:
+            log.warning("stores_not_compared", error=str(error))
+        await asyncio.sleep(_COMPARE_INTERVAL_S)
 
 
 async def _maintain(gateway: Gateway, store: AttachmentStore, interval_s: float) -> None:

@@ -3,9 +3,9 @@
 A backup has the layout of the folder. Every file is verified when it is copied, and the databases (index, holds,
 erasures, openings) are consistent snapshots. A run can be interrupted at any time.
 
-Guarantees: a file leaves the backup only if the gateway has recorded its deletion, so erasures reach the backup and
-accidents do not. If the gateway's folder has lost files or deletions, or it or one of its databases was started anew,
-the backup keeps its own databases.
+Guarantees: a file leaves the backup only if the gateway has recorded its deletion and removed it, and no hold stands on
+its subject or sender. So erasures reach the backup and accidents do not. If the gateway's folder has lost files, holds
+or deletions, or it or one of its databases was started anew, the backup keeps its own databases.
 """
 
 from __future__ import annotations
@@ -14,15 +14,21 @@ import os
 import re
 import secrets
 import sqlite3
-from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, field
 from errno import EIO
 from pathlib import Path
+from typing import Any
 
+from comity.api.gateway.files._journals import DELETIONS
+from comity.api.gateway.files._restore_plan import RestorePlan
+from comity.api.gateway.files._signed_rows import ERASURES, HOLDS, SignedRow, held_subjects
 from comity.api.gateway.files._storage import settings
 from comity.api.gateway.files._storage.file_format import MAX_STORED_BYTES, decode_stored
-from comity.api.gateway.files.store import DAMAGED, INDEX
+from comity.api.gateway.files._storage.folder import JOURNAL
+from comity.api.gateway.files._storage.journal import rows_of
+from comity.api.gateway.files.store import DAMAGED, INDEX, subject_in
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, lock_exclusively, replace_file, sync
 from comity.ledger.errors import LedgerError, Misuse
 
@@ -52,6 +58,8 @@ class CopyReport:
     damaged: list[str] = field(default_factory=list)
     # Files and deletions that the backup knows, and the gateway's folder has lost.
     lost: list[str] = field(default_factory=list)
+    # Deleted files that stay in the backup while a hold stands.
+    held: list[str] = field(default_factory=list)
 
 
 def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
@@ -64,15 +72,64 @@ def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
         raise Misuse(f"{backup}: is neither empty nor a backup of attachments")
     report = CopyReport()
     with locked(backup, BACKUP_LOCK, "another backup or restore is using it"):
+        held = held_subjects(_holds(folder) + _holds(backup))
         for number, prefix in enumerate(_PREFIXES):
-            _back_up_prefix(folder, backup, prefix, report)
+            _back_up_prefix(folder, backup, prefix, held, report)
             progress(number + 1, len(_PREFIXES))
         if not report.lost:
             _claim(folder, backup)
             _claim_databases(folder, backup)
+            if {row.id for row in _holds(backup)} - {row.id for row in _holds(folder)}:
+                raise Misuse(
+                    f"{folder / HOLDS}: lacks holds that {backup} has: stop the gateway, move this file away and run "
+                    "comity backup restore"
+                )
+            links = [(each, bytes.fromhex(name)) for name in report.held for each in _subjects(backup, name)]
             report.databases = _copy_databases(_databases(folder), backup)
+            with _database(backup / INDEX) as index, index:  # the gateway has forgotten what deleted files are about
+                index.executemany("INSERT INTO about VALUES (?, ?) ON CONFLICT (subject, sha256) DO NOTHING", links)
             replace_file(backup / COMPLETE, b"", PRIVATE_FILE_MODE)
     return report
+
+
+def _select(path: Path, table: str, sql: str, *parameters: object) -> list[Any]:
+    """A database or table that the folder's release did not have is empty."""
+    if not _is_database(path):
+        return []
+    with _database(path) as database:
+        has_table = database.execute("SELECT 1 FROM sqlite_master WHERE name = ?", (table,)).fetchall()
+        return database.execute(sql.format(table), parameters).fetchall() if has_table else []
+
+
+def _holds(root: Path) -> list[SignedRow]:
+    sql = f"SELECT {', '.join(SignedRow._fields)} FROM {{}}"
+    return [SignedRow(*row) for row in _select(root / HOLDS, ERASURES, sql)]  # see `SignedRecords` for the name
+
+
+def _subjects(root: Path, name: str) -> list[str]:
+    sql = "SELECT subject FROM {} WHERE sha256 = ?"
+    return [row[0] for row in _select(root / INDEX, "about", sql, bytes.fromhex(name))]
+
+
+def held_since_s(backup: Path, name: str, held: Mapping[str, int]) -> int | None:
+    """Return since when the subject or the sender of a file in a backup has been held, or None."""
+    if not held:
+        return None
+    whose = _subjects(backup, name)
+    with suppress(LedgerError):
+        entry, content = decode_stored(bytes.fromhex(name), _read(backup, name))
+        whose += filter(None, (entry.by, subject_in(entry.kind, content)))
+    return min((held[each] for each in whose if each in held), default=None)
+
+
+def remove_unless_held(backup: Path, names: Iterable[str], held: Mapping[str, int], report: CopyReport) -> None:
+    for name in sorted(names):
+        if held_since_s(backup, name, held) is not None:
+            report.held.append(name)
+            continue
+        (backup / name[:2] / name).unlink()
+        sync(backup / name[:2])
+        report.removed += 1
 
 
 def _identity(root: Path) -> bytes:
@@ -127,19 +184,61 @@ def remove_unfinished(root: Path, prefix: str) -> None:
         path.unlink()
 
 
-def _back_up_prefix(folder: Path, backup: Path, prefix: str, report: CopyReport) -> None:
+def _back_up_prefix(folder: Path, backup: Path, prefix: str, held: Mapping[str, int], report: CopyReport) -> None:
     remove_unfinished(backup, prefix)
     saved, present = _names(backup, prefix), _names(folder, prefix)
     # Read after the listing: the gateway records a deletion before it removes the file.
     deleted = _deleted(folder, prefix)
     for name in sorted(present - saved - deleted):
         _copy_file(folder, backup, name, report)
-    for name in sorted(saved & deleted):
-        (backup / prefix / name).unlink()
-        sync(backup / prefix)
-        report.removed += 1
+    remove_unless_held(backup, (saved & deleted) - present, held, report)
     vanished = {name for name in saved - present - deleted if not (folder / DAMAGED / name).exists()}
-    report.lost += sorted(vanished | (_deleted(backup, prefix) - deleted))
+    report.lost += sorted(vanished | (_deleted(backup, prefix) - deleted - _pending(folder, prefix)))
+
+
+def plan_restore(backup: Path, folder: Path) -> RestorePlan:
+    """Return what `restore` would do. Raises Misuse or OSError, and changes nothing."""
+    _check_restore(backup, folder)
+    lacking, erased = _lacking_databases(backup, folder), _journaled_deletions(folder)
+    index = backup if backup / INDEX in lacking else folder
+    files = (_names(backup, each) - _names(folder, each) - _deleted(index, each) - erased for each in _PREFIXES)
+    return RestorePlan(str(folder), sum(map(len, files)), [path.name for path in lacking])
+
+
+def damaged_files(backup: Path, progress: Progress) -> list[str]:
+    """Verify every file and database of a backup, and return the names of the damaged ones."""
+    damaged = []
+    with locked(backup, BACKUP_LOCK, "another backup or restore is using it"):
+        for path in _databases(backup):
+            with _database(path) as database:
+                damaged += [path.name] if database.execute("PRAGMA quick_check").fetchall() != [("ok",)] else []
+        for number, prefix in enumerate(_PREFIXES):
+            for name in sorted(_names(backup, prefix)):
+                try:
+                    decode_stored(bytes.fromhex(name), _read(backup, name))
+                except LedgerError:
+                    damaged.append(name)
+            progress(number + 1, len(_PREFIXES))
+    return damaged
+
+
+def _check_restore(backup: Path, folder: Path) -> None:
+    if not (backup / COMPLETE).is_file():
+        raise Misuse(f"{backup}: is not a complete backup of attachments")
+    if folder.is_dir() and _databases(folder) and not _continues(folder, backup):
+        raise Misuse(f"{folder}: was started empty, and lacks the backup's holds and erasures: move it away first")
+    _refuse_recreated(folder, backup)
+
+
+def _lacking_databases(backup: Path, folder: Path) -> list[Path]:
+    """A database that has survived is newer than the backup's."""
+    return [path for path in _databases(backup) if not _is_database(folder / path.name)]
+
+
+def _journaled_deletions(folder: Path) -> set[str]:
+    """Return the deletions that a folder without its index still knows."""
+    entries = () if _is_database(folder / INDEX) else (folder / JOURNAL / DELETIONS).glob("*/*")
+    return {row[0] for path in entries for row in rows_of(DELETIONS, path.name, path.read_bytes())}
 
 
 def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
@@ -148,34 +247,39 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
 
     Files that the folder records as deleted are not restored. Raises Misuse or OSError.
     """
-    if not (backup / COMPLETE).is_file():
-        raise Misuse(f"{backup}: is not a complete backup of attachments")
+    _check_restore(backup, folder)
     report = CopyReport()
     with (
         locked(folder, GATEWAY_LOCK, "stop the gateway first"),
         locked(backup, BACKUP_LOCK, "another backup or restore is using it"),
     ):
-        if _databases(folder) and not _continues(folder, backup):
-            raise Misuse(f"{folder}: was started empty, and lacks the backup's holds and erasures: move it away first")
-        _refuse_recreated(folder, backup)
         replace_file(folder / IDENTITY, _identity(backup), PRIVATE_FILE_MODE)
-        # A database that has survived is newer than the backup's.
-        lacking = [path for path in _databases(backup) if not _is_database(folder / path.name)]
-        report.databases = _copy_databases(lacking, folder)
+        erased = _journaled_deletions(folder)
+        report.databases = _copy_databases(_lacking_databases(backup, folder), folder)
         _request_reconciliation(folder)
+        _forget_lost_journals(folder)
         for number, prefix in enumerate(_PREFIXES):
             remove_unfinished(folder, prefix)
-            for name in sorted(_names(backup, prefix) - _names(folder, prefix) - _deleted(folder, prefix)):
+            for name in sorted(_names(backup, prefix) - _names(folder, prefix) - _deleted(folder, prefix) - erased):
                 _copy_file(backup, folder, name, report)
             progress(number + 1, len(_PREFIXES))
     return report
+
+
+def _forget_lost_journals(folder: Path) -> None:
+    """A backup has no journals. The gateway writes them anew, and must not take their absence for a rollback."""
+    for journal, name in ((HOLDS, HOLDS), (ERASURES, ERASURES), (DELETIONS, INDEX)):
+        if _is_database(folder / name) and not (folder / JOURNAL / journal).exists():
+            with _database(folder / name) as database, database:
+                database.execute(settings.TABLE)
+                settings.remove_setting(database, f"{settings.JOURNAL} {journal}")
 
 
 def _request_reconciliation(folder: Path) -> None:
     """Have the next start compare the index with the files."""
     with _database(folder / INDEX) as index, index:
         index.execute(settings.TABLE)
-        index.execute("DELETE FROM settings WHERE name = ?", (settings.RECONCILED_S,))
+        settings.remove_setting(index, settings.RECONCILED_S)
 
 
 def _continues(folder: Path, backup: Path) -> bool:
@@ -183,7 +287,9 @@ def _continues(folder: Path, backup: Path) -> bool:
     if _identity(folder) != _identity(backup):
         return False
     has_index = (folder / INDEX).exists()
-    return not has_index or all(_deleted(backup, prefix) <= _deleted(folder, prefix) for prefix in _PREFIXES)
+    return not has_index or all(
+        _deleted(backup, prefix) <= _deleted(folder, prefix) | _pending(folder, prefix) for prefix in _PREFIXES
+    )
 
 
 def has_content(folder: Path) -> bool:
@@ -216,10 +322,19 @@ def _deleted(root: Path, prefix: str) -> set[str]:
         return {row[0].hex() for row in index.execute("SELECT * FROM deleted WHERE sha256 BETWEEN ? AND ?", bounds)}
 
 
+def _pending(root: Path, prefix: str) -> set[str]:
+    sql, start = "SELECT sha256 FROM {} WHERE sha256 BETWEEN ? AND ?", bytes.fromhex(prefix)
+    return {row[0].hex() for row in _select(root / INDEX, "pending_deletions", sql, start, start + b"\xff" * 31)}
+
+
+def _read(root: Path, name: str) -> bytes:
+    with (root / name[:2] / name).open("rb") as file:
+        return file.read(MAX_STORED_BYTES + 1)
+
+
 def _copy_file(source: Path, target: Path, name: str, report: CopyReport) -> None:
     try:
-        with (source / name[:2] / name).open("rb") as file:
-            raw = file.read(MAX_STORED_BYTES + 1)
+        raw = _read(source, name)
     except FileNotFoundError:
         return  # deleted since the listing
     save_verified(raw, target, name, report)

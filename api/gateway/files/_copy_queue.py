@@ -68,7 +68,7 @@ class CopyQueue:
         """Queue the files of the entries before `position`, and store that position, atomically."""
         rows = [(*each, _PRIORITIES[each.kind], each.since_ms) for each in files]
         with self._database.transaction() as db:
-            db.executemany(f"{_INSERT} ON CONFLICT DO NOTHING", rows)
+            db.executemany(f"{_INSERT} ON CONFLICT (sha256) DO NOTHING", rows)
             db.execute(
                 'INSERT INTO "position" VALUES (1, ?) ON CONFLICT (id) DO UPDATE SET next_entry = ?', [position] * 2
             )

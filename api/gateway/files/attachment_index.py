@@ -107,14 +107,21 @@ class AttachmentIndex:
     def delete(self, sha256: bytes, at_s: int) -> None:
         """Record that a file was deleted."""
         with self._database.transaction("deletions") as db:
-            db.execute("INSERT INTO deleted VALUES (?, ?) ON CONFLICT DO NOTHING", (sha256, at_s))
+            db.execute("INSERT INTO deleted VALUES (?, ?) ON CONFLICT (sha256) DO NOTHING", (sha256, at_s))
             for table in ("about", "files", "lost_files", "pending_deletions"):
                 db.execute(f"DELETE FROM {table} WHERE sha256 = ?", (sha256,))
 
     def defer_deletion(self, sha256: bytes, at_s: int) -> None:
         """Record that a file is to be deleted as soon as no hold covers it."""
         with self._database.transaction() as db:
-            db.execute("INSERT INTO pending_deletions VALUES (?, ?) ON CONFLICT DO NOTHING", (sha256, at_s))
+            db.execute("INSERT INTO pending_deletions VALUES (?, ?) ON CONFLICT (sha256) DO NOTHING", (sha256, at_s))
+
+    def _suspend_deletion(self, sha256: bytes) -> None:
+        """Turn a recorded deletion into a pending one, because it may have overlooked a hold."""
+        with self._database.transaction() as db:
+            for (at_s,) in db.execute("SELECT at_s FROM deleted WHERE sha256 = ?", (sha256,)).fetchall():
+                self.defer_deletion(sha256, at_s)
+            db.execute("DELETE FROM deleted WHERE sha256 = ?", (sha256,))
 
     def pending_deletions(self) -> Iterator[bytes]:
         sql, after = "SELECT sha256 FROM pending_deletions WHERE sha256 > ? ORDER BY sha256 LIMIT ?", b""
@@ -133,7 +140,7 @@ class AttachmentIndex:
 
     def add(self, sha256: bytes, subject: str) -> None:
         with self._database.transaction() as db:
-            db.execute("INSERT INTO about VALUES (?, ?) ON CONFLICT DO NOTHING", (subject, sha256))
+            db.execute("INSERT INTO about VALUES (?, ?) ON CONFLICT (subject, sha256) DO NOTHING", (subject, sha256))
 
     def keep(self, files: Iterable[IndexedFile], subject: str | None = None) -> None:
         """Add files in one transaction, and link them to `subject` if it is given."""

@@ -86,7 +86,9 @@ class ErasureRequests(SignedRequests):
             if not erasure.answers and records.open_requests() >= OPEN_MAX:
                 raise Problem("overloaded", f"{OPEN_MAX} requests are open", retry_after_ms=60_000)
 
-        return await self.keep(statement, erasure.answers, check_open_requests)
+        taken = await self.keep(statement, erasure.answers, check_open_requests)
+        await self._sync_journal(self._store, RECORDS)
+        return taken
 
     async def _check_done(self, erased: tuple[bytes, ...]) -> None:
         store = require_store(self._store)

@@ -89,7 +89,10 @@ class LegalHolds(SignedRequests):
         self.changing = asyncio.Lock()  # guards `_named`
 
     async def take(self, principal: Principal, raw: bytes) -> dict[str, Any]:
-        """Place or lift a legal hold. The change is on disk when this returns."""
+        """Place or lift a legal hold. When this returns, both the database and the file store have the change.
+
+        While only the file store is down, a hold takes effect in the database, but is not acknowledged.
+        """
         own = self._authority
         if principal.authority != own or not principal.roles & {OFFICER, REGISTRAR}:
             raise Problem("not_found")
@@ -105,8 +108,12 @@ class LegalHolds(SignedRequests):
         is_new = hold.lifts is None and not await in_storage_thread(records.has, statement.id)
         if is_new and not await self._is_known(subject):
             raise Problem("bad_hold", f"nothing is known at this gateway about {subject!r:.140}: check the spelling")
+        if hold.lifts is not None:  # it must also name the holds that an old database lacks
+            await self._sync_journal(self._store, RECORDS)
         # This waits for no sweep or erasure in progress: they find the holds changed, and decide again.
-        return await self.keep(statement, hold.lifts is not None, partial(self._check_against_standing, hold))
+        taken = await self.keep(statement, hold.lifts is not None, partial(self._check_against_standing, hold))
+        await self._sync_journal(self._store, RECORDS)
+        return taken
 
     async def decide(self, attempt: Callable[[int], Awaitable[_T]]) -> _T:
         """Call `attempt` with the version of the holds, and again whenever it finds that they have changed."""

@@ -25,7 +25,13 @@ import structlog
 from nacl.exceptions import CryptoError
 from nacl.secret import SecretBox
 
-from comity.api.gateway.files._storage.interfaces import DATABASE, Database, StorageUnavailable, Transaction
+from comity.api.gateway.files._storage.interfaces import (
+    DATABASE,
+    Database,
+    DeletionPaused,
+    StorageUnavailable,
+    Transaction,
+)
 from comity.api.gateway.files._storage.sqlite import SqliteDatabase
 from comity.api.problems import Problem
 
@@ -58,6 +64,8 @@ def disk_problem(error: OSError) -> Problem:
         return Problem(
             "storage_unavailable", f"the gateway's {error.part} is unavailable", retry_after_ms=_OUTAGE_RETRY_MS
         )
+    if isinstance(error, DeletionPaused):
+        return Problem("storage_unavailable", str(error.strerror), retry_after_ms=RETRY_AFTER_MS)
     detail = f"disk error at the gateway: {error.strerror or error}"
     return Problem("overloaded", detail, retry_after_ms=RETRY_AFTER_MS)
 
@@ -118,7 +126,8 @@ class NoticeStore:
     def load_cursor_key(self) -> None:
         """Read the key, which the first gateway creates. Raises OSError."""
         with self._database.transaction() as db:
-            db.execute("INSERT INTO keys VALUES ('cursors', ?) ON CONFLICT DO NOTHING", (os.urandom(KEY_BYTES),))
+            sql = "INSERT INTO keys VALUES ('cursors', ?) ON CONFLICT (name) DO NOTHING"
+            db.execute(sql, (os.urandom(KEY_BYTES),))
             key = db.execute("SELECT key FROM keys WHERE name = 'cursors'").fetchone()[0]
         self._cursor_key, self.cursor_box = key, SecretBox(key)
 

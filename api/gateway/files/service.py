@@ -107,6 +107,8 @@ class AttachmentService:
             return 0
         store, holds = self._store, self._holds
 
+        await in_file_thread(store._journals.sync)
+
         async def sweep_unheld(version: int) -> int:
             held = await holds.held()
             return await asyncio.to_thread(  # without a time limit: many files may be due
@@ -377,6 +379,7 @@ class AttachmentService:
             return await in_file_thread(store.delete, sha256, absent=absent, guard=guard)
 
         try:
+            await in_file_thread(store._prepare_deletion, sha256)
             was_here = await holds.decide(delete_unless_held)
             if self._copier is not None and (was_here or absent):
                 await in_storage_thread(self._copier.forget, sha256)

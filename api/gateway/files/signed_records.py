@@ -14,11 +14,13 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from comity.api.gateway.files._storage import settings
 from comity.api.gateway.files._storage.interfaces import ConcurrentChange, Database
 from comity.api.gateway.files._storage.sqlite import SqliteDatabase
 
 FILE_MODE = 0o600
-_TABLES = """
+_TABLES = f"""
+{settings.TABLE}
 CREATE TABLE IF NOT EXISTS erasures (
     number INTEGER PRIMARY KEY AUTOINCREMENT,
     id BLOB UNIQUE NOT NULL, subject TEXT NOT NULL, done INTEGER NOT NULL, at_s INTEGER NOT NULL, signed BLOB NOT NULL
@@ -75,9 +77,8 @@ class SignedRecords:
 
     def add(self, statement_id: bytes, subject: str, done: bool, at_s: int, signed: bytes) -> bool:
         """Store a signed statement. Return False if it was already stored."""
-        sql = (
-            f"INSERT INTO {self._table} (id, subject, done, at_s, signed) VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING"
-        )
+        sql = f"INSERT INTO {self._table} (id, subject, done, at_s, signed) VALUES (?, ?, ?, ?, ?)"
+        sql += " ON CONFLICT (id) DO NOTHING"  # any other conflict must fail
         with self._database.transaction(self._table) as db:
             return db.execute(sql, (statement_id, subject, done, at_s, signed)).rowcount == 1
 

@@ -16,10 +16,12 @@ from typing import Any
 
 from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway._binding import LedgerBinding
+from comity.api.gateway.files._references import require_store
 from comity.api.gateway.files._storage.interfaces import Database
-from comity.api.gateway.files._storage.threads import in_storage_thread
+from comity.api.gateway.files._storage.threads import in_file_thread, in_storage_thread
 from comity.api.gateway.files.notices import disk_problem
 from comity.api.gateway.files.signed_records import SignedRecords, StoredRequest
+from comity.api.gateway.files.store import AttachmentStore
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.contracts.governance.v4.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
@@ -78,6 +80,13 @@ class SignedRequests:
         except OSError as error:
             raise disk_problem(error) from error
         return {"id": statement.id_hex, "new": new}
+
+    async def _sync_journal(self, store: AttachmentStore | None, name: str) -> None:
+        """Copy the stored statements to the file store, and bring back those that the database lacks."""
+        try:
+            await in_file_thread(require_store(store)._journals.sync, name)
+        except OSError as error:
+            raise disk_problem(error) from error
 
     async def check_signer(self, principal: Principal, statement: Statement) -> None:
         """Raise Untrue unless the caller signed the statement with its token's key; Problem if it is not bound as

@@ -7,7 +7,8 @@ crash looks only at those files, and neither memory nor start time depends on th
 Guarantees: when `put` returns, the file survives a crash. `get` returns only bytes with the requested hash: a corrupt
 file is moved to `damaged/`, counted, and may be uploaded again. Total space, space per participant and retention time
 are limited. Space is counted in disk blocks, so many small files cannot fill the disk unnoticed. A file that was
-deleted or has expired is not accepted again, and only such a file is ever removed.
+deleted or has expired is not accepted again, and only such a file is ever removed, once the index and the files
+agree on the holds (`api.gateway.files._journals`).
 
 `api.gateway.files.copying` copies files between gateways, and `api.gateway._access.access` decides who may read what.
 """
@@ -24,16 +25,19 @@ from comity.api.attachments.documents import parse_document_header
 from comity.api.attachments.envelope import parse_envelope
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, KINDS, TELEMETRY, AttachmentKind
 from comity.api.gateway.config import AttachmentLimits
+from comity.api.gateway.files._journals import DELETIONS, Journals
+from comity.api.gateway.files._signed_rows import ERASURES, HOLDS
 from comity.api.gateway.files._storage import file_format, folder
 from comity.api.gateway.files._storage.database_id import database_id
 from comity.api.gateway.files._storage.digest_cache import CHUNK_BYTES, DigestCache, chunk_digests
 from comity.api.gateway.files._storage.file_format import MAX_OVERHEAD_BYTES, MAX_STORED_BYTES
 from comity.api.gateway.files._storage.file_format import AttachmentInfo as AttachmentInfo
 from comity.api.gateway.files._storage.folder import DirectoryLocked as DirectoryLocked
-from comity.api.gateway.files._storage.interfaces import BlobStore, Database, hash_in
+from comity.api.gateway.files._storage.interfaces import BlobStore, Database, DeletionPaused, hash_in
 from comity.api.gateway.files._storage.missing_files import keep_missing, missing_files
 from comity.api.gateway.files._storage.retention import Retention, announce_retention, announced_retentions
 from comity.api.gateway.files.attachment_index import AttachmentIndex, IndexedFile
+from comity.api.gateway.files.signed_records import SignedRecords
 from comity.contracts.declaration.goods_list import parse_goods_list
 from comity.ledger.errors import LedgerError, Malformed, Untrue
 
@@ -85,10 +89,20 @@ class AttachmentStore:
             storage = limits.shared
             self.shared = PostgresDatabase(storage.database, storage.schema, storage.owner, precondition)
             self._blobs = S3BlobStore(storage.bucket, self.shared)
-            self._index = AttachmentIndex(self.shared)
-            return
-        self._blobs = folder.FolderBlobStore(limits.directory)
-        self._index = AttachmentIndex(limits.directory / INDEX)
+        else:
+            self._blobs = folder.FolderBlobStore(limits.directory)
+        self._index = AttachmentIndex(self.shared or limits.directory / INDEX)
+        self._signed = [SignedRecords(self.shared or limits.directory / name, name) for name in (HOLDS, ERASURES)]
+        holds, erasures = self._signed
+        self._journals = Journals(self._index, holds, erasures, self._blobs, shared=self.shared is not None)
+        if self.shared is None:
+            self._recover()
+
+    def _recover(self) -> None:
+        try:
+            self._journals.sync()
+        except OSError as error:  # files can still be read, and every deletion tries again
+            log.error("stores_not_compared", error=str(error))
         if self._index.reconciled_s() is None:  # the folder is new, restored, or from an earlier release
             with self._index.locked(b""):  # one transaction, since each costs a sync
                 self._index.recount_usage()
@@ -98,6 +112,8 @@ class AttachmentStore:
             self._settle(sha256, token)
 
     def close(self) -> None:
+        for records in self._signed:
+            records.close()
         self._index.close()
         self._blobs.close()
 
@@ -291,21 +307,50 @@ class AttachmentStore:
         # Asking the bucket also keeps an outage from recording deletions that cannot be carried out.
         is_damaged = self._blobs.is_quarantined(sha256)
         with guard(), index.locked(sha256):
+            self._check_not_paused()
             is_present = is_damaged or index.find(sha256) is not None or bool(index.unsettled(sha256))
             if not is_present and not absent:
                 return False
             index.delete(sha256, int(self._clock()))
             token = index.mark_unsettled(sha256, int(self._clock()))
-        self._settle(sha256, token)
+        if not self._finish_deletion(sha256, token):
+            raise DeletionPaused
         return is_present
+
+    def _check_not_paused(self) -> None:
+        if self._journals.is_paused():
+            raise DeletionPaused
+
+    def _prepare_deletion(self, sha256: bytes | None = None) -> None:
+        """Bring back what an old database lacks. Call this before the holds are checked."""
+        self._journals.sync(DELETIONS, HOLDS)
+        if sha256 is not None and self._index.find(sha256) is None:
+            self._settle(sha256)  # a hold can cover it by its sender and subject only if it is indexed
+
+    def _finish_deletion(self, sha256: bytes, token: bytes | None) -> bool:
+        """Remove the bytes of a deleted file if both stores agree, and return whether they are gone."""
+        self._journals.sync(DELETIONS, HOLDS)
+        with self._index.locked(sha256):
+            is_deleted = self._index.is_deleted(sha256)
+            if is_deleted and self._journals.is_paused():
+                is_stored = self._blobs.read(sha256, 0, 1) is not None
+                if is_stored and self._journals.late_holds():
+                    log.error("deletion_suspended", attachment=sha256.hex())
+                    self._index._suspend_deletion(sha256)
+                    self._reindex(sha256)
+                    is_deleted = False
+                elif is_stored or self._blobs.is_quarantined(sha256):
+                    return False
+            elif is_deleted:
+                self._blobs.purge(sha256)
+                self._index.delete(sha256, int(self._clock()))
+            if token is not None:
+                self._index.mark_settled(token)
+        return is_deleted
 
     def is_purged(self, sha256: bytes) -> bool:
         """Return whether the file was deleted and its bytes are gone. An interrupted deletion is finished first."""
-        if not self._index.is_deleted(sha256):
-            return False
-        if self._index.unsettled(sha256):
-            self._settle(sha256)
-        return True
+        return self._index.is_deleted(sha256) and self._finish_deletion(sha256, None)
 
     def sweep(
         self, agreed_s: float, held: Callable[[bytes], bool] = lambda _: False, *, guard: _Guard = nullcontext
@@ -315,7 +360,7 @@ class AttachmentStore:
         A file must have expired by both the local clock and `agreed_s`, a time that the cosigners confirm. This
         prevents one clock that jumps ahead from destroying files.
         """
-        if self._index.may_lack_holds():
+        if self._index.may_lack_holds() or self._journals.is_paused():
             log.warning("expiry_paused_after_restore")
             return 0
         now_s, deleted = int(min(self._clock(), agreed_s)), 0
@@ -336,7 +381,9 @@ class AttachmentStore:
         longest_s = max(retention_s.values())
         for name, written_s in self._blobs.quarantined().items():
             if now_s - written_s >= longest_s and not held(hash_in(name)):
+                self._prepare_deletion()
                 with guard():
+                    self._check_not_paused()
                     self._blobs.remove_quarantined(name)
         if deleted:
             log.info("attachments_over", deleted=deleted)
@@ -368,32 +415,32 @@ class AttachmentStore:
     def is_reconciliation_due(self) -> bool:
         last_s = self._index.reconciled_s()
         is_same_database = self._index.reconciled_database() == self._database_id()
-        return last_s is None or abs(self._clock() - last_s) >= DAY_S or not is_same_database
+        is_old = last_s is None or abs(self._clock() - last_s) >= DAY_S
+        return is_old or not is_same_database or self._journals.late_holds() is not None
 
     def _database_id(self) -> str:
         return "" if self.shared is None else str(database_id(self.shared))
 
     def reconcile(self) -> Iterator[int]:
         """Compare the index with all stored files, which others may have added or removed. Yields after each 256th."""
-        database = self._database_id()
+        database, late_holds = self._database_id(), self._journals.late_holds()
         for first_byte in range(256):
             for sha256 in self._index.hashes(first_byte).symmetric_difference(self._blobs.hashes(first_byte)):
                 self._settle(sha256)
             yield first_byte
         self._index.mark_reconciled(int(self._clock()), database)
+        self._journals.mark_checked(late_holds)
 
     def _settle(self, sha256: bytes, token: bytes | None = None) -> bytes | None:
         """Make the index and the stored file agree, and return its content if it is intact."""
         with self._index.locked(sha256):
-            data = None
-            if self._index.is_deleted(sha256):
-                self._blobs.purge(sha256)
-                self._index.delete(sha256, int(self._clock()))
-            else:
+            if not self._index.is_deleted(sha256):
                 data = self._reindex(sha256)
-            if token is not None:
-                self._index.mark_settled(token)
-        return data
+                if token is not None:
+                    self._index.mark_settled(token)
+                return data
+        self._finish_deletion(sha256, token)
+        return None
 
     def _reindex(self, sha256: bytes) -> bytes | None:
         row = self._index.find(sha256)

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import json
+import sys
 import time
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, nullcontext
 from dataclasses import asdict
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -14,7 +15,6 @@ import click
 
 from comity.ledger.errors import Misuse
 from comity.ledger.keys.loader import KeyLocation
-from comity.ledger.time_format import time_text
 from comity.nodes.cli.connection import gateway_option, signer_options
 from comity.nodes.cli.offline import progress_bar, stop
 from comity.nodes.cli.servers._move_in import exit_on_error, print_move_report
@@ -23,6 +23,7 @@ from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE
 if TYPE_CHECKING:
     from comity.api.gateway.config import GatewayConfig
     from comity.api.gateway.files._backup import CopyReport
+    from comity.api.gateway.files._restore_plan import RestorePlan
     from comity.api.gateway.files._transfer.shared_state import SharedState
 
 _FILE = click.Path(path_type=Path, dir_okay=False)
@@ -65,15 +66,13 @@ def _record_success(place: Path | SharedState, what: str, began_s: int) -> None:
     record_backup(place if isinstance(place, Path) else place.database, what, began_s)
 
 
-def _unconfirmed_restore(place: Path | SharedState) -> str | None:
-    """Return what the operator must still do after a restore, if anything."""
-    from comity.api.gateway.files._storage.settings import RESTORED_S
+def _unconfirmed(place: Path | SharedState) -> str | None:
+    """Return what the operator must still do before files are deleted again, if anything."""
+    from comity.api.gateway.files._journals import describe_pause
+    from comity.api.gateway.files._transfer.source_folder import SourceFolder
 
-    restored_s = None if isinstance(place, Path) else place.setting(RESTORED_S)
-    if restored_s is None:
-        return None
-    since = time_text(int(restored_s))
-    return f"nothing expires until you repeat the holds and erasures since {since} and run comity backup confirm"
+    with nullcontext(place) if not isinstance(place, Path) else closing(SourceFolder(place, "")) as tables:
+        return describe_pause(dict(tables.select("settings", "name, value")))
 
 
 @backup.command("archive")
@@ -127,7 +126,8 @@ def backup_archive(
 def backup_attachments(directory: Path, config_path: Path, as_json: bool) -> None:
     """Copy new attachments, legal holds and erasures to DIRECTORY, while the gateway runs.
 
-    Files that the gateway has erased or expired are removed from the backup. Files that it has lost stay there.
+    Files that the gateway has erased or expired are removed from the backup. Files that it has lost stay there, and so
+    do those under a legal hold.
     """
     from comity.api.gateway.files._backup import back_up
 
@@ -141,6 +141,9 @@ def backup_attachments(directory: Path, config_path: Path, as_json: bool) -> Non
 
                 report = shared_backup.back_up(place, directory, config.authority, progress)
         _print(report, as_json)
+        if report.held:
+            detail = f"{len(report.held)} deleted files stay in the backup while a legal hold stands"
+            click.echo(f"warning: {detail}, such as {report.held[0]}", err=True)
         source, action = (place, "Stop the gateway and run") if isinstance(place, Path) else ("the bucket", "Run")
         if report.lost:
             stop(
@@ -150,7 +153,7 @@ def backup_attachments(directory: Path, config_path: Path, as_json: bool) -> Non
             )
         _exit_if_damaged(report, source, "Check the disk; the gateway sets such a file aside when it is next read")
         # Without a recorded success, the alert about stale backups reminds the operator.
-        if (advice := _unconfirmed_restore(place)) is not None:
+        if (advice := _unconfirmed(place)) is not None:
             stop(f"the backup is up to date, but {advice}", EXIT_FAILED)
         _record_success(place, "attachments", began_s)
 
@@ -158,52 +161,119 @@ def backup_attachments(directory: Path, config_path: Path, as_json: bool) -> Non
 @backup.command("restore")
 @_directory_argument
 @_config_option
-@click.option(
-    "--accept-loss",
-    is_flag=True,
-    help="Restore shared storage although its database has lost the holds and erasures since the backup.",
-)
+@click.option("--drill", is_flag=True, help="Verify the whole backup and show the plan. Change nothing.")
+@click.option("--yes", is_flag=True, help="Carry out the plan without asking.")
+@click.option("--accept-loss", is_flag=True, help="Like --yes, but never pair a current database with another bucket.")
 @_json_option
-def backup_restore(directory: Path, config_path: Path, as_json: bool, accept_loss: bool = False) -> None:
+def backup_restore(
+    directory: Path, config_path: Path, as_json: bool, accept_loss: bool = False, drill: bool = False, yes: bool = False
+) -> None:
     """Restore a stopped gateway's attachments, or shared storage, from the backup in DIRECTORY.
 
-    An empty folder gets everything. A folder in use gets only the files that it has lost, and none that it has erased.
-    After a full restore, repeat the erasures and legal holds since the backup. The same holds for shared storage.
+    It returns whatever is lacking, except erased files. It shows its plan first, and asks. Without a terminal, it needs
+    --yes for any plan that does more to shared storage than put lost files back.
+
+    If holds or erasures since the backup may be lost, nothing expires until you have repeated them. Then run this
+    command again, and answer its last question.
     """
-    from comity.api.gateway.files._backup import restore
+    from comity.api.gateway.files import _backup
 
     with exit_on_error(), _opened(config_path) as (config, place):
         if isinstance(place, Path):
+            plan = _backup.plan_restore(directory, place)
+        else:
+            from comity.api.gateway.files._transfer import backup as shared_backup
+
+            plan = shared_backup.plan_restore(directory, place.storage, config.authority)
+        click.echo("\n  - ".join(("A restore would:" if drill else "The restore will:", *plan.steps())), err=True)
+        if drill:
+            _finish_drill(directory, plan, as_json)
+            return
+        is_attended = _has_terminal() and not (yes or accept_loss or as_json)
+        has_consent = yes or (accept_loss and (plan.lost_since_s is not None or not plan.changes_bucket))
+        if (is_attended or plan.needs_consent) and not has_consent and (as_json or not _agrees("Restore?")):
+            raise Misuse("nothing was changed; --yes restores without asking")
+        if isinstance(place, Path):
             with progress_bar("folders") as progress:
-                report = restore(directory, place, progress)
+                report = _backup.restore(directory, place, progress)
             _print(report, as_json)
+            _offer_to_resume(place, is_attended)
             _exit_if_damaged(report, directory, "Copy them from the other authority with comity attachment mirror")
             return
-        from comity.api.gateway.files._transfer import backup as shared_backup
-
         with progress_bar("folders") as progress:
-            moved = shared_backup.restore(directory, place, config.authority, progress, accept_loss=accept_loss)
-        if (advice := _unconfirmed_restore(place)) is not None:
-            for warning in filter(None, (advice, shared_backup.describe_missing(place))):
-                click.echo(f"warning: {warning}", err=True)
+            moved = shared_backup.restore(directory, place, config.authority, progress)
+        if missing := shared_backup.describe_missing(place):
+            click.echo(f"warning: {missing}", err=True)
+        _offer_to_resume(place, is_attended)
         print_move_report(moved, as_json)
+
+
+def _has_terminal() -> bool:
+    return sys.stdin.isatty()
+
+
+def _agrees(question: str) -> bool:
+    try:
+        return click.confirm(question, default=False, err=True)
+    except click.Abort:  # also the end of the input, as under a timer
+        click.echo(err=True)
+        return False
+
+
+def _finish_drill(directory: Path, plan: RestorePlan, as_json: bool) -> None:
+    from comity.api.gateway.files._backup import damaged_files
+
+    with progress_bar("folders") as progress:
+        plan.damaged = damaged_files(directory, progress)
+    if as_json:
+        click.echo(json.dumps(asdict(plan), indent=2))
+    if plan.damaged:
+        detail = f"{len(plan.damaged)} files are damaged, such as {plan.damaged[0]}"
+        stop(f"{directory}: {detail}. Remove them there, and back up again", EXIT_FAILED)
+    if not as_json:
+        click.echo("every file of the backup is intact; nothing was changed")
+
+
+def _offer_to_resume(place: Path | SharedState, is_attended: bool) -> None:
+    if (advice := _unconfirmed(place)) is not None:
+        click.echo(f"warning: {advice}", err=True)
+        if is_attended and _agrees("Are all holds and erasures in place, so that files may be deleted again?"):
+            _confirm(place, erase_missing=False)
 
 
 @backup.command("confirm")
 @_config_option
-@click.option("--keep-missing", is_flag=True, help="Keep the files that the restore found missing from the bucket.")
+@click.option("--keep-missing", is_flag=True, help="Keep the files that a restore found missing. This is the default.")
 @click.option("--erase-missing", is_flag=True, help="Delete those files for ever, except the ones under a legal hold.")
 def backup_confirm(config_path: Path, keep_missing: bool, erase_missing: bool) -> None:
-    """Let files expire again after `restore --accept-loss`, once the lost holds and erasures have been repeated."""
+    """Let the gateways delete files again, after a restore or after their database and files have disagreed.
+
+    This is the last question of `comity backup restore`, for scripts and for a gateway that keeps running.
+    """
     with exit_on_error(), _opened(config_path) as (_, place):
         if keep_missing and erase_missing:
             raise Misuse("expected at most one of --keep-missing and --erase-missing")
-        if isinstance(place, Path) or _unconfirmed_restore(place) is None:
+        if not isinstance(place, Path):
+            place.journals.sync()
+        if _unconfirmed(place) is None:
             click.echo("no restore awaits confirmation")
-            return
-        from comity.api.gateway.files._transfer.backup import confirm_restore
+        else:
+            _confirm(place, erase_missing=erase_missing)
 
-        count = confirm_restore(place, erase_missing=erase_missing if keep_missing or erase_missing else None)
+
+def _confirm(place: Path | SharedState, *, erase_missing: bool) -> None:
+    count = 0
+    if isinstance(place, Path):
+        from comity.api.gateway.files._journals import end_disagreement
+        from comity.api.gateway.files._storage.sqlite import SqliteDatabase
+        from comity.api.gateway.files.store import INDEX
+
+        with closing(SqliteDatabase(place / INDEX, "")) as index:
+            end_disagreement(index)
+    else:
+        from comity.api.gateway.files._transfer.backup import confirm
+
+        count = confirm(place, erase_missing=erase_missing)
     click.echo("confirmed: files expire again")
     if count and erase_missing:
         click.echo(f"{count} files are still served: the gateways delete the unheld ones within the hour")

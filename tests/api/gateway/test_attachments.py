@@ -105,7 +105,8 @@ def test_bytes_with_a_wrong_hash_or_form_leave_no_trace(opened: Opener, tmp_path
     with pytest.raises(Malformed, match="at most"):
         store.put(bytes(32), TELEMETRY, TRUCK, bytes(TELEMETRY.max_bytes + 1))
     assert (len(store), store.used_bytes) == (0, 0)
-    assert sorted(path.name for path in (tmp_path / "kept").iterdir()) == [DAMAGED, INDEX, "lock", PARTIAL]
+    expected = {DAMAGED, INDEX, "holds", "erasures", "lock", PARTIAL}
+    assert {path.name for path in (tmp_path / "kept").iterdir()} == expected
 
 
 @settings(deadline=None, max_examples=30)

@@ -156,7 +156,7 @@ def test_a_new_folder_that_copying_has_filled_again_does_not_replace_the_backups
     assert holds_in(backup) == ["a court order"]
     shutil.rmtree(folder)
     restore(backup, folder, quiet)
-    assert back_up(folder, backup, quiet).databases == 2
+    assert back_up(folder, backup, quiet).databases == 3
 
 
 def test_a_database_that_was_lost_and_started_anew_does_not_replace_its_backup(folder, backup):
@@ -168,13 +168,13 @@ def test_a_database_that_was_lost_and_started_anew_does_not_replace_its_backup(f
             copy(*folders, quiet)
     (folder / "holds").unlink()
     restore(backup, folder, quiet)
-    assert back_up(folder, backup, quiet).databases == 2
+    assert back_up(folder, backup, quiet).databases == 3
     assert holds_in(folder) == holds_in(backup) == ["a court order"]
 
 
 def test_two_backups_of_one_folder_do_not_disturb_each_other(folder, backup):
     for target in (backup.with_name("second"), backup, backup.with_name("second")):
-        assert back_up(folder, target, quiet).databases == 2
+        assert back_up(folder, target, quiet).databases == 3
 
 
 def test_a_restore_returns_the_lost_databases_and_keeps_the_newer_ones(folder, backup):

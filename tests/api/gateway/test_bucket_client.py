@@ -28,13 +28,13 @@ secret_key_file = "bucket-secret.key"
 
 
 @contextmanager
-def serving(status, headers):
-    """Yield the URL of a server that always gives one response, and the `Authorization` of its requests."""
+def serving(status, headers, note=lambda request: request.headers.get("Authorization")):
+    """Yield the URL of a server that always gives one response, and a `note` of each request."""
     seen = []
 
     class Handler(BaseHTTPRequestHandler):
         def respond(self):
-            seen.append(self.headers.get("Authorization"))
+            seen.append(note(self))
             self.send_response(status)
             for name, value in (headers | {"Content-Length": "0"}).items():
                 self.send_header(name, value)
@@ -75,6 +75,20 @@ def test_neither_the_environment_nor_a_redirect_leads_to_another_server(monkeypa
     assert {each.partition("/")[0] for each in seen} == {"AWS4-HMAC-SHA256 Credential=gateways"}
 
 
+@pytest.mark.parametrize(
+    ("addressing", "url"), [("path", "http://localhost:{}/files/"), ("virtual", "http://files.localhost:{}/")]
+)
+def test_the_bucket_is_named_in_the_host_or_the_path_and_reached_through_the_proxy(addressing, url):
+    with serving(403, {}) as (endpoint, direct), serving(403, {}, lambda request: request.path) as (proxy, seen):
+        port = endpoint.rpartition(":")[2]
+        settings = BucketSettings(
+            f"http://localhost:{port}", "files", "gateways", "secret", addressing=addressing, proxy=proxy
+        )
+        with closing(S3BlobStore(settings, None)) as blobs, pytest.raises(StorageUnavailable, match="403"):
+            blobs.identity()
+    assert (direct, seen) == ([], [f"{url.format(port)}comity-identity"])
+
+
 @pytest.mark.parametrize("gap", ["endpoint", "region", "access_key", "secret_key"])
 def test_no_setting_is_left_to_the_defaults_of_the_client(gap):
     whole = {"endpoint": "http://127.0.0.1:9000", "name": "files", "access_key": "gateways", "secret_key": "secret"}
@@ -96,6 +110,9 @@ def test_a_faulty_setting_is_named_and_no_secret_is_repeated(tmp_path):
         ("endpoint", "http://127.0.0.1:9000", "http://s3.example"),
         ("endpoint", "http://127.0.0.1:9000", "https://s3_1.example"),
         ("endpoint", "http://127.0.0.1:9000", "http://gateways:hunter2@127.0.0.1:9000"),
+        ("addressing", "region =", 'addressing = "virtual"\nregion ='),
+        ("proxy", "region =", 'proxy = "http://proxy.example:3128"\nregion ='),
+        ("proxy", "region =", 'proxy = "http://gateways:hunter2@127.0.0.1:3128"\nregion ='),
         ("region", "us-east-1", "us east"),
         ("access_key", '"gateways"\nsecret', '""\nsecret'),
         ("secret_key_file", "bucket-secret.key", "empty.key"),

@@ -14,6 +14,9 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, s
 
 PARTIAL = "partial"
 DAMAGED = "damaged"
+JOURNAL = "journal"
+# Entries that share this many of their twelve digits share a folder, so that a listing of the newest stays short.
+_FOLDER_DIGITS = 9
 
 
 class DirectoryLocked(Exception):
@@ -43,11 +46,11 @@ class FolderBlobStore:
         return self._root / name[:2] / name
 
     def write(self, sha256: bytes, raw: bytes) -> None:
-        path = self._path(sha256)
+        self._write(self._path(sha256), raw)
+
+    def _write(self, path: Path, raw: bytes) -> None:
         partial = self._root / PARTIAL / path.name
-        if not path.parent.exists():
-            path.parent.mkdir(mode=PRIVATE_FOLDER_MODE, exist_ok=True)
-            sync(self._root)
+        _make_folder(path.parent)
         descriptor = os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, PRIVATE_FILE_MODE)
         try:
             with os.fdopen(descriptor, "wb") as file:
@@ -75,8 +78,7 @@ class FolderBlobStore:
 
     def hashes(self, first_byte: int) -> Iterator[bytes]:
         prefix = f"{first_byte:02x}"
-        with suppress(FileNotFoundError):
-            yield from filter(None, (hash_in(name) for name in os.listdir(self._root / prefix) if name[:2] == prefix))
+        return filter(None, (hash_in(name) for name in _names(self._root / prefix) if name[:2] == prefix))
 
     def quarantine(self, sha256: bytes) -> None:
         self._path(sha256).replace(self._root / DAMAGED / sha256.hex())
@@ -94,11 +96,36 @@ class FolderBlobStore:
     def remove_quarantined(self, name: str) -> None:
         _remove(self._root / DAMAGED / name)
 
+    def write_entry(self, journal: str, name: str, content: bytes) -> None:
+        self._write(self._root / JOURNAL / journal / name[:_FOLDER_DIGITS] / name, content)
+
+    def read_entry(self, journal: str, name: str) -> bytes:
+        return (self._root / JOURNAL / journal / name[:_FOLDER_DIGITS] / name).read_bytes()
+
+    def entries(self, journal: str, after: str) -> list[str]:
+        root = self._root / JOURNAL / journal
+        folders = (each for each in _names(root) if each.isdigit() and each >= after[:_FOLDER_DIGITS])
+        return [name for each in folders for name in _names(root / each) if name > after]
+
     def check(self) -> None:
         (self._root / DAMAGED).stat()
 
     def free_bytes(self) -> int | None:
         return shutil.disk_usage(self._root).free
+
+
+def _names(folder: Path) -> list[str]:
+    try:
+        return os.listdir(folder)
+    except FileNotFoundError:
+        return []
+
+
+def _make_folder(folder: Path) -> None:
+    if not folder.exists():
+        _make_folder(folder.parent)
+        folder.mkdir(mode=PRIVATE_FOLDER_MODE, exist_ok=True)
+        sync(folder.parent)
 
 
 def _remove(path: Path) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager
-from errno import EHOSTUNREACH
+from errno import EBUSY, EHOSTUNREACH
 from typing import Any, NamedTuple, Protocol
 
 DATABASE, BUCKET = "database", "bucket"
@@ -16,6 +16,14 @@ class StorageUnavailable(OSError):
     def __init__(self, part: str, reason: str) -> None:
         super().__init__(EHOSTUNREACH, f"the {part} is unavailable: {' '.join(reason.split()):.300}")
         self.part = part
+
+
+class DeletionPaused(OSError):
+    """The database and the file store have disagreed."""
+
+    def __init__(self) -> None:
+        reason = "the gateway's database and its files have disagreed"
+        super().__init__(EBUSY, f"nothing is deleted, because {reason}: ask its operator to run comity doctor")
 
 
 class ConcurrentChange(Exception):
@@ -62,7 +70,7 @@ class BlobStore(Protocol):
         """Return up to `length` bytes, or None if the store says that it has no such blob."""
 
     def purge(self, sha256: bytes) -> None:
-        """Remove every version of a blob, and its quarantined copy."""
+        """Remove every version of a blob, and its quarantined copy. Raises OSError if any is left."""
 
     def hashes(self, first_byte: int) -> Iterator[bytes]: ...
 
@@ -75,6 +83,14 @@ class BlobStore(Protocol):
         """Return the names of the quarantined blobs, and when each was written."""
 
     def remove_quarantined(self, name: str) -> None: ...
+
+    def write_entry(self, journal: str, name: str, content: bytes) -> None:
+        """Store an entry of a journal atomically and durably. Its name begins with twelve digits."""
+
+    def read_entry(self, journal: str, name: str) -> bytes: ...
+
+    def entries(self, journal: str, after: str) -> list[str]:
+        """Return the names in a journal that sort after a text."""
 
     def check(self) -> None:
         """Raise OSError unless the store answers, and is the one that the index describes."""

@@ -1,6 +1,7 @@
-"""The files that a restore found missing from the bucket. Nothing shows whether they were erased or lost.
+"""The files that a restore found missing from the bucket, although no deletion of them is recorded.
 
-They are stored again, and listed until the operator decides. What is listed after the confirmation is to be erased.
+They were lost, or erased by a release that kept no journal. They are stored again, and listed until the operator
+confirms the restore. What is still listed after that is to be erased.
 """
 
 from __future__ import annotations
@@ -14,7 +15,8 @@ _UNDECIDED = "missing_files WHERE NOT EXISTS (SELECT 1 FROM deleted WHERE delete
 
 def record_missing(database: Database, hashes: Iterable[bytes]) -> None:
     with database.transaction() as db:
-        db.executemany("INSERT INTO missing_files VALUES (?) ON CONFLICT DO NOTHING", [(each,) for each in hashes])
+        sql = "INSERT INTO missing_files VALUES (?) ON CONFLICT (sha256) DO NOTHING"
+        db.executemany(sql, [(each,) for each in hashes])
 
 
 def missing_files(database: Database) -> list[bytes]:

@@ -19,12 +19,14 @@ from psycopg.conninfo import conninfo_to_dict
 
 from comity.api.gateway.files._storage.breaker import CircuitBreaker
 from comity.api.gateway.files._storage.interfaces import DATABASE, Rows, Transaction
-from comity.api.gateway.files._storage.postgres_schema import LAYOUT, SCHEMA
+from comity.api.gateway.files._storage.postgres_schema import LAYOUT, NUMBERED, SCHEMA
 from comity.api.gateway.files._storage.settings import IDENTITY, get_setting, set_default
 
 # A dead peer is noticed within these times, unless the address sets others.
 _CONNECTION_DEFAULTS = {
     "application_name": "comity gateway",
+    "client_encoding": "UTF8",  # otherwise a database in SQL_ASCII returns bytes for text
+    "target_session_attrs": "read-write",  # of several hosts, the primary
     "connect_timeout": 3,
     "keepalives_idle": 5,
     "keepalives_interval": 2,
@@ -38,6 +40,12 @@ SELECT set_config('search_path', %s, true), set_config('statement_timeout', '50s
 """
 # In the same round trip, once the tables exist.
 _AND_IDENTITY = ", (SELECT value FROM {}.settings WHERE name = {})"
+# Logical replication copies rows without their sequences. Release 0.4.0 uses these too, so they are repaired.
+_CATCH_UP = """
+SELECT setval(sequence, highest)
+FROM (SELECT pg_get_serial_sequence('{0}', 'number')::regclass AS sequence, max(number) AS highest FROM {0}) AS found
+WHERE highest > coalesce(pg_sequence_last_value(sequence), 0)
+"""
 
 
 class _PostgresTransaction:
@@ -86,6 +94,22 @@ class PostgresDatabase:
             return self._idle.pop()
         return None
 
+    def _ask(self, sql: str, *parameters: str) -> Any:
+        """Return one value. Unlike a transaction, this does not set up the schema."""
+        with self._as_outages(), psycopg.connect(prepare_threshold=None, **self._options) as connection:
+            connection.execute(_BEGIN, [self._schema])
+            return connection.execute(sql.encode(), parameters).fetchall()[0][0]
+
+    def has_tables(self) -> bool:
+        return self._ask("SELECT to_regclass('settings')") is not None
+
+    def may_set_up(self) -> bool:
+        in_schema = "has_schema_privilege(current_schema(), 'CREATE')"
+        return bool(self._ask(f"SELECT coalesce({in_schema}, has_database_privilege(current_database(), 'CREATE'))"))
+
+    def server_settings(self, *names: str) -> list[str]:
+        return [self._ask("SELECT current_setting(%s)", name) for name in names]
+
     @contextmanager
     def transaction(self, lock: str = "") -> Iterator[Transaction]:
         thread = threading.get_ident()
@@ -109,8 +133,11 @@ class PostgresDatabase:
     def _as_outages(self) -> Iterator[None]:
         try:
             yield
-        except psycopg.OperationalError as error:
-            self.close()  # the idle connections have probably broken too, and each would take a timeout to show it
+        except (psycopg.OperationalError, psycopg.errors.ReadOnlySqlTransaction) as error:
+            # A new connection finds the primary. The idle ones are probably as useless, and slow to show it.
+            if (active := self._active.get(threading.get_ident())) is not None:
+                active.close()
+            self.close()
             raise self._breaker.trip(str(error)) from error
         except psycopg.Error as error:
             raise self._breaker.report(error.diag.message_primary or str(error)) from error
@@ -155,6 +182,8 @@ class PostgresDatabase:
         if lock:
             key = int.from_bytes(hashlib.sha256(f"{self._schema}/{lock}".encode()).digest()[:8], signed=True)
             connection.execute("SELECT pg_advisory_xact_lock(%s)", [key])
+        if lock in NUMBERED:
+            connection.execute(_CATCH_UP.format(NUMBERED[lock]).encode())
         return _PostgresTransaction(connection)
 
     def _prepare(self, connection: psycopg.Connection[Any]) -> None:

@@ -15,7 +15,7 @@ from urllib3.exceptions import HTTPError
 
 from comity.api.gateway._shared_storage import BucketSettings
 from comity.api.gateway.files._storage.breaker import CircuitBreaker
-from comity.api.gateway.files._storage.folder import DAMAGED
+from comity.api.gateway.files._storage.folder import DAMAGED, JOURNAL
 from comity.api.gateway.files._storage.interfaces import BUCKET, BlobPart, Database, hash_in
 from comity.api.gateway.files._storage.settings import BUCKET_PAIRED, IDENTITY, get_setting, set_default
 
@@ -26,29 +26,44 @@ _CONFIG = Config(
     connect_timeout=3,
     read_timeout=15,
     retries={"mode": "standard", "total_max_attempts": 2},
-    s3={"addressing_style": "path", "payload_signing_enabled": True},
     # Not every store knows the newer checksums. The signature covers the body, and readers verify the hash.
     request_checksum_calculation="when_required",
     response_checksum_validation="when_required",
-    # A proxy that the environment names for other traffic must not see the files.
-    proxies={},
 )
+
+
+def _config(settings: BucketSettings) -> Config:
+    # Never None: a proxy that the environment names for other traffic must not see the files.
+    proxies = dict.fromkeys(("http", "https"), settings.proxy) if settings.proxy else {}
+    style: Any = settings.addressing
+    return _CONFIG.merge(Config(s3={"addressing_style": style, "payload_signing_enabled": True}, proxies=proxies))
 
 
 def _code(error: ClientError) -> str:
     return str(error.response.get("Error", {}).get("Code"))
 
 
+def _expires(rule: dict[str, Any], prefix: str) -> bool:
+    selected = rule | rule.get("Filter", {}) | rule.get("Filter", {}).get("And", {})
+    start, expiration = selected.get("Prefix", ""), rule.get("Expiration", {})
+    is_tagged = selected.get("Tag") or selected.get("Tags")  # our objects have no tags
+    folders = (IDENTITY_OBJECT, f"{JOURNAL}/", f"{DAMAGED}/", *(f"{byte:02x}/" for byte in range(256)))
+    overlaps = any(start.startswith(prefix + each) or (prefix + each).startswith(start) for each in folders)
+    deletes = expiration.get("Days") or expiration.get("Date")
+    return bool(rule.get("Status") == "Enabled" and deletes and overlaps and not is_tagged)
+
+
 class S3BlobStore:
     """Refuses a bucket that is not paired with `database`: its index would take every file for lost, or a new
-    database would let held files expire.
+    database would let held files expire. Its first request pairs a new bucket. With `pairs` false, it does neither.
     """
 
-    def __init__(self, settings: BucketSettings, database: Database) -> None:
+    def __init__(self, settings: BucketSettings, database: Database, *, pairs: bool = True) -> None:
         self._bucket, self._prefix = settings.name, settings.prefix
         self._database = database
         self._breaker = CircuitBreaker(BUCKET)
-        self._is_paired = False
+        self._pairs, self._is_paired = pairs, False
+        self.place = f"{settings.name}/{settings.prefix}".removesuffix("/")
         # With explicit keys, the client does not look for credentials elsewhere.
         self._client: Any = boto3.session.Session().client(
             "s3",
@@ -57,7 +72,7 @@ class S3BlobStore:
             aws_access_key_id=settings.access_key,
             aws_secret_access_key=settings.secret_key,
             verify=True if settings.ca_certificate is None else str(settings.ca_certificate),
-            config=_CONFIG,
+            config=_config(settings),
         )
 
     def close(self) -> None:
@@ -73,7 +88,7 @@ class S3BlobStore:
     def _requests(self, *, paired: bool = True) -> Iterator[None]:
         with self._breaker.attempt():
             try:
-                if paired and not self._is_paired:
+                if paired and self._pairs and not self._is_paired:
                     self._pair()
                 yield
             except ClientError as error:  # it may concern one object, so the others are still served
@@ -84,17 +99,27 @@ class S3BlobStore:
             self._breaker.reset()
 
     def _pair(self) -> None:
-        key = self._prefix + IDENTITY_OBJECT
         with self._database.transaction(BUCKET_PAIRED) as db:
-            identity, found = str(get_setting(db, IDENTITY)).encode(), self._get(key, 0, 64)
-            if found is None and get_setting(db, BUCKET_PAIRED) is None:
-                self._client.put_object(Bucket=self._bucket, Key=key, Body=identity)
-            elif found is None:
-                raise self._breaker.trip(f"it lacks {key}, so it is not the bucket of this database, or was emptied")
-            elif found.data != identity:
-                raise self._breaker.trip("it belongs to another database: name that one, or restore it")
-            set_default(db, BUCKET_PAIRED, "yes")
+            if not self._check_pairing():
+                identity = str(get_setting(db, IDENTITY)).encode()
+                self._client.put_object(Bucket=self._bucket, Key=self._prefix + IDENTITY_OBJECT, Body=identity)
+            set_default(db, BUCKET_PAIRED, self.place)
         self._is_paired = True
+
+    def _check_pairing(self) -> bool:
+        """Return False if both sides are new. Raises StorageUnavailable if either belongs to another."""
+        with self._database.transaction() as db:
+            identity, paired = get_setting(db, IDENTITY), get_setting(db, BUCKET_PAIRED)
+        found = self._get(self._prefix + IDENTITY_OBJECT, 0, 64)
+        if found is None and paired is not None:
+            own = "" if paired in ("yes", self.place) else f" ({paired})"  # release 0.4.0 recorded no name
+            raise self._breaker.trip(
+                f"it lacks {IDENTITY_OBJECT}, so it is not the bucket of this database{own}, or was emptied: name "
+                "that one, run comity backup restore, or drop the schema if nothing has been stored yet"
+            )
+        if found is not None and found.data.decode(errors="replace") != identity:
+            raise self._breaker.trip("it belongs to another database: name that one, or restore it")
+        return found is not None
 
     def check(self) -> None:
         self._is_paired = False
@@ -136,13 +161,20 @@ class S3BlobStore:
 
     def _delete_versions(self, key: str) -> None:
         """Delete an object with its history. A plain deletion would only hide it in a versioned bucket."""
-        versions = self._versions(key)
-        if versions is None:
+        versions = self._delete_listed(key)
+        if self._get(key, 0, 1) is not None:  # the store does not list its versions, or not all
             self._client.delete_object(Bucket=self._bucket, Key=key)
-        for version in versions or ():
-            self._client.delete_object(Bucket=self._bucket, Key=key, VersionId=version)
+            versions += self._delete_listed(key)
+            if self._get(key, 0, 1) is not None:
+                raise self._breaker.report("a deleted object can still be read")
         if versions and self._versions(key):
             raise self._breaker.report("a deleted object still has versions")
+
+    def _delete_listed(self, key: str) -> list[str]:
+        versions = self._versions(key) or []
+        for version in versions:
+            self._client.delete_object(Bucket=self._bucket, Key=key, VersionId=version)
+        return versions
 
     def _versions(self, key: str) -> list[str] | None:
         """Return the ids of an object's versions and delete markers; None if the store has no versioning."""
@@ -161,10 +193,11 @@ class S3BlobStore:
             keys = (self._key(sha256), self._quarantine_key(sha256.hex()))
             return any(self._versions(key) or self._get(key, 0, 1) for key in keys)
 
-    def _objects(self, folder: str) -> dict[str, float]:
+    def _objects(self, folder: str, after: str = "") -> dict[str, float]:
         prefix = f"{self._prefix}{folder}/"
+        selected = {"Prefix": prefix} | ({"StartAfter": prefix + after} if after else {})
         with self._requests():
-            pages = self._client.get_paginator("list_objects_v2").paginate(Bucket=self._bucket, Prefix=prefix)
+            pages = self._client.get_paginator("list_objects_v2").paginate(Bucket=self._bucket, **selected)
             listed = (each for page in pages for each in page.get("Contents", ()))
             return {each["Key"].removeprefix(prefix): each["LastModified"].timestamp() for each in listed}
 
@@ -190,7 +223,34 @@ class S3BlobStore:
         with self._requests():
             self._delete_versions(self._quarantine_key(name))
 
+    def write_entry(self, journal: str, name: str, content: bytes) -> None:
+        with self._requests():
+            self._client.put_object(Bucket=self._bucket, Key=f"{self._prefix}{JOURNAL}/{journal}/{name}", Body=content)
+
+    def read_entry(self, journal: str, name: str) -> bytes:
+        with self._requests():
+            found = self._client.get_object(Bucket=self._bucket, Key=f"{self._prefix}{JOURNAL}/{journal}/{name}")
+            with found["Body"]:
+                return bytes(found["Body"].read())
+
+    def entries(self, journal: str, after: str) -> list[str]:
+        return [name for name in self._objects(f"{JOURNAL}/{journal}", after) if name > after]
+
     # ---- for the operator's commands
+
+    def check_pairing(self) -> None:
+        """Like `check`, but leave a new bucket and a new database as they are."""
+        with self._requests(paired=False):
+            self._check_pairing()
+
+    def expiry_rules(self) -> list[str] | None:
+        """Return the names of the lifecycle rules that delete our current objects; None if the store does not tell."""
+        with self._requests(paired=False):
+            try:
+                rules = self._client.get_bucket_lifecycle_configuration(Bucket=self._bucket).get("Rules", [])
+            except ClientError as error:
+                return [] if _code(error).startswith("NoSuchLifecycle") else None
+        return [rule.get("ID") or "without a name" for rule in rules if _expires(rule, self._prefix)]
 
     def identity(self) -> str | None:
         """Return the identity of the database that the bucket is paired with, whichever that is."""
@@ -203,15 +263,16 @@ class S3BlobStore:
             self._client.put_object(Bucket=self._bucket, Key=self._prefix + IDENTITY_OBJECT, Body=identity.encode())
 
     def probe(self) -> None:
-        """Write an object twice, read it and erase it. Raises StorageUnavailable if that fails or leaves a version."""
+        """Write an object twice, read, list and erase it. Raises StorageUnavailable if any step fails."""
         key = f"{self._prefix}probe/{secrets.token_hex(16)}"
         with self._requests():
             for body in (b"first", b"second"):
                 self._client.put_object(Bucket=self._bucket, Key=key, Body=body)
             found = self._get(key, 0, 64)
+            listed = self._client.list_objects_v2(Bucket=self._bucket, Prefix=key).get("Contents")
             self._delete_versions(key)
-            if found is None or found.data != b"second" or self._get(key, 0, 64) is not None:
-                raise self._breaker.report("a read does not show the latest write or deletion")
+            if found is None or found.data != b"second" or not listed:
+                raise self._breaker.report("a read or a listing does not show the latest write")
 
     def hashes_with_versions(self, first_byte: int) -> set[bytes]:
         """Return the blobs of which any version exists, current or not."""

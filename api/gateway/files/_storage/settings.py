@@ -5,7 +5,7 @@ from __future__ import annotations
 from comity.api.gateway.files._storage.interfaces import Transaction
 
 TABLE = "CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value TEXT NOT NULL);"
-# A random text that the shared database and its bucket both have, and whether the bucket has been given it.
+# A random text that the shared database and its bucket both have, and the bucket that has been given it.
 IDENTITY, BUCKET_PAIRED = "identity", "bucket_paired"
 # When the index was last compared with all stored files. Without it, the index may lack files.
 RECONCILED_S = "reconciled_s"
@@ -13,6 +13,12 @@ RECONCILED_S = "reconciled_s"
 RECONCILED_DATABASE = "reconciled_database"
 # The time of the backup from which the database was restored, until the operator confirms that later holds are back.
 RESTORED_S = "restored_s"
+# When the database and the file store were found to disagree, until the operator confirms. Nothing is deleted.
+DISAGREED_S = "disagreed_s"
+# Set from the return of a hold until the index has been compared with all stored files. Nothing is deleted.
+LATE_HOLDS = "late_holds"
+# With the name of a table: how far the database has read and written that table's journal.
+JOURNAL = "journal"
 
 
 def get_setting(db: Transaction, name: str) -> str | None:
@@ -27,4 +33,8 @@ def set_setting(db: Transaction, name: str, value: str) -> None:
 
 
 def set_default(db: Transaction, name: str, value: str) -> None:
-    db.execute("INSERT INTO settings VALUES (?, ?) ON CONFLICT DO NOTHING", (name, value))
+    db.execute("INSERT INTO settings VALUES (?, ?) ON CONFLICT (name) DO NOTHING", (name, value))
+
+
+def remove_setting(db: Transaction, name: str) -> None:
+    db.execute("DELETE FROM settings WHERE name = ?", (name,))

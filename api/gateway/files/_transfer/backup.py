@@ -3,10 +3,10 @@
 The backup has the layout of a gateway's folder. Each run is counted in the database and in the backup, so both
 directions can tell whether the database still has everything since the last run.
 
-Guarantees: a file leaves the backup only if the database has recorded its deletion, and a database that was lost or
-rolled back changes nothing in the backup. A restore only adds to a database that has survived. Otherwise it needs the
-operator's consent, and stops expiry until the operator confirms that the later holds have been placed again. It never
-takes a file for erased because the bucket lacks it: the operator decides.
+Guarantees: a file leaves the backup only if the database has recorded its deletion, the bucket no longer has it, and no
+hold stands on its subject or sender. A database that was lost or rolled back changes nothing in the backup. A restore
+follows the rule in `api.gateway.files._journals`. If the database is behind the backup, expiry then stops until the
+operator confirms that no hold is missing.
 """
 
 from __future__ import annotations
@@ -14,14 +14,26 @@ from __future__ import annotations
 import json
 import secrets
 import time
+from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 from typing import NamedTuple
 
+from comity.api.gateway._shared_storage import SharedStorage
 from comity.api.gateway.config import AttachmentLimits
 from comity.api.gateway.files import _backup
 from comity.api.gateway.files._backup import CopyReport, Progress
+from comity.api.gateway.files._journals import DELETIONS, end_disagreement, signed_row
 from comity.api.gateway.files._opening_log import OpeningLog
+from comity.api.gateway.files._restore_plan import RestorePlan
+from comity.api.gateway.files._signed_rows import (
+    ERASURES,
+    HOLDS,
+    SignedRow,
+    append_signed,
+    held_subjects,
+    standing_holds,
+)
 from comity.api.gateway.files._storage.file_format import MAX_STORED_BYTES
 from comity.api.gateway.files._storage.missing_files import (
     keep_missing,
@@ -30,20 +42,19 @@ from comity.api.gateway.files._storage.missing_files import (
     subjects_of_missing,
 )
 from comity.api.gateway.files._storage.retention import read_announcements, restore_announcements
-from comity.api.gateway.files._storage.settings import BUCKET_PAIRED, IDENTITY, RESTORED_S
+from comity.api.gateway.files._storage.settings import BUCKET_PAIRED, DISAGREED_S, IDENTITY, RESTORED_S
 from comity.api.gateway.files._storage.sqlite import SqliteDatabase
 from comity.api.gateway.files._transfer import records
 from comity.api.gateway.files._transfer.move_in import MoveReport, merge_files, merge_records
 from comity.api.gateway.files._transfer.shared_state import SharedState
 from comity.api.gateway.files._transfer.source_folder import SourceFolder, database_file, locked_folder, name_in_folder
-from comity.api.gateway.files._transfer.tables import ERASURES, FIRST_BYTES, HOLDS, OPENINGS
+from comity.api.gateway.files._transfer.tables import FIRST_BYTES, OPENINGS
 from comity.api.gateway.files.attachment_index import AttachmentIndex
 from comity.api.gateway.files.notices import NoticeStore
 from comity.api.gateway.files.signed_records import SignedRecords
 from comity.api.gateway.files.store import INDEX, AttachmentStore
-from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file, sync
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity.ledger.errors import Misuse
-from comity.ledger.time_format import time_text
 
 _MANIFEST = "backup-of-shared-storage.json"
 # Set while a restore fills an empty bucket, or a database that is behind the backup.
@@ -102,12 +113,14 @@ def back_up(shared: SharedState, backup: Path, authority: str, progress: Progres
                 "Run comity backup restore, or back up to a new folder"
             )
         shared.blobs.check()
+        shared.journals.sync()
         # First, so that a lost file never keeps a hold out of the backup.
         _save_records(shared, saved, authority)
         AttachmentIndex(backup / INDEX).close()
+        held = held_subjects(saved.signed(HOLDS))
         with closing(SqliteDatabase(backup / INDEX, "")) as index:
             for first_byte in FIRST_BYTES:
-                _save_files(shared, saved, index, first_byte, report)
+                _save_files(shared, saved, index, first_byte, held, report)
                 progress(first_byte + 1, len(FIRST_BYTES))
         report.databases = 1  # the shared one
         manifest = manifest._replace(
@@ -141,7 +154,7 @@ def _save_records(shared: SharedState, saved: SourceFolder, authority: str) -> N
         SignedRecords(path).close()
         with closing(SqliteDatabase(path, "")) as database, database.transaction(table) as db:
             db.execute(f"DELETE FROM {name_in_folder(table)}")
-            records.append_signed(db, name_in_folder(table), rows)
+            append_signed(db, name_in_folder(table), rows)
     path = database_file(saved.root, OPENINGS, authority)
     OpeningLog(path).close()
     with closing(SqliteDatabase(path, "")) as database:
@@ -154,17 +167,19 @@ def _save_records(shared: SharedState, saved: SourceFolder, authority: str) -> N
 
 
 def _save_files(
-    shared: SharedState, saved: SourceFolder, index: SqliteDatabase, first_byte: int, report: CopyReport
+    shared: SharedState,
+    saved: SourceFolder,
+    index: SqliteDatabase,
+    first_byte: int,
+    held: dict[str, int],
+    report: CopyReport,
 ) -> None:
     prefix = f"{first_byte:02x}"
     _backup.remove_unfinished(saved.root, prefix)
     # In this order: a file is stored before it is indexed, and its deletion is recorded before it is removed.
     indexed, present = shared.indexed(first_byte), set(shared.hashes(first_byte))
     deleted, have = shared.deleted(first_byte), set(saved.hashes(first_byte))
-    for sha256 in sorted(have & deleted.keys()):
-        (saved.root / prefix / sha256.hex()).unlink()
-        sync(saved.root / prefix)
-        report.removed += 1
+    _backup.remove_unless_held(saved.root, (each.hex() for each in (have & deleted.keys()) - present), held, report)
     for sha256 in sorted(present - have - deleted.keys()):
         if (stored := shared.blobs.read(sha256, 0, MAX_STORED_BYTES + 1)) is not None:
             _backup.save_verified(stored.data, saved.root, sha256.hex(), report)
@@ -174,37 +189,89 @@ def _save_files(
     deletions = sorted(deleted.items() - saved.deleted(first_byte).items())
     pending = shared.pending_deletions(first_byte).items() - saved.pending_deletions(first_byte).items()
     links = shared.links(first_byte) - saved.links(first_byte)
+    gone = {each for _, each in saved.links(first_byte) if each in deleted} - set(saved.hashes(first_byte))
     with index.transaction() as db:
         db.executemany("INSERT INTO about VALUES (?, ?)", links)
-        db.executemany("INSERT INTO pending_deletions VALUES (?, ?) ON CONFLICT DO NOTHING", pending)
-        db.executemany("INSERT INTO deleted VALUES (?, ?) ON CONFLICT DO NOTHING", deletions)
-        for table in ("about", "pending_deletions"):
-            db.executemany(f"DELETE FROM {table} WHERE sha256 = ?", [row[:1] for row in deletions])
+        db.executemany("INSERT INTO pending_deletions VALUES (?, ?) ON CONFLICT (sha256) DO NOTHING", pending)
+        db.executemany("INSERT INTO deleted VALUES (?, ?) ON CONFLICT (sha256) DO NOTHING", deletions)
+        db.executemany("DELETE FROM pending_deletions WHERE sha256 = ?", [row[:1] for row in deletions])
+        db.executemany("DELETE FROM about WHERE sha256 = ?", [(each,) for each in gone])
 
 
-def restore(
-    backup: Path, shared: SharedState, authority: str, progress: Progress, *, accept_loss: bool = False
-) -> MoveReport:
-    """Give `shared` what it lacks of `backup`. Raises Misuse before anything is changed, or OSError.
-
-    `accept_loss` is needed if the database no longer has what happened since the backup.
-    """
+def _checked_manifest(backup: Path, storage: SharedStorage) -> _Manifest:
     manifest = _read_manifest(backup)
     if manifest is None:
         raise Misuse(f"{backup}: is not a backup of shared storage; for that of a folder, run comity gateway move-in")
-    if manifest.owner != shared.storage.owner:
-        raise Misuse(f"{backup}: expected a backup of {shared.storage.owner}, got one of {manifest.owner}")
+    if manifest.owner != storage.owner:
+        raise Misuse(f"{backup}: expected a backup of {storage.owner}, got one of {manifest.owner}")
+    return manifest
+
+
+def plan_restore(backup: Path, storage: SharedStorage, authority: str) -> RestorePlan:
+    """Return what `restore` would do. Raises Misuse or OSError, and changes nothing."""
+    manifest = _checked_manifest(backup, storage)
+    with closing(SharedState(storage, read_only=True)) as shared, locked_folder(backup, authority) as saved:
+        records.check_signed(saved, authority)
+        in_bucket, journals = _bucket_identity(shared, manifest), shared.journals
+        holds = shared.signed(HOLDS) + [signed_row(row) for row in journals.lacking(HOLDS)]
+        erased = {bytes.fromhex(name): at_s for name, at_s in journals.lacking(DELETIONS)}
+        plan = RestorePlan(
+            f"the bucket {shared.blobs.place}",
+            holds=len({row.id for row in holds + saved.signed(HOLDS)}) - len(shared.signed(HOLDS)),
+            deletions=len(erased),
+            lost_since_s=None if manifest.is_continued_by(shared) else manifest.began_s,
+            has_journals=_has_survived(in_bucket, manifest) and journals.exist(),
+            has_disagreed=shared.setting(DISAGREED_S) is not None,
+            changes_bucket=in_bucket is None and shared.setting(BUCKET_PAIRED) is not None,
+        )
+        may_be_held = _may_have_been_held(saved, holds)
+        for first_byte in FIRST_BYTES:
+            have, present = set(saved.hashes(first_byte)), set(shared.hashes(first_byte))
+            deleted = shared.deleted(first_byte) | {each: erased[each] for each in erased if each[0] == first_byte}
+            returned = {each for each in have & deleted.keys() if may_be_held(each, deleted[each])}
+            plan.files += len(have - present - (deleted.keys() - returned))
+            # The backup has kept these for a hold, and only it knows of their deletion.
+            returned |= (have & saved.deleted(first_byte).keys()) - deleted.keys() - present
+            plan.returned += sorted(each.hex() for each in returned)
+            plan.lost += sorted(each.hex() for each in shared.indexed(first_byte) - present - have - deleted.keys())
+    return plan
+
+
+def _bucket_identity(shared: SharedState, manifest: _Manifest) -> str | None:
+    """Return None for a new bucket. Raises Misuse for a foreign one."""
+    in_bucket = shared.blobs.identity()
+    # A database that has survived takes only its own bucket, and never one that another restore has filled.
+    is_refilled = not manifest.is_continued_by(shared) and _lineage(in_bucket or "") == _lineage(manifest.identity)
+    if in_bucket not in (None, manifest.identity, shared.setting(IDENTITY)) and not is_refilled:
+        raise Misuse("the bucket belongs neither to this backup nor to this database: name that one, or a new one")
+    return in_bucket
+
+
+def _has_survived(in_bucket: str | None, manifest: _Manifest) -> bool:
+    return in_bucket == manifest.identity and manifest.was_bucket_complete
+
+
+def _may_have_been_held(saved: SourceFolder, known: list[SignedRow]) -> Callable[[bytes, int], bool]:
+    """Return a test of whether the deletion of a file in the backup, at a time, may have overlooked a hold.
+
+    Only a gateway can tell all that a hold covers. So a hold that only the backup has puts every deletion in doubt.
+    """
+    rows = known + saved.signed(HOLDS)
+    has_late_holds, held = bool(standing_holds(rows) - {row.id for row in known}), held_subjects(rows)
+
+    def test(sha256: bytes, deleted_s: int) -> bool:
+        since_s = _backup.held_since_s(saved.root, sha256.hex(), held)
+        return has_late_holds or (since_s is not None and since_s < deleted_s)
+
+    return test
+
+
+def restore(backup: Path, shared: SharedState, authority: str, progress: Progress) -> MoveReport:
+    """Give `shared` what it lacks of `backup`. The operator has agreed to the plan. Raises Misuse or OSError."""
+    manifest = _checked_manifest(backup, shared.storage)
     with locked_folder(backup, authority) as saved:
         records.check_signed(saved, authority)
-        in_bucket = shared.blobs.identity()
-        is_behind = not manifest.is_continued_by(shared)
-        # A database that has survived takes only its own bucket, and never that of a restore drill.
-        is_refilled = is_behind and _lineage(in_bucket or "") == _lineage(manifest.identity)
-        if in_bucket not in (None, manifest.identity, shared.setting(IDENTITY)) and not is_refilled:
-            raise Misuse("the bucket belongs neither to this backup nor to this database: name that one, or a new one")
-        has_survived = in_bucket == manifest.identity and manifest.was_bucket_complete
-        if is_behind and not accept_loss:
-            raise Misuse(_describe_loss(manifest, has_bucket=has_survived))
+        in_bucket, is_behind = _bucket_identity(shared, manifest), not manifest.is_continued_by(shared)
         # A refilled bucket gets a new identity: the files that it lacks, and another backup has, were not erased.
         identity = in_bucket or f"{_lineage(manifest.identity)}.{secrets.token_hex(12)}"
         with shared.database.transaction():
@@ -214,13 +281,24 @@ def restore(
                 shared.set_setting(_RESTORING, "yes")
             restore_announcements(shared.database, manifest.retentions or {})
             shared.set_setting(IDENTITY, identity)
-            shared.set_setting(BUCKET_PAIRED, "yes")
+            shared.set_setting(BUCKET_PAIRED, shared.blobs.place)
+        if in_bucket is None:
+            shared.blobs.set_identity(identity)
+        shared.journals.sync()
+        # Before the holds are merged: afterwards, a repeated run could not tell which of them came late.
+        may_be_held = _may_have_been_held(saved, shared.signed(HOLDS))
+        for first_byte in FIRST_BYTES:
+            deleted = shared.deleted(first_byte)
+            for sha256 in deleted.keys() & set(saved.hashes(first_byte)):
+                if may_be_held(sha256, deleted[sha256]):
+                    with shared.index.locked(sha256):
+                        shared.index._suspend_deletion(sha256)
         report = merge_records([saved], shared)
-        shared.blobs.set_identity(identity)
-        if is_behind and has_survived:
+        if is_behind and _has_survived(in_bucket, manifest):
             _record_missing_files(saved, shared)
         merge_files([saved], shared, report, progress)
-        report.missing = _reconcile(shared)
+        report.missing = _lost_files(shared)
+        _resume(shared)
         with shared.database.transaction():
             shared.set_setting(_RESTORING, None)
             if is_behind:
@@ -233,19 +311,6 @@ def _lineage(identity: str) -> str:
     return identity.partition(".")[0]
 
 
-def _describe_loss(manifest: _Manifest, *, has_bucket: bool) -> str:
-    files = (
-        "Files that the bucket no longer has will come back, and you decide whether to keep them"
-        if has_bucket
-        else "The bucket is new or has lost files, so files that were erased since then will come back"
-    )
-    return (
-        f"the database lacks the holds, erasures and openings since the backup of {time_text(manifest.began_s)}. "
-        f"{files}. If PostgreSQL cannot be recovered to a later time, add --accept-loss, and repeat those holds and "
-        "erasures"
-    )
-
-
 def _record_missing_files(saved: SourceFolder, shared: SharedState) -> None:
     for first_byte in FIRST_BYTES:
         known = set(saved.hashes(first_byte)) | shared.indexed(first_byte)
@@ -253,17 +318,14 @@ def _record_missing_files(saved: SourceFolder, shared: SharedState) -> None:
         record_missing(shared.database, (each for each in absent if not shared.blobs.is_quarantined(each)))
 
 
-def confirm_restore(shared: SharedState, *, erase_missing: bool | None) -> int:
-    """End the pause of expiry, and return how many files the restore found missing and nobody has erased since.
-
-    Raises Misuse if there are such files and `erase_missing` is None.
-    """
+def confirm(shared: SharedState, *, erase_missing: bool) -> int:
+    """End the pause of deletions, and return how many files a restore found missing and nobody has erased since."""
+    if shared.setting(_RESTORING):
+        raise Misuse("a restore has not finished: run comity backup restore again")
+    if shared.journals.is_paused():
+        _resume(shared)
     with shared.database.transaction():
-        if shared.setting(_RESTORING):
-            raise Misuse("a restore has not finished: run comity backup restore again")
-        missing = missing_files(shared.database)
-        if missing and erase_missing is None:
-            raise Misuse(describe_missing(shared))
+        missing = missing_files(shared.database) if shared.setting(RESTORED_S) else []
         if not erase_missing:
             keep_missing(shared.database, missing)
         shared.set_setting(RESTORED_S, None)
@@ -271,26 +333,29 @@ def confirm_restore(shared: SharedState, *, erase_missing: bool | None) -> int:
 
 
 def describe_missing(shared: SharedState) -> str:
-    """Return the question about the files that a restore found missing, or an empty text if there are none."""
+    """Return a report on the files that a restore found missing, or an empty text if there are none."""
     if not (count := len(missing_files(shared.database))):
         return ""
     subjects = subjects_of_missing(shared.database)
     named = ", ".join(subjects[:_NAMED_SUBJECTS]) or "unknown subjects"
     more = f" and {len(subjects) - _NAMED_SUBJECTS} more" if len(subjects) > _NAMED_SUBJECTS else ""
     return (
-        f"{count} files had left the bucket since the backup (of {named}{more}). They were erased, expired or lost, "
-        "and are served again. Repeat the erasures and confirm with --keep-missing, or confirm with --erase-missing to "
-        "delete all that no hold covers"
+        f"{count} files had left the bucket since the backup (of {named}{more}), and are served again. No deletion of "
+        "them is recorded: they were lost, or deleted by release 0.4.0. Repeat any such erasure"
     )
 
 
-def _reconcile(shared: SharedState) -> list[str]:
-    """Index the files that are newer than the backup, and return the indexed ones that the bucket has lost."""
+def _lost_files(shared: SharedState) -> list[str]:
     lost: list[str] = []
     for first_byte in FIRST_BYTES:
         absent = shared.indexed(first_byte) - set(shared.hashes(first_byte))
         lost += sorted(each.hex() for each in absent if not shared.index.is_deleted(each))
+    return lost
+
+
+def _resume(shared: SharedState) -> None:
+    """Index the files that the database lacks, so that erasures find them, and then let the gateways delete again."""
     with closing(AttachmentStore(AttachmentLimits(Path(), shared=shared.storage), time.time)) as store:
         for _ in store.reconcile():
             pass
-    return lost
+    end_disagreement(shared.database)

@@ -19,13 +19,14 @@ from itertools import chain
 
 from comity.api.attachments.erasure import parse_erasure
 from comity.api.gateway.files._backup import Progress
+from comity.api.gateway.files._signed_rows import ERASURES, HOLDS, standing_holds
 from comity.api.gateway.files._storage.file_format import MAX_STORED_BYTES, AttachmentInfo, decode_stored
 from comity.api.gateway.files._storage.interfaces import BUCKET, StorageUnavailable, hash_in
 from comity.api.gateway.files._storage.settings import RESTORED_S
 from comity.api.gateway.files._transfer import records
 from comity.api.gateway.files._transfer.shared_state import SharedState
 from comity.api.gateway.files._transfer.source_folder import SourceFolder
-from comity.api.gateway.files._transfer.tables import ERASURES, FIRST_BYTES, HOLDS
+from comity.api.gateway.files._transfer.tables import FIRST_BYTES
 from comity.api.gateway.files.attachment_index import IndexedFile
 from comity.api.gateway.files.store import subject_in
 from comity.ledger.errors import LedgerError, Misuse
@@ -73,6 +74,7 @@ def move_in(
     for folder in folders:
         records.check_signed(folder, authority)
     shared.blobs.check()
+    shared.journals.sync()
     if not skip_erased:
         _refuse_late_holds(folders, shared)
     report = merge_records(folders, shared)
@@ -82,7 +84,7 @@ def move_in(
 
 def _refuse_late_holds(folders: Sequence[SourceFolder], shared: SharedState) -> None:
     present = shared.signed(HOLDS)
-    standing = records.standing_holds(chain(present, *(folder.signed(HOLDS) for folder in folders)))
+    standing = standing_holds(chain(present, *(folder.signed(HOLDS) for folder in folders)))
     new = standing - {row.id for row in present}
     for folder in folders:
         if subjects := sorted({row.subject for row in folder.signed(HOLDS) if row.id in new}):
@@ -116,6 +118,7 @@ def merge_files(folders: Sequence[SourceFolder], shared: SharedState, report: Mo
             progress(first_byte + 1, len(FIRST_BYTES))
     finally:
         pool.shutdown(cancel_futures=True)
+    shared.journals.sync()
     report.incomplete_erasures = _incomplete_erasures(shared)
 
 
@@ -134,8 +137,7 @@ class _FileMerger:
                 copies.setdefault(sha256, []).append(folder)
             deletions = folder.pending_deletions(first_byte) | folder.deleted(first_byte) | deletions
         in_bucket, deleted = set(shared.hashes(first_byte)), shared.deleted(first_byte)
-        for sha256 in in_bucket & deleted.keys():  # an interrupted run has left it
-            shared.blobs.purge(sha256)
+        self._purge(dict.fromkeys(in_bucket & deleted.keys()))  # an interrupted run has left them
         new = sorted(deletions.keys() - deleted.keys())
         for start in range(0, len(new), _DELETIONS_PER_TRANSACTION):
             batch = {each: deletions[each] for each in new[start : start + _DELETIONS_PER_TRANSACTION]}
@@ -146,7 +148,9 @@ class _FileMerger:
         links = {link for folder in self._folders for link in folder.links(first_byte) if link[1] not in deleted}
         if links := links - shared.links(first_byte):
             with shared.database.transaction() as db:
-                db.executemany("INSERT INTO about VALUES (?, ?) ON CONFLICT DO NOTHING", sorted(links))
+                db.executemany(
+                    "INSERT INTO about VALUES (?, ?) ON CONFLICT (subject, sha256) DO NOTHING", sorted(links)
+                )
 
         settled = deleted.keys() | (shared.indexed(first_byte) & in_bucket)
         wanted = sorted(copies.keys() - settled)
@@ -181,9 +185,19 @@ class _FileMerger:
                 self._report.deletions += 1
                 if is_stored or sha256 in self._quarantined_in_bucket:
                     unsettled.append((sha256, index.mark_unsettled(sha256, int(time.time()))))
-        for sha256, token in unsettled:
-            shared.blobs.purge(sha256)
-            index.mark_settled(token)
+        self._purge(dict(unsettled))
+
+    def _purge(self, tokens: Mapping[bytes, bytes | None]) -> None:
+        """Remove the bytes of deleted files. If the two stores disagree, that is left to the gateways."""
+        shared = self._shared
+        if tokens:
+            shared.journals.sync()
+        for sha256, token in tokens.items():
+            with shared.index.locked(sha256):
+                if shared.index.is_deleted(sha256) and not shared.journals.is_paused():
+                    shared.blobs.purge(sha256)
+                    if token is not None:
+                        shared.index.mark_settled(token)
 
     def _copy(self, sha256: bytes, folders: Sequence[SourceFolder]) -> AttachmentInfo | None:
         """Store the oldest intact copy, whose header names the real sender. Return None if there is none."""

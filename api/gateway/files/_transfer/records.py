@@ -6,17 +6,18 @@ import hashlib
 import heapq
 import sqlite3
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from contextlib import closing
 from errno import EIO
 
 from comity.api.attachments.erasure import parse_erasure
 from comity.api.attachments.holds import MAX_HOLDS, parse_hold
 from comity.api.gateway.files._opening_log import LoggedOpening
-from comity.api.gateway.files._storage.interfaces import Database, Transaction
+from comity.api.gateway.files._signed_rows import ERASURES, HOLDS, SignedRow, add_signed, open_ids, standing_holds
+from comity.api.gateway.files._storage.interfaces import Database
 from comity.api.gateway.files._transfer.shared_state import SharedState
 from comity.api.gateway.files._transfer.source_folder import SourceFolder
-from comity.api.gateway.files._transfer.tables import ERASURES, HOLDS, OPENINGS, SignedRow, StateTables
+from comity.api.gateway.files._transfer.tables import OPENINGS, StateTables
 from comity.api.gateway.files.notices import _LONGEST_TTL_S
 from comity.ledger.errors import LedgerError, Misuse
 
@@ -36,19 +37,6 @@ def check_signed(folder: SourceFolder, authority: str) -> None:
                 raise Misuse(f"{folder.root / table}: is damaged: a statement differs from its id or subject")
             if parsed.authority != authority:
                 raise Misuse(f"{folder.root}: expected a folder of {authority}, got one of {parsed.authority}")
-
-
-def open_ids(rows: Sequence[SignedRow]) -> set[bytes]:
-    """Return the requests that no later row closes, as `SignedRecords` decides it."""
-    last_done = {row.subject: position for position, row in enumerate(rows) if row.done}
-    return {row.id for position, row in enumerate(rows) if position > last_done.get(row.subject, -1)}
-
-
-def standing_holds(rows: Iterable[SignedRow]) -> set[bytes]:
-    """Return the holds that no lift names. A lift at one gateway does not end a hold that it never saw."""
-    distinct = {row.id: row for row in rows}.values()
-    lifted = {each for row in distinct if row.done for each in parse_hold(row.signed).lifts or ()}
-    return {row.id for row in distinct if not row.done} - lifted
 
 
 def _open_erasures(present: Sequence[SignedRow], sources: Sequence[Sequence[SignedRow]]) -> set[bytes]:
@@ -72,19 +60,8 @@ def merge_signed(table: str, folders: Sequence[SourceFolder], shared: SharedStat
         for subject, count in Counter(merged[each].subject for each in wanted).most_common(1):
             if table == HOLDS and count > MAX_HOLDS:
                 raise Misuse(f"{count} holds would stand on {subject}, and a lift names at most {MAX_HOLDS}: lift some")
-        append_signed(db, table, added)
-        # A row closes all earlier ones about its subject, so what stays open must come after the last that closes.
-        misplaced = {merged[each].subject for each in wanted ^ open_ids(rows)} & {row.subject for row in added}
-        for subject in sorted(misplaced):
-            about = [row for row in rows if row.subject == subject]
-            moved = [row for row in about if row.done][-1:] + [row for row in about if row.id in wanted]
-            db.executemany(f"DELETE FROM {table} WHERE id = ?", [(row.id,) for row in moved])
-            append_signed(db, table, moved)
+        add_signed(db, table, present, added, wanted)
     return len(added)
-
-
-def append_signed(db: Transaction, table: str, rows: Iterable[SignedRow]) -> None:
-    db.executemany(f"INSERT INTO {table} ({', '.join(SignedRow._fields)}) VALUES (?, ?, ?, ?, ?)", rows)
 
 
 def merge_openings(sources: Sequence[StateTables], present: StateTables, target: Database) -> int:

@@ -10,22 +10,35 @@ from comity.api.gateway.files._storage.s3 import S3BlobStore
 
 # isort: split
 from comity.api.gateway._shared_storage import SharedStorage
+from comity.api.gateway.files._journals import Journals
+from comity.api.gateway.files._signed_rows import ERASURES, HOLDS, SignedRow
 from comity.api.gateway.files._storage import settings
+from comity.api.gateway.files._storage.interfaces import Database
 from comity.api.gateway.files._storage.postgres import PostgresDatabase
-from comity.api.gateway.files._transfer.tables import HOLDS, StateTables
-from comity.api.gateway.files.attachment_index import AttachmentIndex
+from comity.api.gateway.files._storage.sqlite import SqliteDatabase
+from comity.api.gateway.files._transfer.tables import StateTables
+from comity.api.gateway.files.attachment_index import _TABLES, AttachmentIndex
 from comity.api.gateway.files.signed_records import SignedRecords
+
+# What a check finds in a schema that has not been set up.
+_EMPTY = _TABLES + "".join(
+    f"CREATE TABLE {name} (number, {', '.join(SignedRow._fields)});" for name in (HOLDS, ERASURES)
+)
 
 
 class SharedState(StateTables):
-    """Calls raise StorageUnavailable."""
+    """Calls raise StorageUnavailable. With `read_only`, reading neither sets up the schema nor pairs the bucket."""
 
-    def __init__(self, storage: SharedStorage) -> None:
+    def __init__(self, storage: SharedStorage, *, read_only: bool = False) -> None:
         self.storage = storage
-        self.database = PostgresDatabase(storage.database, storage.schema, storage.owner)
-        self.blobs = S3BlobStore(storage.bucket, self.database)
+        self.server = PostgresDatabase(storage.database, storage.schema, storage.owner)
+        self.database: Database = self.server
+        if read_only and not self.server.has_tables():
+            self.database = SqliteDatabase(None, _EMPTY)
+        self.blobs = S3BlobStore(storage.bucket, self.database, pairs=not read_only)
         self.index = AttachmentIndex(self.database)
-        self.holds = SignedRecords(self.database, HOLDS)
+        self.holds, erasures = SignedRecords(self.database, HOLDS), SignedRecords(self.database, ERASURES)
+        self.journals = Journals(self.index, self.holds, erasures, self.blobs, shared=True)
 
     def close(self) -> None:
         self.database.close()
@@ -46,6 +59,6 @@ class SharedState(StateTables):
         """Store a setting, or remove it if `value` is None."""
         with self.database.transaction() as db:
             if value is None:
-                db.execute("DELETE FROM settings WHERE name = ?", (name,))
+                settings.remove_setting(db, name)
             else:
                 settings.set_setting(db, name, value)

@@ -15,9 +15,10 @@ from pathlib import Path
 from typing import Any
 
 from comity.api.gateway.files._backup import BACKUP_LOCK, COMPLETE, GATEWAY_LOCK
+from comity.api.gateway.files._signed_rows import ERASURES, HOLDS
 from comity.api.gateway.files._storage.file_format import MAX_STORED_BYTES
 from comity.api.gateway.files._storage.interfaces import hash_in
-from comity.api.gateway.files._transfer.tables import ERASURES, HOLDS, OPENINGS, StateTables
+from comity.api.gateway.files._transfer.tables import OPENINGS, StateTables
 from comity.api.gateway.files.notices import SHARED
 from comity.api.gateway.files.store import DAMAGED, INDEX
 from comity.ledger.errors import Misuse

@@ -4,23 +4,14 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Iterator, Sequence
-from typing import Any, NamedTuple
+from typing import Any
 
 from comity.api.gateway.files._opening_log import LoggedOpening
+from comity.api.gateway.files._signed_rows import SignedRow
 
-HOLDS, ERASURES, OPENINGS = "holds", "erasures", "openings"
+OPENINGS = "openings"
 FIRST_BYTES = range(256)
 _PAGE_ROWS = 5_000
-
-
-class SignedRow(NamedTuple):
-    """A hold or an erasure request; if `done`, the statement that closes those before it."""
-
-    id: bytes
-    subject: str
-    done: int
-    at_s: int
-    signed: bytes
 
 
 class StateTables(ABC):

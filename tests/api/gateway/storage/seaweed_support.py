@@ -108,9 +108,10 @@ class Seaweed:
         self._process.kill()
         self._process.wait()
 
-    def versions(self, bucket, prefix):
+    def versions(self, bucket, prefix, *, with_journals=False):
         listed = self.client.list_object_versions(Bucket=bucket, Prefix=prefix)
-        return [each["Key"] for name in ("Versions", "DeleteMarkers") for each in listed.get(name, ())]
+        keys = (each["Key"] for name in ("Versions", "DeleteMarkers") for each in listed.get(name, ()))
+        return [key for key in keys if with_journals or "/journal/" not in key]
 
 
 @contextmanager

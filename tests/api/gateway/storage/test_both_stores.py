@@ -19,6 +19,7 @@ from comity.api.gateway.files._storage.interfaces import ConcurrentChange, Stora
 from comity.api.gateway.files.signed_records import SignedRecords
 from comity.api.gateway.files.store import BLOCK_BYTES, DAY_S, AttachmentDeleted, AttachmentStore, QuotaExceeded
 from tests.api.gateway.storage.seaweed_support import PLAIN, VERSIONED
+from tests.api.gateway.storage.transfer_support import failing
 from tests.waiting import PATIENCE_S
 
 GATE, OTHER = "kz/terminal/gate-1", "kz/terminal/gate-2"
@@ -61,18 +62,6 @@ def site(request, tmp_path):
 
 def only_shared(test):
     return pytest.mark.parametrize("site", [VERSIONED], indirect=True)(test)
-
-
-def failing(monkeypatch, target, method, *, after=False):
-    real = getattr(target, method)
-
-    def fail(*arguments):
-        if after:
-            real(*arguments)
-        raise OSError(5, "interrupted")
-
-    monkeypatch.setattr(target, method, fail)
-    return pytest.raises(OSError, match="interrupted")
 
 
 @pytest.mark.parametrize("site", ["folder", VERSIONED], indirect=True)

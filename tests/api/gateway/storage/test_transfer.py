@@ -1,6 +1,5 @@
 """Moving folders into shared storage, backing it up, restoring it and checking it, through the command line."""
 
-import hashlib
 import json
 import re
 import shutil
@@ -10,93 +9,43 @@ from contextlib import ExitStack, closing, contextmanager
 from itertools import count
 from pathlib import Path
 
+import psycopg
 import pytest
 from prometheus_client import CollectorRegistry
 
 from comity.api.attachments.erasure import sign_done, sign_request
-from comity.api.attachments.holds import sign_hold, sign_lift
-from comity.api.attachments.kinds import PHOTO
 from comity.api.gateway._backup_times import export_backup_times
 from comity.api.gateway.config import AttachmentLimits
 from comity.api.gateway.enrolments import EnrolmentQueue
-from comity.api.gateway.files._opening_log import LoggedOpening, OpeningLog
 from comity.api.gateway.files._storage.postgres import _PostgresTransaction
 from comity.api.gateway.files._storage.s3 import S3BlobStore
 from comity.api.gateway.files._transfer import backup, move_in
-from comity.api.gateway.files._transfer.tables import FIRST_BYTES
 from comity.api.gateway.files.notices import NoticeStore
-from comity.api.gateway.files.signed_records import SignedRecords
-from comity.api.gateway.files.store import AttachmentStore
-from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.nodes._doctor import gateway as doctor
 from comity.nodes._doctor import shared_storage as checks
+from comity.nodes.cli.servers import _backup as commands
 from comity.nodes.config import load_gateway_config
+from tests.api.gateway.storage.seaweed_support import PLAIN
+from tests.api.gateway.storage.transfer_support import (
+    FEW_BYTES,
+    GATE,
+    KEY,
+    OWN,
+    PHOTOS,
+    A,
+    B,
+    C,
+    D,
+    Gateway,
+    path_of,
+    sha,
+)
 from tests.commands import run_command
 from tests.docs.documented_commands_support import documented_commands
 from tests.ports import free_port
 
 PAGE = Path(__file__).resolve().parents[4] / "docs" / "shared-storage.md"
-KEY = PrivateKey.generate(EDDSA)
-OWN, GATE = "kz-kgd", "kz/terminal/gate-1"
-# The photos' hashes begin with one of these, so that a test need not list the bucket 256 times.
-FEW_BYTES = (*FIRST_BYTES[:2], FIRST_BYTES[-1])
-PHOTOS = [data for n in range(2000) if hashlib.sha256(data := b"\xff\xd8\xff%d" % n).digest()[0] in FEW_BYTES]
-A, B, C, D = PHOTOS[:4]
 CONFIG = Path("border/gateways/kz-kgd-gateway-1/gateway.toml")
-
-
-def sha(data):
-    return hashlib.sha256(data).digest()
-
-
-def path_of(folder, data):
-    return Path(folder, sha(data).hex()[:2], sha(data).hex())
-
-
-class Gateway:
-    """A gateway's stores, in a folder or shared."""
-
-    def __init__(self, limits, stack, now_s):
-        def opened(store):
-            return stack.enter_context(closing(store))
-
-        self.store = opened(AttachmentStore(limits, lambda: now_s))
-        shared, folder = self.store.shared, limits.directory
-        self.holds, self.erasures = (opened(SignedRecords(shared or folder / n, n)) for n in ("holds", "erasures"))
-        self.log = opened(OpeningLog(shared or folder / "openings.sqlite"))
-        self.notices = opened(NoticeStore(folder, OWN, shared))
-        self.now_s = now_s
-
-    def put(self, *photos, by=GATE, about=None):
-        for data in photos:
-            self.store.put(sha(data), PHOTO, by, data, about)
-
-    def erase(self, data):
-        self.store.delete(sha(data), absent=True)
-
-    def sign(self, how, subject, authority=OWN, **more):
-        return how(KEY, iss="kz-kgd/officer", subject=subject, authority=authority, now_s=self.now_s, **more)
-
-    def add(self, records, statement, done=False):
-        records.add(statement.id, statement.sub, done, self.now_s, statement.raw)
-        return statement
-
-    def hold(self, subject, reason="a court order", **more):
-        return self.add(self.holds, self.sign(sign_hold, subject, reason=reason, **more))
-
-    def lift(self, hold):
-        self.add(self.holds, self.sign(sign_lift, hold.sub, reason="closed", lifts=[hold.id]), done=True)
-
-    def open_for(self, reader):
-        self.log.append(LoggedOpening(self.now_s * 1000, reader, b"kid", "UCR1", "names", None, "a\0check"))
-
-    def state(self):
-        return {
-            "files": {data for data in PHOTOS[:8] if self.store.get(sha(data)) == data},
-            "deleted": {data for data in PHOTOS[:8] if self.store.is_deleted(sha(data))},
-            "holds": {each.signed for each in self.holds.open()},
-            "readers": [each.reader for _, each in self.log.page("", 0, 100)],
-        }
 
 
 @contextmanager
@@ -170,9 +119,9 @@ def test_the_commands_of_the_manual():
             verdicts = {each["check"]: each["verdict"] for each in findings}
             assert (verdicts["bucket"], verdicts["erased files"], "move-in" in verdicts) == ("ok", "ok", False)
             continue
-        if "--accept-loss" in words:
+        if words[2] == "restore" and "--drill" not in words:
             lose("schema")
-        result = run_command(*words[1:])
+        result = run_command(*words[1:], input="y\n")
         assert result.exit_code == 0, (words, result.output)
     with gateway() as shared:
         assert (shared.state()["files"], shared.store.get(sha(last))) == ({A, B}, last)
@@ -324,7 +273,8 @@ def histories(_few_bytes):
     """The shared state at the backup, and after an erasure, a hold, an upload and an opening that followed it."""
     with gateway() as shared:
         shared.notices.load_cursor_key()
-        shared.put(A, B, D, about="UCR1")
+        shared.put(A, about="UCR1")
+        shared.put(B, D, about="UCR3")
         shared.hold("UCR1")
         shared.open_for("early")
         comity("backup", "attachments", "saved")
@@ -333,6 +283,7 @@ def histories(_few_bytes):
         at_backup = shared.state()
         shared.erase(B)
         shared.hold("UCR2")
+        shared.store._journals.sync()  # as a gateway does before it acknowledges a hold
         shared.put(C)
         shared.open_for("late")
         return at_backup, shared.state()
@@ -342,7 +293,7 @@ def test_a_lost_bucket_is_refilled_without_what_was_erased_since(histories):
     lose("prefix")
     assert "bucket" in faults()
     comity("backup", "attachments", "saved", status=3)
-    assert comity("backup", "restore", "saved", "--json", status=1)["missing"] == [sha(C).hex()]
+    assert comity("backup", "restore", "saved", "--json", "--yes", status=1)["missing"] == [sha(C).hex()]
     output = comity("backup", "restore", "saved")
     assert ("skipped 1 erased or expired files" in output, "warning" in output) == (True, False)
     assert (state(), faults()) == (histories[1] | {"files": {A}}, {})
@@ -352,14 +303,14 @@ def test_a_lost_bucket_is_refilled_without_what_was_erased_since(histories):
 
 @pytest.mark.parametrize("has_bucket", [True, False])
 def test_a_lost_database_is_restored_only_with_consent_and_nothing_expires_until_it_is_confirmed(histories, has_bucket):
-    at_backup, _ = histories
+    at_backup, latest = histories
     lose("schema")
     if not has_bucket:
         lose("prefix")
     assert "started anew" in comity("backup", "attachments", "saved", status=2)
-    assert ("you decide" in comity("backup", "restore", "saved", status=2)) == has_bucket
+    assert ("The bucket has the holds" in comity("backup", "restore", "saved", status=2)) == has_bucket
     assert "comity backup confirm" in comity("backup", "restore", "saved", "--accept-loss")
-    assert state() == at_backup | ({"files": {A, B, C}} if has_bucket else {})
+    assert state() == (latest | {"readers": ["early"]} if has_bucket else at_backup)
     assert list(faults()) == ["restore"]
     assert "confirm" in comity("backup", "attachments", "saved", status=1)
     with gateway(now_s=10**10) as shared, closing(NoticeStore(Path("saved"), OWN)) as saved:
@@ -367,7 +318,7 @@ def test_a_lost_database_is_restored_only_with_consent_and_nothing_expires_until
         assert (shared.store.subjects(sha(A)), shared.notices.cursor_key) == ({"UCR1"}, saved.cursor_key)
         assert shared.store.sweep(10**10) == 0
         comity("backup", "confirm", "--keep-missing")
-        assert shared.store.sweep(10**10) == (3 if has_bucket else 2)
+        assert shared.store.sweep(10**10) == 2
     comity("backup", "attachments", "saved")
 
 
@@ -384,17 +335,14 @@ def test_the_operator_decides_on_what_left_the_bucket_and_a_held_file_stays(seaw
         if is_held:
             one.hold("UCR1")
         comity("backup", "attachments", "saved")
-        one.erase(B)
-        one.erase(D)
-    seaweed.client.delete_object(Bucket=shared.bucket.name, Key=str(path_of(shared.bucket.prefix, A)))
+    for data in (A, B, D):  # lost, or erased by a release without journals
+        seaweed.client.delete_object(Bucket=shared.bucket.name, Key=str(path_of(shared.bucket.prefix, data)))
     lose("schema")
-    assert "3 files had left the bucket" in comity("backup", "restore", "saved", "--accept-loss")
+    expected = f"3 files had left the bucket since the backup (of UCR1, UCR3, {GATE})"
+    assert expected in comity("backup", "restore", "saved", "--accept-loss")
     comity("backup", "attachments", "saved", status=1)
     with gateway() as one:
         one.erase(D)
-        assert f"2 files had left the bucket since the backup (of UCR1, {GATE})" in comity(
-            "backup", "confirm", status=2
-        )
         comity("backup", "confirm", "--keep-missing", "--erase-missing", status=2)
         assert one.store.sweep(1000) == 0
         comity("backup", "confirm", choice)
@@ -465,12 +413,11 @@ def test_what_a_refilled_bucket_lacks_of_a_newer_backup_is_not_taken_for_erased(
 
 def test_the_same_backup_restores_the_database_after_it_has_refilled_the_bucket(histories):
     lose("prefix")
-    comity("backup", "restore", "saved", status=1)
+    comity("backup", "restore", "saved", "--yes", status=1)
     lose("schema")
-    assert "will come back" in comity("backup", "restore", "saved", status=2)
     comity("backup", "restore", "saved", "--accept-loss")
     comity("backup", "confirm")
-    assert (state(), faults()) == (histories[0], {})
+    assert (state(), faults()) == (histories[1] | {"files": {A}, "readers": ["early"]}, {})
 
 
 def test_a_surviving_database_is_not_paired_with_the_bucket_of_a_restore_drill(histories):
@@ -548,3 +495,115 @@ def test_doctor_names_the_server_that_does_not_answer(postgres, seaweed):
     assert list(faults()) == ["bucket"]
     CONFIG.write_text(text.replace(f":{postgres.port}/", f":{free_port()}/"))
     assert list(faults()) == ["database"]
+
+
+def everything(postgres, seaweed, shared):
+    """Return all rows of this test's schemas, and all versions under its prefixes."""
+    with psycopg.connect(postgres.address) as connection:
+        sql = "SELECT schemaname || '.' || tablename FROM pg_tables WHERE schemaname LIKE %s"
+        tables = [row[0] for row in connection.execute(sql, [f"{shared.schema}%"])]
+        rows = {name: set(connection.execute(f"SELECT * FROM {name}")) for name in tables}
+    return rows, seaweed.versions(shared.bucket.name, shared.schema, with_journals=True)
+
+
+@pytest.mark.parametrize("lost", [(), ("prefix",), ("schema",), ("schema", "prefix")])
+def test_a_drill_a_refused_restore_and_doctor_change_nothing(histories, postgres, seaweed, shared, lost):
+    before = everything(postgres, seaweed, shared)
+    for setting in lost:
+        lose(setting)
+    plan = comity("backup", "restore", "saved", "--drill", "--json")
+    assert (plan["changes_bucket"], plan["lost_since_s"] is not None) == (lost == ("prefix",), "schema" in lost)
+    assert plan["files"] == {(): 0, ("prefix",): 1, ("schema",): 0, ("schema", "prefix"): 2}[lost]
+    if lost:
+        assert "nothing was changed" in comity("backup", "restore", "saved", status=2)
+    if lost == ("prefix",):
+        assert "which is in use" in comity("backup", "restore", "saved", "--accept-loss", status=2)
+        assert f"({shared.bucket.name}/{shared.schema})" in faults()["bucket"]
+    assert list(faults()) == ["bucket"] * (len(lost) == 1)
+    assert everything(postgres, seaweed, shared) == before
+
+
+def test_a_drill_finds_a_damaged_file(histories):
+    path_of("saved", A).write_bytes(path_of("saved", A).read_bytes()[:-1])
+    assert comity("backup", "restore", "saved", "--drill", "--json", status=1)["damaged"] == [sha(A).hex()]
+
+
+def test_one_dialogue_restores_and_resumes(histories, monkeypatch):
+    def answer(*answers, status=0):
+        run_command("backup", "restore", "saved", "--config", CONFIG, input="\n".join(answers) + "\n", status=status)
+
+    monkeypatch.setattr(commands, "_has_terminal", lambda: True)
+    answer("n", status=2)
+    lose("schema")
+    answer("y", "n")
+    assert list(faults()) == ["restore"]
+    answer("y", "y")
+    assert (state(), faults()) == (histories[1] | {"readers": ["early"]}, {})
+
+
+def roll_back_holds(seaweed, shared, one):
+    """Both stores forget the holds, as when both are restored."""
+    with one.store.shared.transaction() as db:
+        db.execute("DELETE FROM holds")
+        db.execute("DELETE FROM settings WHERE name = 'journal holds'")
+    for key in seaweed.versions(shared.bucket.name, f"{shared.schema}/journal/holds/", with_journals=True):
+        seaweed.client.delete_object(Bucket=shared.bucket.name, Key=key)
+
+
+@quick
+def test_a_restore_returns_what_was_erased_in_ignorance_of_a_hold(seaweed, shared):
+    with gateway() as one:
+        one.put(A, B)  # only the ledger says what they are about
+        hold = one.hold("UCR1")
+        comity("backup", "attachments", "saved")
+        roll_back_holds(seaweed, shared, one)
+        one.erase(A)
+        one.erase(B)
+        comity("backup", "attachments", "saved", status=2)
+        assert "return 2 files" in comity("backup", "restore", "saved", status=2)
+        assert "2 files are stored with a pending deletion" in comity("backup", "restore", "saved", "--yes")
+        assert one.store.sweep(1000, lambda sha256: sha256 == sha(A)) == 1
+        comity("backup", "attachments", "saved")
+    assert (state()["files"], state()["holds"]) == ({A}, {hold.raw})
+    assert [path_of("saved", data).exists() for data in (A, B)] == [True, False]
+
+
+@quick
+@pytest.mark.parametrize("erased_s", [500, 2000], ids=["before the hold", "despite the hold"])
+def test_a_held_file_never_leaves_the_backup_and_returns_if_its_erasure_broke_the_hold(erased_s):
+    with gateway() as one, gateway(now_s=erased_s) as other:
+        one.put(A, about="UCR1")
+        comity("backup", "attachments", "saved")
+        other.erase(A)
+        one.hold("UCR1")
+    for _ in range(2):
+        assert comity("backup", "attachments", "saved", "--json")["held"] == [sha(A).hex()]
+    comity("backup", "restore", "saved", "--yes")
+    assert state()["files"] == ({A} if erased_s > 1000 else set())
+
+
+@quick
+def test_doctor_and_the_backup_report_an_old_database_until_it_is_confirmed(shared):
+    with gateway() as one:
+        one.hold("UCR1")
+        comity("backup", "attachments", "saved")
+        with one.store.shared.transaction() as db:
+            db.execute("DELETE FROM holds")
+    assert "lacks 1 holds" in faults()["generations"]
+    assert "nothing is deleted" in comity("backup", "attachments", "saved", status=1)
+    assert "disagreed" in faults()["generations"]
+    comity("backup", "confirm")
+    assert faults() == {}
+
+
+@quick
+@pytest.mark.parametrize(("folder", "is_faulty"), [("", True), ("0", True), ("exports/", False)])
+def test_doctor_fails_for_a_rule_that_expires_the_files(seaweed, shared, folder, is_faulty):
+    CONFIG.write_text(CONFIG.read_text().replace(f'"{shared.bucket.name}"', f'"{PLAIN}"'))
+    rule = {"ID": "monthly", "Status": "Enabled", "Expiration": {"Days": 30}}
+    rule["Filter"] = {"Prefix": f"{shared.schema}/{folder}"}
+    seaweed.client.put_bucket_lifecycle_configuration(Bucket=PLAIN, LifecycleConfiguration={"Rules": [rule]})
+    try:
+        assert list(faults()) == ["bucket rules"] * is_faulty
+    finally:
+        seaweed.client.delete_bucket_lifecycle(Bucket=PLAIN)

@@ -39,11 +39,12 @@ from tests.api.gateway.document_support import (
     problem,
     sha,
 )
+from tests.api.gateway.storage.administration_support import cluster
 from tests.api.gateway.storage.relay_support import relay_to
 from tests.api.people import MRNS, OTHER_UCR, UCR, movement, put_movement
 from tests.waiting import PATIENCE_S, until
 
-__all__ = ["corridor", "home"]  # fixtures
+__all__ = ["cluster", "corridor", "home"]  # fixtures
 COSE = {"content-type": "application/cose"}
 GATE, PICTURE = "kz/terminal/gate-1", b"\xff\xd8\xff the seal"
 NEED = {"since_ms": 5, "why": "incomplete", "detail": "", "movement": MRNS[0], "there": [], "missing": ["mass"]}
@@ -335,11 +336,11 @@ async def test_an_outage_costs_only_what_needs_the_part_also_at_a_gateway_that_s
                     await side.get(KZ_OFFICER, f"/v1/declarations/{UCR}/content"),
                     await delete(side, lodged.documents[0].raw),
                 ]
-                of_database = [await alert(side), await say(side, signed(side, sign_hold, MRNS[0]))]
+                refused.append(await say(side, signed(side, sign_hold, MRNS[0])))
                 if part == "database":
-                    refused += of_database
+                    refused.append(await alert(side))
                 else:
-                    assert [each.is_success for each in of_database] == [True, True]
+                    assert (await alert(side)).is_success
                 assert [problem(each) for each in refused] == [UNAVAILABLE] * len(refused)
                 assert all("retry-after" in each.headers and "127.0.0.1" not in each.text for each in refused)
                 await eventually(lambda side=side: storage_up(side), lambda up: not up[part])
@@ -376,10 +377,14 @@ async def test_a_stalled_bucket_holds_up_no_legal_hold_or_gate_alert(corridor, r
         path = f"/v1/attachments/{sha(PICTURE)}"
         stuck = [asyncio.ensure_future(side.get(GATE, path)) for _ in range(4 * threads.MAX_THREADS)]
         await until(lambda: relays["bucket"].stalled >= threads.MAX_THREADS)
-        assert [(await say(side, signed(side, sign_hold))).status_code, (await alert(side)).is_success] == [200, True]
+        holding = asyncio.ensure_future(say(side, signed(side, sign_hold)))
+        await eventually(lambda: listed(side, "holds"), bool)
+        assert (await alert(side)).is_success
+        assert not holding.done(), "it is in force, but acknowledged only once the bucket has it too"
         assert not all(each.done() for each in stuck)
         relays["bucket"].restore()
         assert {each.status_code for each in await asyncio.gather(*stuck)} <= {200, 503}
+        assert (await holding).status_code in (200, 503)
 
 
 @pytest.mark.parametrize("is_shared", [False, True])
@@ -446,3 +451,37 @@ async def test_a_running_gateway_notices_that_its_database_was_started_anew(corr
         async with sharing(corridor, shared, 2):  # it creates empty tables
             assert problem(await one.get(KZ_OFFICER, "/v1/holds")) == UNAVAILABLE
             assert problem(await delete(one, PICTURE)) == UNAVAILABLE
+
+
+@pytest.mark.parametrize("options", ["", "?target_session_attrs=any"])
+async def test_a_read_only_database_is_down_and_the_gateway_returns_to_the_primary(corridor, shared, cluster, options):
+    async with sharing(corridor, replace(shared, database=cluster.address() + options), 1) as one:
+        await one.put(GATE, PHOTO, PICTURE)
+        await asyncio.to_thread(cluster.start_standby)
+        await asyncio.to_thread(cluster.primary.stop)
+        await one.get(KZ_OFFICER, "/v1/holds")  # which the standby could answer
+        await eventually(lambda: storage_up(one), lambda up: not up["database"])
+        await asyncio.to_thread(cluster.primary.start)
+        await eventually(lambda: say(one, signed(one, sign_hold, GATE)))
+        await eventually(lambda: storage_up(one), lambda up: up["database"])
+
+
+async def test_an_idle_gateway_notices_an_old_dump_and_protects_a_file_that_the_dump_lacks(
+    corridor, shared, cluster, monkeypatch
+):
+    monkeypatch.setattr(maintenance, "_COMPARE_INTERVAL_S", 0.05)
+    other = b"\xff\xd8\xff another"
+    async with sharing(corridor, replace(shared, database=cluster.address()), 1) as one:
+        await one.put(GATE, PHOTO, other)
+        assert (await say(one, signed(one, sign_hold, GATE))).status_code == 200
+        dump = await asyncio.to_thread(cluster.dump)
+        await one.put(GATE, PHOTO, PICTURE)
+        await asyncio.to_thread(cluster.load, dump)
+        erase = partial(one.http.delete, f"/v1/attachments/{sha(PICTURE)}?absent=true", headers=one.auth(KZ_OFFICER))
+        assert problem(await eventually(erase, lambda each: each.status_code != 503)) == (409, "held")
+
+        await corridor.lodge(one)
+        assert (await say(one, signed(one, sign_hold))).status_code == 200
+        await asyncio.to_thread(cluster.load, dump)
+        await corridor.clock.advance_until(eventually(lambda: storage_up(one), lambda _: one.metric("deletion_paused")))
+        await eventually(lambda: listed(one, "holds"), lambda holds: len(holds) == 2)

@@ -1,0 +1,39 @@
+"""Checks of a gateway's attachments that apply to a folder and to shared storage alike."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+from comity.api.gateway._backup_times import last_backup_s
+from comity.api.gateway.files._journals import describe_pause
+from comity.api.gateway.files._storage.interfaces import Database
+from comity.api.gateway.files._storage.settings import DISAGREED_S
+from comity.api.gateway.files._transfer.tables import StateTables
+from comity.nodes._doctor.findings import Finding, failed, ok, warning
+
+BACKUP_STALE_S = 3 * 3600  # as the alert ComityBackupStale
+
+
+def check_pause(tables: StateTables) -> Iterator[Finding]:
+    advice = "See docs/shared-storage.md#when-the-stores-disagree."
+    try:
+        values = dict(tables.select("settings", "name, value"))
+    except OSError as error:
+        yield failed("generations", "", str(error.strerror), "Run this as the gateway's user, and check the storage.")
+        return
+    if (reason := describe_pause(values)) is not None:
+        yield failed("generations" if DISAGREED_S in values else "restore", "", reason, advice)
+
+
+def check_backup(place: Path | Database, what: str) -> Finding:
+    try:
+        last_s = last_backup_s(place, what)
+    except OSError as error:
+        return failed("backup", what, str(error.strerror), "Check the database, and run this again.")
+    age_s = time.time() - last_s
+    detail = f"{age_s / 3600:.1f} hours old" if last_s else "there is none yet"
+    if age_s <= BACKUP_STALE_S:
+        return ok("backup", what, detail)
+    return warning("backup", what, detail, f"Enable comity-backup-{what}@.timer, or read its journal.")
