@@ -63,7 +63,7 @@ tests:
       - series: 'comity_gateway_attachments_damaged{job="comity-gateway", instance="g"}'
         values: 0+0x180
       - series: 'comity_gateway_deletion_paused{job="comity-gateway", instance="g"}'
-        values: 1+0x180
+        values: 0+0x180
       - series: 'comity_gateway_erasures_asked{job="comity-gateway", instance="g"}'
         values: 0+0x180
       - series: 'comity_ends_timestamp_seconds{job="comity-validator", instance="v", what="certificate of kz-kgd-1"}'
@@ -209,6 +209,8 @@ tests:
       - series: 'comity_gateway_storage_up{job="comity-gateway", instance="g", part="database"}'
         values: 1+0x180
       - series: 'comity_gateway_database_id{job="comity-gateway", instance="g", storage="shared"}'
+        values: 1+0x180
+      - series: 'comity_gateway_deletion_paused{job="comity-gateway", instance="g"}'
         values: 1+0x180
       - series: 'comity_gateway_storage_up{job="comity-gateway", instance="i", part="database"}'
         values: 1+0x180

@@ -72,10 +72,10 @@ def _server(table: ConfigTable, key: str) -> str:
 
 def _bucket(table: ConfigTable) -> BucketSettings:
     endpoint = _server(table, "endpoint")
-    _require_tls(table, "endpoint", endpoint, _bucket_has_tls(endpoint), "https://")
     proxy = _server(table, "proxy") if "proxy" in table else None
-    if proxy is not None:
-        _require_tls(table, "proxy", proxy, _bucket_has_tls(endpoint), "an https:// endpoint")
+    # Without TLS to the store, the files are also in the clear on their way to the proxy.
+    key, url = ("proxy", proxy) if proxy is not None and is_loopback(endpoint) else ("endpoint", endpoint)
+    _require_tls(table, key, url, _bucket_has_tls(endpoint), "an https:// endpoint")
     secret = table.secret("secret_key_file")
     if not secret:
         raise table.fault("secret_key_file", "the file is empty")

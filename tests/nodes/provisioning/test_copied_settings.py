@@ -67,6 +67,8 @@ schema = "kz"
 ca_certificate = "../database.pem"
 plaintext = true
 [attachments.bucket]
+addressing = "virtual"
+proxy = "http://proxy.example:3128"
 endpoint = "http://s3.example"
 name = "files"
 prefix = "kz/"

@@ -219,7 +219,7 @@ def configs(tmp_path, monkeypatch, shared, cluster):
     return {name: first.with_name(f"{name}.toml") for name in texts}
 
 
-@pytest.mark.parametrize("seed", [int(each) for each in os.environ.get("COMITY_SEEDS", "1").split()])
+@pytest.mark.parametrize("seed", [int(each) for each in os.environ.get("COMITY_SEEDS", "2").split()])
 async def test_no_held_file_is_lost_and_no_erasure_is_undone_in_silence(seed, corridor, cluster, seaweed, configs):
     def gateway(name, config):
         return corridor.gateway(

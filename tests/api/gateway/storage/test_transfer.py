@@ -607,3 +607,22 @@ def test_doctor_fails_for_a_rule_that_expires_the_files(seaweed, shared, folder,
         assert list(faults()) == ["bucket rules"] * is_faulty
     finally:
         seaweed.client.delete_bucket_lifecycle(Bucket=PLAIN)
+
+
+def test_a_folder_has_the_same_drill_and_confirmation():
+    CONFIG.write_text(CONFIG.read_text().partition("[attachments.database]")[0])
+    folder = CONFIG.with_name("attachments")
+    with gateway() as one:
+        one.put(A, B)
+        comity("backup", "attachments", "saved")
+        one.erase(B)
+    path_of(folder, A).unlink()
+    assert comity("backup", "restore", "saved", "--drill", "--json")["files"] == 1
+    assert not path_of(folder, A).exists()
+    comity("backup", "restore", "saved")
+    shutil.copy("saved/index.sqlite", folder)
+    with gateway() as one:
+        assert (one.state()["files"], one.state()["deleted"], list(faults())) == ({A}, {B}, ["generations"])
+        comity("backup", "confirm")
+        one.erase(A)
+    assert faults() == {}
