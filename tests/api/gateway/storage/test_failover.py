@@ -161,7 +161,7 @@ def test_nothing_acknowledged_is_lost_when_each_gateway_the_database_and_the_sto
             check()
             seaweed.kill()
             try:
-                check(refused=("file", "opening"))
+                check(refused=("file", "hold", "opening"))
             finally:
                 seaweed.start()
             check()
