@@ -185,7 +185,9 @@ class S3BlobStore:
                 return None
             raise
         listed = (each for page in pages for name in ("Versions", "DeleteMarkers") for each in page.get(name, ()))
-        return [each["VersionId"] for each in listed if each["Key"] == key]
+        # The latest last: otherwise an older one becomes current meanwhile, and SeaweedFS goes on listing the key.
+        listed_in_order = sorted(listed, key=lambda each: bool(each.get("IsLatest")))
+        return [each["VersionId"] for each in listed_in_order if each["Key"] == key]
 
     def has_trace(self, sha256: bytes) -> bool:
         """Return whether any version of a blob is left."""

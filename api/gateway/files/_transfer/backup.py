@@ -179,7 +179,9 @@ def _save_files(
     # In this order: a file is stored before it is indexed, and its deletion is recorded before it is removed.
     indexed, present = shared.indexed(first_byte), set(shared.hashes(first_byte))
     deleted, have = shared.deleted(first_byte), set(saved.hashes(first_byte))
-    _backup.remove_unless_held(saved.root, (each.hex() for each in (have & deleted.keys()) - present), held, report)
+    # Only a read tells: a store may go on listing a deleted key.
+    removed = (each for each in have & deleted.keys() if each not in present or shared.blobs.read(each, 0, 1) is None)
+    _backup.remove_unless_held(saved.root, map(bytes.hex, removed), held, report)
     for sha256 in sorted(present - have - deleted.keys()):
         if (stored := shared.blobs.read(sha256, 0, MAX_STORED_BYTES + 1)) is not None:
             _backup.save_verified(stored.data, saved.root, sha256.hex(), report)

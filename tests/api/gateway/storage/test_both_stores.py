@@ -243,6 +243,7 @@ def test_an_erasure_leaves_no_version_in_the_bucket(site, seaweed):
     assert len(seaweed.versions(VERSIONED, prefix)) > 4
     site.open().delete(sha(data))
     assert seaweed.versions(VERSIONED, prefix) == [f"{prefix}comity-identity"]
+    assert list(store._blobs.hashes(sha(data)[0])) == []
 
 
 @pytest.mark.parametrize("is_erased", [False, True])
