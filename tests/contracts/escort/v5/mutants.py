@@ -1,18 +1,21 @@
-"""Disables each condition of the border rules in turn: `python -m tests.contracts.escort.v5.mutants --help`.
+"""Disables each new condition of the border rules in turn: `python -m tests.contracts.escort.v5.mutants --help`.
 
 The rules are imported once, with a switch on each condition. One run of the tests shows which of them each condition
 decides anything in. Each mutant is then a fork that runs only those, cheapest first, until one fails. The command fails
 if a mutant survives that `explained_mutants.toml` does not list, or if an entry of that list is out of date.
+A condition is new if the commit `--since` lacks it. The replay corpus guards the older ones, which are released.
 """
 
 import argparse
 import ast
 import builtins
 import gc
+import importlib
 import json
 import os
 import re
 import signal
+import subprocess
 import sys
 import time
 import tomllib
@@ -35,6 +38,7 @@ RULES = (
     "official_documents/_allocation.py",
     "official_documents/_line_limits.py",
 )
+RELEASED_RULES = "d38b390c"  # the last commit at which these files had only released behaviour
 SUPERSEDED = "superseded_"  # the newest version does not run these modules
 TESTS = ("escort/v6", "escort/v5", "escort/v4", "declaration/test_named_decisions.py", "official_documents")
 LEFT_OUT = "not random_days and not many_days and not any_statement and not physical_model"
@@ -64,6 +68,25 @@ def function_at(tree, line):
     return next((each.name for each in functions if each.lineno <= line <= each.end_lineno), "module")
 
 
+def named_conditions(path, tree):
+    """Yield each condition, its disabling value and its name. Without a line number, that outlives other edits."""
+    names = set()
+    for node, value in conditions(tree):
+        name = f"{path.relative_to(CONTRACTS)} {function_at(tree, node.lineno)}: {ast.unparse(node)} -> {value}"
+        while name in names:
+            name += " again"
+        names.add(name)
+        if not IS_FLAG(ast.unparse(node)):
+            yield node, value, name
+
+
+def names_at(commit, path):
+    """Return the names of the conditions that a file had at a commit: none if it did not exist."""
+    command = ["git", "show", f"{commit}:{path.relative_to(ROOT)}"]
+    source = subprocess.run(command, cwd=ROOT, capture_output=True, check=False).stdout
+    return {name for _, _, name in named_conditions(path, ast.parse(source))}
+
+
 class Mutants:
     """A pytest plugin that takes the place of the test loop."""
 
@@ -79,16 +102,12 @@ class Mutants:
         self.decisive.add(number)
         return self.disabled_values[number] if number == self.disabled else value
 
-    def with_switches(self, path):
+    def with_switches(self, path, released):
         tree, numbers = ast.parse(path.read_text(encoding="utf-8")), {}
-        for node, value in conditions(tree):
-            if IS_FLAG(ast.unparse(node)):
+        for node, value, name in named_conditions(path, tree):
+            if name in released:
                 continue
             numbers[node] = len(self.names)
-            # A name has no line number, so that it outlives changes elsewhere in the file.
-            name = f"{path.relative_to(CONTRACTS)} {function_at(tree, node.lineno)}: {ast.unparse(node)} -> {value}"
-            while name in self.names:
-                name += " again"
             self.names.append(name)
             self.disabled_values.append(value)
 
@@ -101,9 +120,9 @@ class Mutants:
 
         return compile(ast.fix_missing_locations(Switches().visit(tree)), str(path), "exec", dont_inherit=True)
 
-    def install(self):
+    def install(self, since):
         paths = (path for rule in RULES for path in sorted(CONTRACTS.glob(rule)) if SUPERSEDED not in path.name)
-        code = {path: self.with_switches(path) for path in paths}
+        code = {path: self.with_switches(path, names_at(since, path)) for path in paths}
         get_code, builtins._switch = SourceFileLoader.get_code, self.switch
         SourceFileLoader.get_code = lambda loader, name: code.get(Path(loader.path).resolve()) or get_code(loader, name)
 
@@ -179,6 +198,7 @@ class Mutants:
     def pytest_runtestloop(self, session):
         if session.testsfailed:  # a file could not be collected
             return True
+        importlib.import_module("comity.contracts.catalogue")._load_all_contracts()
         on_import = self.decisive
         tests_of = self.covering_tests(session.items)
         gc.freeze()
@@ -199,13 +219,16 @@ def main():
     parser.add_argument("--tests", action="append", metavar="PATH", help="use only these tests; may be repeated")
     parser.add_argument("--progress", type=Path, default=ROOT / "build/mutants.json", help="the file of results so far")
     parser.add_argument("--resume", action="store_true", help="skip the mutants that the progress file has as killed")
+    parser.add_argument("--since", default=RELEASED_RULES, metavar="COMMIT", help="skip the conditions that it has")
     options = parser.parse_args()
+    if subprocess.run(["git", "cat-file", "-e", options.since], cwd=ROOT, check=False).returncode:
+        parser.error(f"the repository has no commit {options.since}")
     if options.resume and not options.progress.exists():
         parser.error(f"{options.progress} does not exist, so there is nothing to resume")
     options.progress.parent.mkdir(parents=True, exist_ok=True)
     results = json.loads(options.progress.read_text(encoding="utf-8")) if options.resume else {}
     mutants = Mutants(options.text, options.progress, results)
-    mutants.install()
+    mutants.install(options.since)
     paths = options.tests or [str(ROOT / "tests/contracts" / each) for each in TESTS]
     status = pytest.main([*paths, "-qs", "-m", "not soak", "-k", LEFT_OUT, "--assert=plain"], [mutants])
     sys.exit(status or not mutants.has_passed)
