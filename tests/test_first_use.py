@@ -19,7 +19,9 @@ def modules_after(program):
 
 
 def test_naming_the_versions_imports_no_contract():
-    found = modules_after("from comity.contracts.catalogue import *; default_versions(); ('trip', 1) in CONTRACTS")
+    found = modules_after(
+        "from comity.contracts import catalogue as c; c.default_versions(); ('trip', 1) in c.CONTRACTS"
+    )
     assert "contracts.catalogue" in found
     assert not [name for name in found if name.startswith(tuple(f"contracts.{n}" for n in catalogue.CONTRACT_NAMES))]
 

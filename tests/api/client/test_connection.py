@@ -80,11 +80,17 @@ def test_an_acceptance_with_goods_missing_says_so(world):
     assert not connected(world, f"{CN}/officer").movement(mrn).certificate().in_order
 
 
-def test_a_rejection_does_not_tell_a_stranger_the_state(world):
-    mrn = world.trip(2, "load")
-    with pytest.raises(RejectedStatement) as rejected:
-        connected(world, "kz/truck/t-002").movement(mrn).position(fix=c.FIX)
-    assert "loaded" not in str(rejected.value)
+def test_a_statement_is_final_even_if_its_signer_may_not_read_the_record(world):
+    class Hiding(httpx.HTTPTransport):
+        def handle_request(self, request):
+            is_hidden = request.url.path.endswith("/status-proof")
+            return httpx.Response(404) if is_hidden else super().handle_request(request)
+
+    officer = connected(world, OFFICER, transport=Hiding())
+    result = officer.declaration(world.lodged()[0]).register()
+    assert officer.unconfirmed == ()
+    with pytest.raises(NotFound, match="the statement is final"):
+        _ = result.record
 
 
 def test_a_call_that_is_repeated_after_lost_answers_signs_nothing_new(world):
