@@ -1172,7 +1172,7 @@ class PossibleEvent(Record):
     schema: str
     to: list[str]
     refused: Refusal | None
-    superseded_by: list[GeneralStatement]
+    superseded_by: list[GeneralStatement] | None
 
 
 class Work(Record):

@@ -1038,7 +1038,7 @@ export interface PossibleEvent {
   /** Why the ledger would reject it now, with any content; null if it would not. */
   refused: Refusal | null;
   /** What to sign instead, if this kind is accepted only for the sake of earlier programs. */
-  superseded_by: Array<GeneralStatement>;
+  superseded_by?: Array<GeneralStatement>;
 }
 
 /** A record that needs an action by the caller. */
