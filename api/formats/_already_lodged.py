@@ -2,8 +2,8 @@
 
 The rule rests on identifiers that the sender gave. A UCR, a customs number or a message's id decides alone. Otherwise
 two lodgings are different consignments if their invoices, waybills, vehicles or containers differ, and are the same if
-they share an invoice or a waybill, or are the same file. Equal goods prove nothing: then the user is asked. A rejected
-declaration is no match, so its consignment can be lodged again.
+they share an invoice or a waybill, or are the same file. Equal goods prove nothing: then the user is asked. So too if a
+sheet has the same invoice on another truck. A rejected declaration is no match, so its consignment can be lodged again.
 
 The candidates are the declarations under the file's derived UCRs, and those with its fingerprints. The fingerprints
 find what was lodged with another secret or by an earlier release. The command line, the gateway and the connector
@@ -23,7 +23,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from comity.api.formats import model, registry
-from comity.api.formats._combining import number_key
+from comity.api.formats._names import number_key, plain_key
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError
 from comity.api.formats.importing import ImportOptions, ImportResult, import_file
@@ -186,9 +186,12 @@ def _by_identifiers(result: ImportResult, candidate: Candidate, *, is_derived: b
     if original and is_headless:
         their_ids = _identifiers_in(original) | their_ids
     shared = our_ids.keys() & their_ids.keys()
-    if any(our_ids[kind].isdisjoint(their_ids[kind]) for kind in shared):
+    differing = {kind for kind in shared if our_ids[kind].isdisjoint(their_ids[kind])}
+    # The truck may have been replaced, or the invoice may be split over several.
+    may_be_reloaded = result.sheets and model.INVOICE in shared and not _differ(ours, lodged, "consignor")
+    if differing - set(_TRANSPORT if may_be_reloaded else ()):
         return Verdict.UNKNOWN if candidate.is_amended and not is_headless else Verdict.OTHER
-    if is_same_file:
+    if is_same_file and not differing:
         return Verdict.SAME
     if shared - set(_TRANSPORT):
         return _by_details(ours, lodged, is_alike=all(our_ids[kind] == their_ids[kind] for kind in shared))
@@ -215,7 +218,7 @@ def _identifiers(content: Content) -> dict[str, set[str]]:
     for document in content.get("documents", ()):
         if (kind := _kind_of(document)) in CONSIGNMENT_DOCUMENTS:
             found[kind].add(number_key(document["number"]))
-    found["vehicles"] = {number_key(each["id"]) for each in content.get("vehicles", ())}
+    found["vehicles"] = {plain_key(each["id"]) for each in content.get("vehicles", ())}
     found["containers"] = set(content.get("containers", ()))
     return {kind: numbers for kind, numbers in found.items() if numbers}
 
@@ -249,11 +252,18 @@ def _ms(date: str) -> int:
 
 
 def _differ(ours: Content, lodged: Content, party: str) -> bool:
-    return party in ours and party in lodged and number_key(ours[party]) != number_key(lodged[party])
+    return party in ours and party in lodged and plain_key(ours[party]) != plain_key(lodged[party])
 
 
 def _codes(content: Content) -> set[str]:
     return {item["hs"][:6] for item in content["goods"] if "hs" in item}
+
+
+def reason_for_doubt(result: ImportResult, doubt: Candidate) -> str:
+    ours, theirs = (_identifiers(each).get(model.INVOICE, set()) for each in (result.payload["content"], doubt.content))
+    if ours & theirs:
+        return "although it has the same invoice number, its date, seller or transport differs or cannot be read here"
+    return "no invoice, waybill or customs number that can be read here confirms it"
 
 
 def changes(result: ImportResult, lodged: Content) -> list[str]:

@@ -1,7 +1,7 @@
 """Joins two lists of one consignment, whether they are files or sheets: usually an invoice and its packing list.
 
-The invoice is the list of items, and the rows of the other list are added up into them (`_matching`). Another invoice
-number, other goods or other quantities are a question that shows both sides. Other figures that differ are a problem.
+The invoice is the list of items, and the rows of the other list are added up into them (`_matching`). Another header,
+other goods or other quantities are a question that shows both sides. Other figures that differ are a problem.
 
 A declaration is different: its values win, with a warning. A list that has other items is taken to be the more
 detailed one, and replaces them.
@@ -19,6 +19,7 @@ from typing import Any
 from comity.api._messages import Message, located
 from comity.api.formats._control_totals import figure_text
 from comity.api.formats._matching import ListedItem, added_up, match_items, quantity_text, total_of, unmatched_products
+from comity.api.formats._names import are_other_goods, are_other_parties, number_key, plain_key
 from comity.api.formats._questions import FIGURE_NAMES, Question, Reading
 from comity.api.formats.model import INVOICE, Address, Declaration, Item, Party, Producer, Quantity, Valuation
 from comity.api.formats.report import Report, ValueDisposition
@@ -82,8 +83,21 @@ def invoice_numbers(declaration: Declaration) -> dict[str, str]:
     return {number_key(each.number): each.number for each in declaration.documents if each.kind == INVOICE}
 
 
-def number_key(number: str) -> str:
-    return "".join(filter(str.isalnum, number.casefold()))
+def _header_differences(first: Declaration, listed: Declaration) -> Iterator[Message]:
+    """Yield what both headers state and disagree on, other than the invoice."""
+    for name, ours, theirs in (
+        (Message("sheet.is_consignor"), first.consignor.name, listed.consignor.name),
+        (Message("sheet.is_consignee"), first.consignee.name, listed.consignee.name),
+    ):
+        if are_other_parties(ours, theirs):
+            yield Message("sheet.pair", name=name, first=ours, got=theirs)
+    for name, our_ids, their_ids in (
+        (Message("sheet.is_vehicle"), [each.id for each in first.vehicles], [each.id for each in listed.vehicles]),
+        (Message("sheet.is_container"), first.containers, listed.containers),
+        (Message("sheet.is_terms"), first.incoterm.split(), listed.incoterm.split()),
+    ):
+        if our_ids and their_ids and set(map(plain_key, our_ids)).isdisjoint(map(plain_key, their_ids)):
+            yield Message("sheet.pair", name=name, first=_some(our_ids), got=_some(their_ids))
 
 
 def _has_values(declaration: Declaration, report: Report) -> bool:
@@ -123,7 +137,7 @@ class _Join:
             for key in reading.answers
         )
         conflicts = self._total_conflicts
-        is_other_invoice = self._compare_invoices(conflicts)
+        is_other_invoice = self._compare_headers(conflicts)
         pairs = self._pairs()
         is_complete = len(pairs) == len(self._theirs) and len(set(pairs.values())) == len(self._ours)
         has_other_items = len(first.items) != len(listed.items) and not (is_complete and self._is_packing_list)
@@ -146,18 +160,20 @@ class _Join:
         unused = Reading(Message("sheet.leave_list_out"), {"lists.second": "none"})
         self._list_report.ask(Question(message, self._place, [*readings, unused]))
 
-    def _compare_invoices(self, conflicts: list[Conflict]) -> bool:
+    def _compare_headers(self, conflicts: list[Conflict]) -> bool:
         """Return whether it is in doubt that both lists are of one consignment."""
         ours, theirs = invoice_numbers(self._first), invoice_numbers(self._listed)
-        if not ours or not theirs:
-            return False
-        if ours.keys() & theirs.keys():
+        if ours and theirs and ours.keys().isdisjoint(theirs):
+            message = Message("sheet.ask_invoice", first=list(ours.values()), got=list(theirs.values()))
+            self._listed.documents = []
+            self._list_report.discard(["documents"], "the first file has another invoice")
+        else:
             for each in self._listed.documents:
                 each.number = ours.get(number_key(each.number), each.number)
-            return False
-        message = Message("sheet.ask_invoice", first=list(ours.values()), got=list(theirs.values()))
-        self._listed.documents = []
-        self._list_report.discard(["documents"], "the first file has another invoice")
+            differences = tuple(_header_differences(self._first, self._listed))
+            if not differences or not self._report.is_goods_list:
+                return False
+            message = Message("sheet.ask_header", pairs=differences)
         if self._answers.get("invoice") or self._mapping.get("sheets"):
             return False
         if not self._report.is_goods_list:
@@ -194,9 +210,10 @@ class _Join:
             return len(rows) == 1
         if not any(each.label for each in self._theirs):
             return True
-        if ours.quantities and quantity_text(rows) == quantity_text([ours]):
-            return True
         has_same_invoice = bool(invoice_numbers(self._first).keys() & invoice_numbers(self._listed).keys())
+        if ours.quantities and quantity_text(rows) == quantity_text([ours]):
+            names = (each.label for at, each in enumerate(self._theirs) if at not in pairs)
+            return has_same_invoice or not any(are_other_goods(self._ours[0].label, name) for name in names)
         return has_same_invoice and not pairs and len(unmatched_products(self._theirs, pairs)) == 1
 
     def _unpaired(self, pairs: dict[int, int]) -> list[int]:

@@ -222,7 +222,7 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
 def _read_files(file: InputFile, options: ImportOptions, report: Report) -> tuple[Format, Declaration, list[Document]]:
     """Read a file with its goods lists and the given fields. Also return the documents that no sheet has added."""
     from comity.api.formats.tabular._codes import supply_codes
-    from comity.api.formats.tabular._supplier import supplier_fields, with_supplier
+    from comity.api.formats.tabular._supplier import for_second_list, supplier_fields, with_supplier
 
     reading = with_supplier(options.read, options.overrides.get("consignor.name", ""))
     reading = replace(reading, countries=_lodging_countries(options, report), has_other_files=bool(options.goods))
@@ -236,7 +236,7 @@ def _read_files(file: InputFile, options: ImportOptions, report: Report) -> tupl
         # A packing list need not repeat the invoice's unit. If it counts something else, the quantities will differ.
         if found.goods_only and (unit := only_unit(each for item in declaration.items for each in item.quantities)):
             own = replace(own, columns={"unit": unit, **own.columns})
-        _add_goods(declaration, report, goods, with_supplier(own, supplier))
+        _add_goods(declaration, report, goods, for_second_list(own, supplier))
     if options.goods:
         supply_codes(declaration.items, options.read.columns.get("codes", {}), report)
     if unused := [key for key, used in report.answers_used.items() if not used]:

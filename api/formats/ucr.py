@@ -17,7 +17,7 @@ from dataclasses import replace
 from decimal import Decimal
 from typing import Any
 
-from comity.api.formats._combining import number_key
+from comity.api.formats._names import number_key, plain_key
 from comity.api.formats.model import INVOICE, Declaration, plain
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.cbor import encode
@@ -49,8 +49,8 @@ def _invoice_ucrs(declaration: Declaration) -> tuple[str, ...]:
         for each in declaration.documents
         if each.kind == INVOICE
     ]
-    transport = sorted(map(number_key, (*(each.id for each in declaration.vehicles), *declaration.containers)))
-    basis = [number_key(declaration.consignor.name), sorted(invoices, key=str), transport]
+    transport = sorted(map(plain_key, (*(each.id for each in declaration.vehicles), *declaration.containers)))
+    basis = [plain_key(declaration.consignor.name), sorted(invoices, key=str), transport]
     return (_ucr(declaration, "invoice", basis),) if invoices else ()
 
 

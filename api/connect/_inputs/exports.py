@@ -19,7 +19,14 @@ from comity.api.connect._inputs.decision_subjects import statements_of
 from comity.api.connect._inputs.documents import read_options, references_in
 from comity.api.connect._inputs.identity import Identity
 from comity.api.connect._links import DeclarationLink, ExportFile, Links
-from comity.api.formats._already_lodged import Candidate, Search, changes, compare_files, derived_subjects
+from comity.api.formats._already_lodged import (
+    Candidate,
+    Search,
+    changes,
+    compare_files,
+    derived_subjects,
+    reason_for_doubt,
+)
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError
 from comity.api.formats.importing import ImportOptions, ImportResult, import_file
@@ -188,7 +195,7 @@ class ExportPlanner:
             return self._records.get(f"declaration/{search.match.ucr}"), search.match.ucr
         if search.doubt is not None:
             raise BadMessageError(
-                f"{search.doubt.ucr} may be this consignment, but no invoice, waybill or customs number confirms it. "
+                f"{search.doubt.ucr} may be this consignment, but {reason_for_doubt(result, search.doubt)}. "
                 "If it is another, name its own invoice in the file, or lodge it with `comity import --ucr`"
             )
         return None, search.subject

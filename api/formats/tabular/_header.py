@@ -212,6 +212,10 @@ def _date(text: str) -> str:
     return dates[0].isoformat() if len(dates) == 1 else ""
 
 
+def without_dates(text: str) -> str:
+    return _DATE.sub(" ", text)
+
+
 def _terms(cells: list[Cell]) -> list[HeaderValue]:
     found = [(each, cell) for cell in cells for each in _TERMS.finditer(cell.text[:_LONGEST_CELL])]
     if len({each[1] for each, _ in found}) != 1:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from comity.api.formats._combining import number_key
+from comity.api.formats._names import number_key
 from comity.api.formats._questions import overlaid
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile, ReadOptions
@@ -14,12 +14,14 @@ from comity.api.formats.tabular._header import NUMBER, read_header, texts_of
 from comity.api.formats.tabular._mapping import parse_mapping
 from comity.api.formats.tabular._reader import detect, find_tables, open_sheets
 from comity.api.formats.tabular._saved import meanings_of
+from comity.api.formats.tabular._supplier import with_supplier
 
 
 @dataclass(frozen=True, slots=True)
 class _Outline:
     columns: frozenset[str]
     invoices: frozenset[str]
+    supplier: str
 
 
 def packing_lists(files: Iterable[InputFile], options: ReadOptions) -> dict[int, list[int]]:
@@ -28,7 +30,17 @@ def packing_lists(files: Iterable[InputFile], options: ReadOptions) -> dict[int,
     An invoice has amounts, and a packing list has none. They belong together if they name the same invoice, or if they
     are the only sheets and the invoice has no gross mass, without which it cannot be lodged.
     """
-    sheets = {at: outline for at, file in enumerate(files) if (outline := _outline(file, options))}
+    sheets, unread = {}, {}
+    for at, file in enumerate(files):
+        if outline := _outline(file, options):
+            sheets[at] = outline
+        elif detect(file):
+            unread[at] = file
+    # A packing list may be readable only with the answers that are saved for its invoice's seller.
+    for supplier in dict.fromkeys(each.supplier for each in sheets.values() if each.supplier):
+        for at in sorted(unread.keys() - sheets.keys()):
+            if outline := _outline(unread[at], with_supplier(options, supplier)):
+                sheets[at] = outline
     invoices = {at: each for at, each in sheets.items() if "value" in each.columns}
     found: dict[int, list[int]] = {}
     for at in sorted(sheets.keys() - invoices.keys()):
@@ -51,4 +63,4 @@ def _outline(file: InputFile, options: ReadOptions) -> _Outline | None:
         return None
     columns = frozenset(name for table in tables for name in (*table.columns, *table.undecided))
     numbers = frozenset(number_key(each) for table in tables for each in texts_of(read_header(table), NUMBER))
-    return _Outline(columns, numbers) if tables else None
+    return _Outline(columns, numbers, saved.get("supplier", "")) if tables else None

@@ -18,8 +18,9 @@ from comity.api._messages import Message, message_of
 from comity.api.formats._questions import Question, overlaid
 from comity.api.formats.errors import FormatError
 from comity.api.formats.model import plain
-from comity.api.formats.tabular._grid import Sheet, column_letters
+from comity.api.formats.tabular._grid import Sheet
 from comity.api.formats.tabular._headings import MAX_ROWS_TO_HEADING, Table
+from comity.api.formats.tabular._letterhead import LETTERHEAD, letterhead, row_text, shows
 from comity.api.formats.tabular._listing import Listing
 from comity.api.formats.tabular._mapping import MASSES, POSITION, SUMMED, lookup_key, parse_mapping
 from comity.ledger.parsing.text import UnparsableInput
@@ -38,8 +39,10 @@ _SAME_MAGNITUDE = 30
 Values = Mapping[str, Any]
 
 
-def _row_text(sheet: Sheet, row: int) -> str:
-    return " | ".join(f"{column_letters(at)}: {cell.text:.200}" for at, cell in sorted(sheet.rows[row].items()))
+class _FromFile(dict[str, Any]):
+    """A saved mapping that knows its file, for messages."""
+
+    file = ""
 
 
 def meanings_of(saved: Values) -> dict[str, Any]:
@@ -109,7 +112,7 @@ def renewed_basis(saved: Values, used: Iterable[str], basis: Mapping[str, str]) 
     }
 
 
-def to_save(values: Values, tables: Sequence[Table], basis: Mapping[str, str]) -> dict[str, Any]:
+def to_save(values: Values, sheets: list[Sheet], tables: Sequence[Table], basis: Mapping[str, str]) -> dict[str, Any]:
     """Return the part of a mapping that holds for the supplier's next file, with the headings to find it by."""
     kept = {key: value for key, value in values.items() if key not in _FOR_ONE_FILE}
     kept["rows"] = {label: role for label, role in values.get("rows", {}).items() if not label.startswith(POSITION)}
@@ -117,23 +120,31 @@ def to_save(values: Values, tables: Sequence[Table], basis: Mapping[str, str]) -
         kept["headings"] = {re.sub("^#.*!", POSITION, key): text for key, text in values.get("headings", {}).items()}
     if any(value for key, value in kept.items() if key not in (*_MEANINGS, "match")):
         kept["basis"] = dict(basis)
-    kept["match"] = [_row_text(table.sheet, row) for table in tables for row in table.heading_rows]
+    kept["match"] = [row_text(table.sheet, row) for table in tables for row in table.heading_rows]
+    if kept.get("supplier"):
+        kept["basis"] = kept.get("basis", {}) | {LETTERHEAD: letterhead(sheets, kept["match"])}
     return {key: value for key, value in kept.items() if value}
 
 
-def find_saved(saved: Sequence[Values], sheets: Iterable[Sheet], supplier: str) -> Values:
+def find_saved(saved: Sequence[Values], sheets: list[Sheet], supplier: str) -> Values:
     """Return the saved mapping whose heading rows are all in these sheets. Another supplier's is never used."""
     own = [each for each in saved if supplier and name_key(each.get("supplier", "")) == name_key(supplier)]
     shared = {key: value for each in own for key, value in each.items() if key in _OF_SUPPLIER}
     saved = [each for each in saved if not supplier or not each.get("supplier")] + own
     tops = ((sheet, row) for sheet in (sheets if saved else ()) for row in sorted(sheet.rows)[:MAX_ROWS_TO_HEADING])
-    rows = {lookup_key(_row_text(sheet, row)) for sheet, row in tops}
+    rows = {lookup_key(row_text(sheet, row)) for sheet, row in tops}
     found = [each for each in saved if each.get("match") and rows.issuperset(map(lookup_key, each["match"]))]
-    found = [each for each in found if each.get("supplier")] or found
+    named = [each for each in found if each.get("supplier") and (supplier or shows(sheets, each, each["supplier"]))]
+    found = named or [each for each in found if not each.get("supplier")]
     closest = [each for each in found if len(each["match"]) == max(len(other["match"]) for other in found)]
     if any(each != closest[0] for each in closest):
-        raise FormatError("bad_table", Message("sheet.two_saved", count=len(closest)), found="mapping")
+        files = sorted({each.file for each in closest if isinstance(each, _FromFile)})
+        raise FormatError("bad_table", Message("sheet.two_saved", count=len(closest), files=files), found="mapping")
     return overlaid(closest[0] if closest else {}, shared)
+
+
+def without_letterhead(saved: Values) -> Values:
+    return {**saved, "basis": {key: text for key, text in saved.get("basis", {}).items() if key != LETTERHEAD}}
 
 
 def name_key(name: str) -> str:
@@ -162,7 +173,10 @@ def files_to_save(mappings: Sequence[Values], saved: Sequence[Values]) -> dict[s
     shared: dict[str, Any] = {}
     layouts = {}
     for each in (*(each for each in saved if name_key(each.get("supplier", "")) == key), *reversed(mappings)):
-        own = {name: value for name, value in each.items() if name not in _OF_SUPPLIER}
+        # A letterhead vouches only for the buyer with whom it was saved.
+        is_stale = each not in mappings and each.get("buyer") != mappings[0].get("buyer")
+        kept = without_letterhead(each) if is_stale else each
+        own = {name: value for name, value in kept.items() if name not in _OF_SUPPLIER}
         layouts[layout_id(own)] = own
         shared = overlaid(shared, {name: value for name, value in each.items() if name in _OF_SUPPLIER})
     shared |= {name: mappings[0].get(name, empty) for name, empty in (("fields", {}), ("buyer", ""))}
@@ -185,8 +199,10 @@ def load_saved(folder: Path) -> list[Values]:
             if not isinstance(layouts, list) or not all(isinstance(each, dict) for each in layouts):
                 raise FormatError("bad_table", Message("profile.not_section", scope="layouts"))
             for layout in layouts:
-                saved.append(overlaid(values, layout))
-                parse_mapping(saved[-1])
+                mapping = _FromFile(overlaid(values, layout))
+                mapping.file = path.name
+                parse_mapping(mapping)
+                saved.append(mapping)
         except (OSError, UnparsableInput, FormatError) as error:
             raise FormatError("bad_table", message_of(str(error)), found=str(path)) from error
     return saved

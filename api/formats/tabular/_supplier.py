@@ -10,7 +10,7 @@ from comity.api._messages import Message
 from comity.api.formats.interface import ReadOptions
 from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
-from comity.api.formats.tabular._saved import name_key
+from comity.api.formats.tabular._saved import name_key, without_letterhead
 
 # They hold only while the supplier sells to the same buyer.
 _OF_BUYER = ("consignee.", "other_parties.", "destination_country")
@@ -25,6 +25,13 @@ def with_supplier(options: ReadOptions, name: str) -> ReadOptions:
     return replace(options, columns={"supplier": name, **options.columns}) if name else options
 
 
+def for_second_list(options: ReadOptions, supplier: str) -> ReadOptions:
+    """The first file chooses the supplier. A packing list's letterhead is too bare to choose another."""
+    if supplier:
+        return with_supplier(options, supplier)
+    return replace(options, saved=[without_letterhead(each) if "supplier" in each else each for each in options.saved])
+
+
 def supplier_fields(
     declaration: Declaration, given: Mapping[str, Any], overrides: Mapping[str, str], report: Report
 ) -> dict[str, str]:
@@ -33,7 +40,7 @@ def supplier_fields(
     to_save, stated = report.mappings_to_save[0], given.get("fields", {})
     buyer = declaration.consignee.name or overrides.get("consignee.name", "")
     known = {name_key(name) for name in (to_save.get("buyer"), saved.get("consignee.name")) if name}
-    if buyer and known and name_key(buyer) not in known:
+    if known and not (name_key(buyer) in known if buyer else report.shows_saved_buyer):
         saved = {name: text for name, text in saved.items() if name in stated or not name.startswith(_OF_BUYER)}
     if shown := [f"{name} = {text}" for name, text in saved.items() if name not in overrides and name not in stated]:
         report.warn(Message("sheet.fields_applied", fields=f"{'; '.join(shown):.600}"))

@@ -13,7 +13,7 @@ from typing import Any
 
 from comity.api.attachments import kinds
 from comity.api.attachments.documents import MAX_DOCUMENT_BYTES, Document, read_document
-from comity.api.formats._already_lodged import Candidate, Search, changes, compare_files
+from comity.api.formats._already_lodged import Candidate, Search, changes, compare_files, reason_for_doubt
 from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.importing import NATIONAL_CONTRACT_VERSION, WCO, ImportOptions, ImportResult, import_file
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile
@@ -22,6 +22,7 @@ from comity.api.formats.wco.importer import LODGE, unused_file_problems
 from comity.api.formats.wco.xml_reader import XmlRefused
 from comity.contracts.declaration.commitments import MAX_OPENINGS_BYTES
 from comity.contracts.declaration.record import INVALIDATED, REFUSED, REJECTED
+from comity.contracts.queries._fingerprints import fingerprint
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import Statement
@@ -117,7 +118,11 @@ def skip_if_lodged(job: ImportJob, earlier: dict[str, Candidate], gateway: Gatew
     if result is None or result.format == WCO or (result.kind != LODGE and not result.earlier_subjects):
         return False
     search = Search(result, secret)
-    for ucr in search.subjects(lambda _: ()):
+
+    def find(wanted: str) -> list[str]:
+        return [ucr for ucr, each in earlier.items() if result.sheets and fingerprint(each.content) == wanted]
+
+    for ucr in search.subjects(find):
         if ucr in earlier:
             search.consider(earlier[ucr], found_under=ucr)
     lodged = search.match
@@ -126,8 +131,8 @@ def skip_if_lodged(job: ImportJob, earlier: dict[str, Candidate], gateway: Gatew
     doubt = search.doubt
     if lodged is None and doubt is not None:
         detail = (
-            f"not sent: {doubt.ucr} may be this consignment, but no invoice, waybill or customs number that can be "
-            f"read here confirms it. If it is, give --ucr {doubt.ucr}; if not, give a new --ucr"
+            f"not sent: {doubt.ucr} may be this consignment, but {reason_for_doubt(result, doubt)}. If it is, give "
+            f"--ucr {doubt.ucr}, with --amend REASON to correct it; if not, give a new --ucr"
         )
         job.report.update(state="failed", problem="possibly_already_lodged", detail=detail)
         return True

@@ -98,6 +98,10 @@ def test_one_item_takes_the_totals_of_its_packing_list(packing):
     ("invoice", "packing", "shown"),
     [
         (f"Invoice No. 5\n{INVOICE}", f"Invoice No. 6\n{PALLETS}", "the invoice 5, and the second 6"),
+        (f"Seller: Ili Trade Ltd\n{INVOICE}", f"Seller: Nur Trade Ltd\n{PALLETS}", "Ili Trade Ltd / Nur Trade Ltd"),
+        (f"买方：塔城商贸公司\n{INVOICE}", f"买方：伊宁商贸公司\n{PALLETS}", "塔城商贸公司 / 伊宁商贸公司"),
+        (f"Truck: G00018\n{INVOICE}", f"Truck: G00777\n{PALLETS}", "G00018 / G00777"),
+        (RICE, "Goods;Qty (t);G.W. (kg)\nBricks;2;2020", "'Bricks' (2 TNE)"),
         (RICE, "Goods;G.W. (kg)\nBricks;9000", "'Bricks' (9000 kg)"),
         (INVOICE, PALLETS.replace("Fan;40", "Heater;70"), "'Heater' (70 H87)"),
         (INVOICE, PALLETS.replace("Lamp;30", "Lamp;36"), "Lamp: 90 H87 / 96 H87"),
@@ -113,6 +117,15 @@ def test_a_list_that_disagrees_is_a_question_whose_every_answer_helps(invoice, p
     for reading in question.readings:
         assert question.message not in [each.message for each in joined(invoice, packing, reading.answers).questions]
     assert totals_of(joined(invoice, packing, {"lists.second": "none"}))["gross_mass"] == ""
+
+
+@pytest.mark.parametrize(
+    "header",
+    ["Seller: ILI TRADE", "Seller: Ili Trade Co., Ltd.", "Продавец: ТОО «Или»", "Truck: 555 \u0410\u0412 18/12XY18"],
+)
+def test_another_spelling_of_the_header_is_no_question(header):
+    packing = f"{header}\nGoods;Qty (t);G.W. (kg)\nWhite rice in bags;2;2020"
+    assert goods(joined(f"Seller: Ili Trade Ltd\nTruck: 555AB18\n{RICE}", packing), "description") == [("Rice",)]
 
 
 @pytest.mark.parametrize(("side", "amount"), [("first", "90"), ("second", "96")])

@@ -93,8 +93,9 @@ def punctuated(rng, heading):
     return re.sub(r"(?: ?\(|, )(\w+)\)?$", unit, heading)
 
 
-def header(language, number):
-    text = HEADERS[language].format(seller="Sample Trade", buyer="Sample Retail", number=number, truck="G00018")
+def header(language, number, **other):
+    usual = {"seller": "Sample Trade", "buyer": "Sample Retail", "truck": "G00018"}
+    text = HEADERS[language].format(number=number, **usual | other)
     return [row.split(";") for row in text.split("|")]
 
 
@@ -176,14 +177,16 @@ def pair(seed, awkward):
     invoice = [*naming, "quantity", "value", *(["price"] if rng.random() < 0.7 else [])]
     packing = [*naming, "quantity", "cartons", "net", "gross", *rng.choice([[], ["volume"]])]
     listed, their_number, is_unrelated = items, number, rng.random() < 0.15
-    if is_unrelated and number and rng.random() < 0.5:  # the same load, a week later
-        their_number = f"7{number}"
+    other = {}
+    if is_unrelated and number and rng.random() < 0.7:  # the same load, a week later or for somebody else
+        other = rng.choice([{}, {"seller": "Other Trade"}, {"buyer": "Other Retail"}, {"truck": "G00777"}])
+        their_number = "-" if other else f"7{number}"
     elif is_unrelated:
         listed = consignment(rng, awkward)
     rows = pallets(rng, [item | {"name": item["name"].replace(" + ", " ")} for item in listed])
     rows = [row | {"no": at} for at, row in enumerate(rng.sample(rows, len(rows)), 1)]
     first = table(rng, items, invoice, language, awkward, tare, number and header(language, number))[0]
-    second = table(rng, rows, packing, language, awkward, tare, number and header(language, their_number))[0]
+    second = table(rng, rows, packing, language, awkward, tare, number and header(language, their_number, **other))[0]
     first, second = rng.choice([(first, second), (first, second), (second, first)])
     if rng.random() < 0.3:
         return Layout(as_xlsx(first, Second=second), [], items, tare, number, is_unrelated)

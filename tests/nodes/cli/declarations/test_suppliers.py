@@ -126,7 +126,9 @@ def test_the_next_consignment_needs_only_its_files(ledger):
         ({}, "already_lodged"),
         ({"number": "A 1"}, "declaration_already_lodged"),
         ({"number": "A-2"}, "final"),
-        ({"truck": "G00777"}, "final"),
+        ({"truck": "G00777"}, "possibly_already_lodged"),
+        ({"truck": "G00777", "number": "A-2"}, "final"),
+        ({"truck": "G00777", "date": "2027-11-02"}, "final"),
         ({"date": "2027-11-02"}, "final"),
         ({"date": "2026-11-09"}, "possibly_already_lodged"),
         ({"header": HEADER.rpartition("Truck")[0]}, "declaration_already_lodged"),
@@ -135,6 +137,55 @@ def test_the_next_consignment_needs_only_its_files(ledger):
 def test_identifiers_decide_whether_an_equal_load_is_lodged(change, outcome):
     lodge_first()
     assert lodge(**change).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("field", "first", "second", "is_new"),
+    [
+        ("number", "AB-1", "\u0410\u0412-1", False),
+        ("truck", "555AAA18", "555 \u0410\u0410\u0410 18", False),
+        ("number", "B/1-21", "B 1/21", False),
+        ("number", "B/1-21", "B/12-1", True),
+    ],
+)
+def test_identifiers_are_compared_as_people_read_them(field, first, second, is_new):
+    earlier, later = lodge_first(**{field: first}), lodge(**{field: second})
+    assert (later.outcome == "final", later.subject != earlier.subject) == (is_new, is_new)
+
+
+def test_the_same_invoice_on_another_truck_names_the_earlier_lodging_and_both_remedies():
+    first = lodge_first()
+    detail = lodge(truck="G00777").detail
+    assert all(each in detail for each in (first.subject, "same invoice number", "--amend", "a new --ucr"))
+    assert lodge("--ucr", "SECOND", truck="G00777").outcome == "final"
+
+
+@pytest.mark.parametrize("given", ["Ili Parts", "Или Партс"], ids=["as printed", "translated"])
+@pytest.mark.parametrize(
+    ("party", "header"),
+    [("consignor", HEADER.replace("Seller: ", "")), ("consignee", HEADER.replace("Buyer", "To"))],
+)
+def test_a_saved_party_without_a_label_applies_only_on_evidence(party, header, given):
+    name = "seller" if party == "consignor" else "buyer"
+    lodge_first("--set", f"{party}.name={given}", header=header, **{"seller": "Nur", name: "Ili Parts"})
+    again = lodge(header=header, number="A-2", date="9 Nov 2026", **{"seller": "Nur", name: "Ili Parts"})
+    assert (again.outcome, again.payload["content"][party]) == ("final", given)
+    for _ in range(2):  # the first attempt must not save the other party's sheet as evidence
+        other = lodge(header=header, number="A-3", **{"seller": "Nur", name: "Altai Parts"})
+        assert (other.outcome != "final", other.payload["content"].get(party)) == (True, None)
+
+
+def test_the_invoice_chooses_the_supplier_of_a_packing_list_that_names_none():
+    def run(seller, number, *options):
+        write(seller=seller, number=number)
+        Path("packing.csv").write_text(PACKING, encoding="utf-8")
+        return run_command("import", "invoice.csv", "packing.csv", "--home", "cn-gacc", "--partner", "kz-kgd", *options)
+
+    for seller in ("Ili Parts", "Altai Parts"):
+        assert run(seller, "1", *FIRST, *ANSWERS).exit_code == 0
+    assert run("Ili Parts", "2", "--mappings", "suppliers").exit_code == 0
+    alone = run_command("import", "packing.csv", "--mappings", "suppliers")
+    assert all(each.name in alone.output for each in Path("suppliers").iterdir())
 
 
 def test_corrected_goods_under_one_invoice_are_not_lodged_twice():
