@@ -21,7 +21,7 @@ from comity.api.formats._control_totals import figure_text
 from comity.api.formats._matching import ListedItem, added_up, match_items, quantity_text, total_of, unmatched_products
 from comity.api.formats._names import are_other_goods, are_other_parties, number_key, plain_key
 from comity.api.formats._questions import FIGURE_NAMES, Question, Reading
-from comity.api.formats.model import INVOICE, Address, Declaration, Item, Party, Producer, Quantity, Valuation
+from comity.api.formats.model import INVOICE, Address, Declaration, Item, Party, Producer, Quantity, Valuation, plain
 from comity.api.formats.report import Report, ValueDisposition
 
 # With more unmatched products than this, one question replaces a question about each.
@@ -275,6 +275,8 @@ class _Join:
                     other = dataclasses.replace(other, quantities=[])
                     overruled.append(f"{path}.quantities")
             conflicts += _merge_item(item, other, path, overruled, of_rows)
+            if self._report.is_goods_list and may_ask and (not differing or self._answers.get("quantities")):
+                conflicts += _heavier_than_packed(item, path)
         for their, our in pairs.items() if self._report.is_goods_list else ():
             self._report.articles[our] = self._report.articles[our] or self._theirs[their].article
         of_rows.discard(overruled, "the first file has another value")
@@ -334,6 +336,14 @@ def _conflict(path: str, field: str, ours: Any, theirs: Any) -> Iterator[Conflic
         first, got = (figure_text(each, "kg" if field.endswith("_kg") else "") for each in (ours, theirs))
         if first != got:
             yield path, Message("import.conflict", name=FIGURE_NAMES[_FIGURES[field]], first=first, got=got)
+
+
+def _heavier_than_packed(item: Item, path: str) -> Iterator[Conflict]:
+    """One list gives the goods and the other their gross mass, so neither has checked one against the other."""
+    sold = (each.amount * _KILOGRAMS.get(each.unit, 0) for each in item.quantities)
+    net, gross = max([item.net_mass_kg or Decimal(0), *sold]), item.gross_mass_kg
+    if gross and net > gross * (1 + _MASS_TOLERANCE):
+        yield f"{path}.gross_mass_kg", Message("import.gross_below_net", net=plain(net), got=plain(gross))
 
 
 def _quantity_conflicts(item: Item, other: Item, path: str) -> Iterator[Conflict]:

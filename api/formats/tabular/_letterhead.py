@@ -37,7 +37,7 @@ def shows(sheets: list[Sheet], saved: Mapping[str, Any], name: str) -> bool:
     match, wanted = saved.get("match", ()), " ".join(_words(name))
     if wanted and any(f" {wanted} " in f" {' '.join(_words(text))} " for text in _texts_above(sheets, match)):
         return True
-    return saved.get("basis", {}).get(LETTERHEAD) == letterhead(sheets, match)
+    return bool(saved.get("basis", {}).get(LETTERHEAD) == letterhead(sheets, match))
 
 
 def _texts_above(sheets: Iterable[Sheet], match: Iterable[str]) -> list[str]:

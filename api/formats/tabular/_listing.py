@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from decimal import Decimal
+from itertools import pairwise
 from typing import Any
 
 from comity.api._messages import Message, located, message_of
@@ -441,8 +442,14 @@ class _TableReader:
             if name == "gross_mass" and not column.is_confirmed:
                 message = Message("sheet.no_gross_mass")
                 self._report.problem(message, FIELDS[name], line.place(name), line.row.number)
+            elif name == "gross_mass":
+                self._warn(line.place(name), Message("sheet.mass_above_shared"))
             else:
                 self._warn(line.place(name), Message("sheet.empty_cell"))
+        # The total confirms that the other rows include this one's mass, as the first row of a mixed pallet does.
+        for above, line in pairwise(lines) if name == "gross_mass" and column.is_confirmed else ():
+            if name not in line.row.cells and above.values.pop(name, None) is not None:
+                above.row.cells[name][0].value.derive(FIELDS[name], "shared by several items")
         if empty and not column.is_confirmed:
             return None
         return _converted(name, self._whole(name), next(iter(self._currencies), ""))

@@ -77,11 +77,19 @@ def _part(listing: Listing, names: Names, file_report: Report) -> _Part:
     table = listing.lines[0].table
     report = table.sheet.report
     report.is_goods_list, report.mapping, report.stated_totals = True, file_report.mapping, listing.stated
-    report.articles = [line.text("article") for line in listing.lines]
+    report.articles = [_article(line) for line in listing.lines]
     totals = {FIELDS[name]: total for name, total in listing.totals.items()}
     declaration = Declaration(items=[_item(line) for line in listing.lines], **totals)
     table.header = apply_header(table.header, declaration, names)
     return declaration, report, table.sheet.name
+
+
+def _article(line: Line) -> str:
+    """`Item No.` heads the numbers of the rows as well as articles. Only the values tell which."""
+    heading = " ".join(map(line.table.heading, line.table.columns.get("line_number", ())))
+    number = line.text("line_number")
+    is_article = "item" in heading.casefold() and number[:1].isalpha()
+    return line.text("article") or (number if is_article else "")
 
 
 def _added(parts: list[_Part]) -> _Part:

@@ -285,9 +285,10 @@ def import_(**values: Any) -> None:
     _import_run.finish_reports(jobs, options)
     if arguments.mappings_folder is not None and (options.read.columns or options.overrides):
         save_mappings(arguments.mappings_folder, jobs)
-    _choose_folders(jobs, arguments.out, is_saved="out" in saved)
+    is_out_saved = "out" in saved or (arguments.saves_settings and gateway is not None)
+    _choose_folders(jobs, arguments.out, is_saved=is_out_saved)
     _sign(jobs, arguments, options, documents, gateway)
-    _choose_folders(jobs, arguments.out, is_saved="out" in saved)
+    _choose_folders(jobs, arguments.out, is_saved=is_out_saved)
     _write([job for job in jobs if "state" not in job.report])
     if arguments.saves_settings:
         _import_settings.save(settings, values | saved)

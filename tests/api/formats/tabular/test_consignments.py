@@ -142,6 +142,23 @@ def test_a_packing_list_does_not_replace_the_items_of_a_declaration():
     assert any("INV-412, and the second 9" in each for each in result.warnings)
 
 
+def test_the_mass_of_a_mixed_pallet_goes_to_none_of_its_items():
+    result = joined(INVOICE, "Goods;Qty (pcs);G.W. (kg)\nLamp;60;120\nLamp;30;215\nFan;40;\nTotal;130;335")
+    assert (goods(result, "gross_mass_g"), totals_of(result)["gross_mass"]) == ([(None,), (None,)], "335 kg")
+
+
+def test_no_answer_makes_goods_heavier_than_they_are_packed():
+    packing = "Goods;N.W. (kg);G.W. (kg)\nRice;1000;1010"
+    (problem,) = joined(RICE, packing, {"lists.quantities": "first"}).problems
+    assert "net mass, 2000 kg, got 1010 kg" in problem.message
+
+
+def test_item_numbers_that_are_articles_tell_items_apart():
+    invoice = "Item No.;Goods;Qty (pcs);Amount (USD)\nL-1;Lamp;10;90\nL-2;Lamp;10;200"
+    packing = "Item No.;Goods;Qty (pcs);G.W. (kg)\nL-2;Lamp;10;70\nL-1;Lamp;10;30"
+    assert goods(joined(invoice, packing), "gross_mass_g") == [(30_000,), (70_000,)]
+
+
 def test_sizes_tell_items_of_one_name_apart():
     invoice = "Goods;Size;Qty (pcs);Amount (USD)\nPipe;57;10;90\nPipe;89;10;200"
     packing = "Goods;Size;Qty (pcs);G.W. (kg)\nPipe;89;10;700\nPipe;57;10;300"

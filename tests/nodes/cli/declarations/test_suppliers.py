@@ -115,7 +115,7 @@ def test_the_next_consignment_needs_only_its_files(ledger):
     assert second.payload["content"]["goods"] == first.payload["content"]["goods"]
     assert second.payload["content"]["parties"] == first.payload["content"]["parties"]
     assert "saved tariff codes are applied: Filter | oil = 842123" in second.warnings
-    assert Path("lodged", second.subject, "invoice.cose").exists()
+    assert all(Path("lodged", each.subject, "invoice.cose").exists() for each in (first, second))
     (saved,) = Path("suppliers").iterdir()
     assert len(tomllib.loads(saved.read_text(encoding="utf-8"))["layouts"]) == 2
 
