@@ -22,6 +22,7 @@ from tests.contracts.escort.v4.post_support import (
 from tests.contracts.escort.v5.border_support import Border
 from tests.contracts.escort.v6.yard_support import CLOTHES
 
+NOT_ALLOWED = "movement_transition_not_allowed"
 SENDERS = (KZ, CN, KZ_SYSTEM, CN_SYSTEM, GATE, FAR)
 ON_THE_WAY = ("planned", "started", "at_border", "offered", "handed_over", "arrived", "discharged")
 SITUATIONS = (*ON_THE_WAY, "held", "late", "disputed", "unloaded", "silent", "sent_back")
@@ -181,3 +182,36 @@ def test_a_carrier_asks_for_a_trip_with_a_cyrillic_plate():
     assert p.view(truck)["vehicle"] == plate
     with pytest.raises(PayloadError):
         CONTRACTS["trip", 1].schemas["request"].check("", request)
+
+
+def test_a_rejected_amendment_of_a_system_names_the_fields():
+    p, _, truck = situation("started")
+    p.say("amend", KZ_SYSTEM, truck, {"trailer": "KZ/12ABC16", "limit_s": HOUR, **WHY})
+    assert p.detail == "trailer: only an officer amends this"
+
+
+def test_differences_by_declaration_and_a_second_recovery_are_rejected_at_home():
+    p, ucr, truck = situation("at_border")
+    p.do("end", KZ, truck, {"result": "returned", **WHY})
+    assert p.say("read", KZ, truck, {"by_declaration": [{"ucr": ucr, "missing": True}]}) == NOT_ALLOWED
+    assert [p.say("note", KZ, truck, {"kind": "recovery"}) for _ in range(2)] == ["recovery", NOT_ALLOWED]
+
+
+def test_only_the_report_of_customs_of_destination_is_a_discrepancy_and_no_reading_is_a_sighting():
+    p, _, truck = situation("unloaded")
+    states = [p.say("read", who, truck, {"found": [f"wet, says {who}"]}) for who in (KZ, FAR, CN)]
+    assert states == ["unloaded", "unloaded", "discrepancy"]
+    assert p.movement(truck).extension.sighting_count == 0
+
+
+def test_an_abandoned_plan_is_cancelled_and_a_truck_seen_abroad_still_needs_a_ruling():
+    p = Border(6)
+    p.govern("silence_s", HOUR)
+    planned, seen = p.trip(p.declare(), "planned"), p.trip(p.declare(), "started")
+    p.do("read", FAR, seen, {"here": True})
+    p.wait(2 * HOUR)
+    assert [p.say("end", CN, each, {"result": "abandoned", **WHY}) for each in (planned, seen)] == [
+        "refused",
+        "aborted",
+    ]
+    assert p.open(seen) == ["out_of_place"]

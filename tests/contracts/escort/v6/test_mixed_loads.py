@@ -1,0 +1,117 @@
+"""What happens to one declaration, finding or removal of a movement leaves the others as they are."""
+
+from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, WHY, T
+from tests.contracts.escort.v5.border_support import WHEAT, Border, shares
+from tests.contracts.escort.v6.yard_support import CLOTHES, balance, cites, entry, gone, of_item, remove
+
+SHOES = "640399"
+
+
+def unloaded_with_two_declarations(p):
+    a, b = p.declare(20), p.declare(10)
+    truck = p.trip([a, b], "arrived", load={"shares": shares({a: 20, b: 10})})
+    p.do("unload", CN, truck, p.weighed(truck, 45, as_declared=False))
+    return a, b, truck
+
+
+def undeclared(p, truck):
+    return [
+        (each["ucr"], each["undeclared"], each["mass_g"] / T) for each in p.view(truck)["account"] if each["undeclared"]
+    ]
+
+
+def test_undeclared_goods_of_several_codes_and_lots_each_keep_their_mass(p):
+    a, b, truck = unloaded_with_two_declarations(p)
+    found = [
+        {"ucr": a, "hs": CLOTHES, "mass_g": 2 * T},
+        {"ucr": a, "hs": SHOES, "mass_g": 3 * T},
+        {"ucr": b, "hs": SHOES},
+    ]
+    p.do("read", CN, truck, {"by_declaration": [*found, {"ucr": b, "mass_g": T}]})
+    p.rule(truck, "delivered")
+    assert undeclared(p, truck) == [(a, CLOTHES, 2), (a, SHOES, 3), (b, SHOES, 10)]
+
+
+def test_undeclared_goods_that_stayed_abroad_when_the_truck_came_back_are_a_breach(p):
+    ucr = p.declare()
+    truck = p.trip(ucr, "handed_over")
+    p.rule(truck, "returned", account=[entry(ucr, "returned", 28), entry(ucr, "crossed", 2, hs=CLOTHES)])
+    assert p.breaches(truck) == ["undeclared"]
+
+
+def test_goods_that_were_taken_off_on_paper_only_are_judged_when_a_ruling_puts_them_abroad(p):
+    a, b = p.declare(20), p.declare(10)
+    truck = p.trip([a, b], "at_border", load={"shares": shares({a: 20, b: 10})})
+    p.do("amend", KZ, truck, {"declarations": [a], **WHY})
+    p.do("declaration.suspend_recognition", CN, b, {"version": 1, "reason": "a question"})
+    p.wait(60)
+    assert p.offer_and_accept(truck, 35)
+    p.rule(truck, "delivered", account=[entry(a, "crossed", 20), entry(b, "crossed", 10)])
+    assert p.breaches(truck) == ["unrecognised"]
+
+
+def test_a_removal_abroad_stays_in_the_account_when_the_rest_of_its_lot_is_missing(p):
+    a, b = p.declare(20), p.declare(10)
+    truck = p.trip([a, b], "arrived", load={"shares": shares({a: 20, b: 10})})
+    remove(p, truck, gone(b, 4), by=CN)
+    p.do("unload", CN, truck, p.weighed(truck, 41, as_declared=False))
+    p.do("read", CN, truck, {"by_declaration": [{"ucr": b, "missing": True}]})
+    p.rule(truck, "delivered")
+    assert balance(p, truck)["destroyed"] == 4
+
+
+def test_goods_that_were_removed_are_not_there_to_be_removed_again(p):
+    ucr = p.declare()
+    truck = p.trip(ucr, "at_border")
+    remove(p, truck, gone(ucr, 20))
+    assert remove(p, truck, gone(ucr, 15, "seized")) == "goods_not_aboard"
+    assert p.detail.startswith("removed: expected at most 10000000 g")
+
+
+def test_each_declaration_uses_its_certificate_for_its_own_goods_only(farm):
+    first, second = farm.certificate(30, "A"), farm.certificate(30, "B")
+    a, b = farm.declare(20, hs=WHEAT, **cites("A")), farm.declare(10, hs=WHEAT, **cites("B"))
+    truck = farm.trip([a, b], "at_border", load={"shares": [of_item(a, WHEAT, 20), *shares({b: 10})]})
+    remove(farm, truck, gone(a, 5))
+    assert farm.offer_and_accept(truck, 40)
+    remove(farm, truck, gone(b, 4), by=CN)
+    farm.rule(truck, "delivered", lift_breaches=True)
+    assert (farm.used(first), farm.used(second), farm.breaches(truck)) == (20, 10, [])
+
+
+def test_a_misread_plate_leaves_a_doubted_tare_waiting(p):
+    truck = p.trip(p.declare(), "at_border", vehicle="KZ/778ABC18")
+    p.do("read", GATE, truck, {"mass_g": 43 * T, "tare_g": 13 * T, "vehicle": "KZ/111XYZ18"})
+    plate = next(each["number"] for each in p.view(truck)["finding_details"] if each["kind"] == "vehicle")
+    p.do("answer", KZ, truck, {"findings": [plate], "verdict": "misread", **WHY})
+    assert p.open(truck) == ["tare"]
+
+
+def test_a_ruling_that_calls_the_findings_misread_closes_one_about_the_plate(p):
+    truck = p.trip(p.declare(), "offered", vehicle="KZ/778ABC18")
+    p.do("accept", FAR, truck, p.weighed(truck, 45, vehicle="KZ/111XYZ18"))
+    assert (p.rule(truck, "handed_over", verdict="misread"), p.open(truck)) == ("handed_over", [])
+
+
+def test_a_light_load_may_differ_by_the_tolerance_in_grams(p):
+    p.govern("mass_tolerance_g", 100_000)
+    truck = p.trip(p.declare(1), "at_border", mass=16)
+    for tonnes, is_found in ((16.1, False), (16.101, True)):
+        p.do("read", GATE, truck, {"mass_g": round(tonnes * T)})
+        assert ("mass" in p.open(truck)) == is_found
+
+
+def test_the_balance_says_whether_it_rests_on_an_assumed_tare(p):
+    stated, assumed = p.trip(p.declare(), "loaded"), p.trip(p.declare(), "loaded", tare=0)
+    net = p.trip(p.declare(), "loaded", mass=30, tare=0)
+    assert [p.view(each)["balance"]["basis"] for each in (stated, assumed, net)] == [
+        "weighed",
+        "assumed_tare",
+        "weighed",
+    ]
+
+
+def test_a_certificate_can_name_a_truck_of_an_earlier_escort_version():
+    p = Border(6).under("escort", 3)
+    own, ucr = p.certificate(30, "A"), p.declare(30, hs=WHEAT, **cites("A"))
+    assert p.say("document.present", KZ, own, {"mrn": p.trip(ucr, "planned")}) == "accepted"
