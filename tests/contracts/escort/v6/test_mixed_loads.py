@@ -1,7 +1,8 @@
 """What happens to one declaration, finding or removal of a movement leaves the others as they are."""
 
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, WHY, T
-from tests.contracts.escort.v5.border_support import WHEAT, Border, shares
+from tests.contracts import corridor as c
+from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, STEPPE, WHY, T, box
+from tests.contracts.escort.v5.border_support import ROADS, UNWEIGHED, WHEAT, Border, shares
 from tests.contracts.escort.v6.yard_support import CLOTHES, balance, cites, entry, gone, of_item, remove
 
 SHOES = "640399"
@@ -28,6 +29,7 @@ def test_undeclared_goods_of_several_codes_and_lots_each_keep_their_mass(p):
         {"ucr": b, "hs": SHOES},
     ]
     p.do("read", CN, truck, {"by_declaration": [*found, {"ucr": b, "mass_g": T}]})
+    assert p.view(truck)["finding_details"][-1]["expected"] == 10 * T
     p.rule(truck, "delivered")
     assert undeclared(p, truck) == [(a, CLOTHES, 2), (a, SHOES, 3), (b, SHOES, 10)]
 
@@ -43,7 +45,7 @@ def test_goods_that_were_taken_off_on_paper_only_are_judged_when_a_ruling_puts_t
     a, b = p.declare(20), p.declare(10)
     truck = p.trip([a, b], "at_border", load={"shares": shares({a: 20, b: 10})})
     p.do("amend", KZ, truck, {"declarations": [a], **WHY})
-    p.do("declaration.suspend_recognition", CN, b, {"version": 1, "reason": "a question"})
+    p.do("declaration.suspend_recognition", CN, b, c.decision())
     p.wait(60)
     assert p.offer_and_accept(truck, 35)
     p.rule(truck, "delivered", account=[entry(a, "crossed", 20), entry(b, "crossed", 10)])
@@ -69,7 +71,7 @@ def test_goods_that_were_removed_are_not_there_to_be_removed_again(p):
 
 
 def test_each_declaration_uses_its_certificate_for_its_own_goods_only(farm):
-    first, second = farm.certificate(30, "A"), farm.certificate(30, "B")
+    first, second = farm.certificate(20, "A"), farm.certificate(10, "B")
     a, b = farm.declare(20, hs=WHEAT, **cites("A")), farm.declare(10, hs=WHEAT, **cites("B"))
     truck = farm.trip([a, b], "at_border", load={"shares": [of_item(a, WHEAT, 20), *shares({b: 10})]})
     remove(farm, truck, gone(a, 5))
@@ -102,7 +104,9 @@ def test_a_light_load_may_differ_by_the_tolerance_in_grams(p):
 
 
 def test_the_balance_says_whether_it_rests_on_an_assumed_tare(p):
-    stated, assumed = p.trip(p.declare(), "loaded"), p.trip(p.declare(), "loaded", tare=0)
+    assumed = p.trip(p.declare(), "loaded", mass=32, tare=0, containers=[box(1)])
+    stated = p.trip(p.declare(), "loaded", mass=32, tare=0, containers=[box(2)])
+    p.do("read", GATE, stated, {"tare_g": 2 * T})
     net = p.trip(p.declare(), "loaded", mass=30, tare=0)
     assert [p.view(each)["balance"]["basis"] for each in (stated, assumed, net)] == [
         "weighed",
@@ -115,3 +119,27 @@ def test_a_certificate_can_name_a_truck_of_an_earlier_escort_version():
     p = Border(6).under("escort", 3)
     own, ucr = p.certificate(30, "A"), p.declare(30, hs=WHEAT, **cites("A"))
     assert p.say("document.present", KZ, own, {"mrn": p.trip(ucr, "planned")}) == "accepted"
+
+
+def test_a_truck_whose_own_road_permit_is_withdrawn_uses_its_carriers():
+    p = Border(6, road_permit="all")
+    p.issue("road_permit", "R1", ROADS, holders=[STEPPE], trips=1)
+    truck = p.trip(p.declare(), "sealed")
+    own = p.issue("road_permit", "R2", ROADS, mrn=truck, trips=1)
+    p.do("document.withdraw", ROADS, own, {"reason": "issued in error"})
+    p.on(truck, "handed_over")
+
+
+def test_undeclared_goods_that_are_counted_again_are_in_the_account_once(p):
+    a, _, truck = unloaded_with_two_declarations(p)
+    for tonnes in (2, 3):
+        p.do("read", CN, truck, {"by_declaration": [{"ucr": a, "hs": CLOTHES, "mass_g": tonnes * T}]})
+    p.rule(truck, "delivered")
+    assert undeclared(p, truck) == [(a, CLOTHES, 3)]
+
+
+def test_a_declaration_can_be_taken_off_a_load_that_nobody_has_weighed(p):
+    a, b = p.declare(20), p.declare(10)
+    truck = p.trip([a, b], "started", load=UNWEIGHED)
+    p.do("amend", KZ, truck, {"declarations": [a], **WHY})
+    assert balance(p, truck) == {"loaded": 30, "on_board": 20, "returned": 10}
