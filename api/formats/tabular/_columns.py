@@ -347,9 +347,12 @@ class _Assignment:
             if names := [name for name in SUMMED if name in could_be and name not in self._stated]:
                 if not proposal.figures:  # it may also be the better source of a figure that another column gives
                     names = [name for name in SUMMED if name not in self._stated]
-                self._ask_what(
-                    column, names, [Reading(FIGURE_NAMES[each], table.answer(column, each)) for each in names]
-                )
+                readings = [Reading(FIGURE_NAMES[each], table.answer(column, each)) for each in names]
+                # A mass whose heading is not understood may also be that of one package, as in `G.W./pallet`.
+                if len(names) == 1 and names[0] in MASSES and any(count > 1 for count in table.packages.values()):
+                    per_package = readings[0].answers | {f"multiply.{names[0]}": "packages"}
+                    readings.append(Reading(Message("sheet.per_package"), per_package))
+                self._ask_what(column, names, readings)
 
     def _ask_what(self, column: int, names: list[str], readings: list[Reading]) -> None:
         table = self._table

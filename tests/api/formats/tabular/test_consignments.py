@@ -245,6 +245,11 @@ ASKED = {
         {"headings.Quantity METERS": "quantity"},
         (["Felt"], "120 kg"),
     ),
+    "a mass for each pallet": (
+        "Pallet No.;Goods;HS code;G.W./pallet (kg)\n1-3;Lamp;940521;205\n4;Fan;841451;110",
+        {"headings.G.W./pallet (kg)": "gross_mass", "multiply.gross_mass": "packages"},
+        (["Lamp", "Fan"], "725 kg"),
+    ),
     "a lone letter": ("Goods;Cartons;T-G.W\nVases;40;520", {"mass_unit": "kg"}, (["Vases"], "520 kg")),
     "a heavy carton": ("Goods;Cartons;G.W. (t)\nVases;4;70", {"masses": "kg"}, (["Vases"], "70 kg")),
     "a heavy load": ("Goods;G.W. (t)\nVases;520", {"masses": "kg"}, (["Vases"], "520 kg")),
