@@ -750,7 +750,8 @@ export const REMOVAL = [
   "mass_g",
   "fate",
   "abroad",
-  "undeclared"
+  "undeclared",
+  "hs"
 ];
 
 export const JOURNEY = [

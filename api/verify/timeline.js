@@ -50,8 +50,8 @@ function readSupplement([load_number, load_changed_ms, request, stowage, removed
   return {
     ...{ load_number, load_changed_ms, request, stowage, gained_g, keeps_documents },
     removed: removed.map((each, at) => {
-      const [fate, undeclared] = details[at] ?? [each[3], ""];
-      return { ...named(REMOVAL, [...each, undeclared]), fate };
+      const [fate, ...codes] = details[at] ?? [each[3], "", ""];
+      return { ...named(REMOVAL, [...each, ...codes]), fate };
     }),
     list_rulings: rulings.filter((each) => !Array.isArray(each)).map(hex),
     items: parts(items),

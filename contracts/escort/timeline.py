@@ -260,6 +260,7 @@ class Removal(NamedTuple):
     fate: str  # `delivered`, `destroyed`, `seized`, `returned` or `lost`
     abroad: int
     undeclared: str = ""  # their tariff code, if the declaration does not have it
+    hs: str = ""  # their tariff code, if the declaration has it and the statement named it
 
 
 class Part(NamedTuple):
@@ -281,7 +282,7 @@ class Supplement(NamedTuple):
     list_rulings: tuple[bytes, ...] = ()  # statements that are about other movements too
     # Since version 6.
     gained_g: int = 0  # confirmed, beyond what was loaded
-    items: tuple[Part, ...] = ()  # in which proportions a lot consists of its declaration's goods
+    items: tuple[Part, ...] = ()  # the proportions of a lot's goods, without the removals that name theirs
     undeclared: tuple[Part, ...] = ()  # those on the vehicle
     keeps_documents: int = 0  # 1 if goods that came back still use their documents
 
@@ -294,7 +295,7 @@ class Supplement(NamedTuple):
 
     def needs_version_6(self) -> bool:
         """Return whether a reader that knows only version 5 would miss or misreport a part of it."""
-        is_new = (each.undeclared or each.fate not in (DELIVERED, DESTROYED) for each in self.removed)
+        is_new = (each.undeclared or each.hs or each.fate not in (DELIVERED, DESTROYED) for each in self.removed)
         return any(self[_FIELDS_OF_VERSION_5:]) or any(is_new)
 
 
@@ -427,7 +428,7 @@ def encode_supplement(supplement: Supplement) -> bytes | None:
     added: list[Any] = []
     if supplement.needs_version_6():
         parts = ([*map(tuple, supplement.items)], [*map(tuple, supplement.undeclared)])
-        details = [(each.fate, each.undeclared) for each in removed]
+        details = [(each.fate, each.undeclared, each.hs) for each in removed]
         added = [(supplement.gained_g, *parts, supplement.keeps_documents, details)]
     rows = [(*each[:3], DELIVERED if each.fate == DELIVERED else DESTROYED, each.abroad) for each in removed]
     return encode((*first, rows, (*list_rulings, *added)))
@@ -460,7 +461,7 @@ def _as_tuples(value: Any) -> Any:
 def _decode_supplement(raw: bytes) -> Supplement:
     load_number, load_changed_ms, request, stowage, removed, list_rulings = _as_tuples(decode(raw))
     gained_g, items, undeclared, keeps_documents = 0, (), (), 0
-    details = [(fate, "") for _, _, _, fate, _ in removed]
+    details = [(fate, "", "") for _, _, _, fate, _ in removed]
     if list_rulings and isinstance(list_rulings[-1], tuple):
         list_rulings, (gained_g, items, undeclared, keeps_documents, details) = list_rulings[:-1], list_rulings[-1]
     return Supplement(
@@ -469,8 +470,8 @@ def _decode_supplement(raw: bytes) -> Supplement:
         request=request,
         stowage=stowage,
         removed=tuple(
-            Removal(ucr, container, mass_g, fate, abroad, code)
-            for (ucr, container, mass_g, _, abroad), (fate, code) in zip(removed, details, strict=True)
+            Removal(ucr, container, mass_g, fate, abroad, *codes)
+            for (ucr, container, mass_g, _, abroad), (fate, *codes) in zip(removed, details, strict=True)
         ),
         list_rulings=list_rulings,
         gained_g=gained_g,

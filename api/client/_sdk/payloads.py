@@ -84,10 +84,13 @@ class Finding(TypedDict):
 
 
 class RemovedGoods(TypedDict):
+    """- `hs`: which goods; required if `shares` name several"""
+
     ucr: str
     mass_g: int
     container: NotRequired[str]
     fate: Literal["delivered", "destroyed", "seized", "returned"]
+    hs: NotRequired[str]
 
 
 class OnwardTransit(TypedDict):

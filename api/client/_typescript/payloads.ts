@@ -79,6 +79,8 @@ export interface RemovedGoods {
   mass_g: number;
   container?: string;
   fate: "delivered" | "destroyed" | "seized" | "returned";
+  /** which goods; required if `shares` name several */
+  hs?: string;
 }
 
 export interface OnwardTransit {

@@ -43,7 +43,9 @@ def obstacles(draft: MovementDraft, crossed_ms: int | None = None, *, starting: 
     found += missing_documents(draft, crossed_ms, with_inspections=not starting)
     if starting:
         return found
-    if is_unweighed(draft.timeline):
+    # A vehicle that weighs no more than its tare is credible if the account says where all its goods went.
+    is_emptied = draft.rules.conserves_mass and draft.timeline.supplement.removed and not draft.on_vehicle_g()
+    if is_unweighed(draft.timeline) and not (is_emptied and draft.timeline.measures):
         found.append(UNWEIGHED_LOAD)
     found += adverse_inspections(draft)
     found += undeclared_goods(draft)

@@ -12,6 +12,7 @@ from comity.contracts.escort._rules.inspections import take_up_inspections
 from comity.contracts.escort._rules.invariants import violations
 from comity.contracts.escort._rules.items import is_declared
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
+from comity.contracts.escort._rules.mass import assign_losses
 from comity.contracts.escort._rules.readings import record_reading
 from comity.contracts.escort._rules.seals import restate_seals, seals_in_force, take_seals_as_found
 from comity.contracts.escort.record_extension import append_bounded
@@ -75,17 +76,20 @@ def record_discrepancy(draft: MovementDraft) -> None:
         draft.amend_extension(found=append_bounded(draft.extension.found, found))
         if each.get("missing"):
             open_finding(draft, FindingKind.GOODS_MISSING, each["ucr"])
-        elif "hs" in each and draft.rules.accounts_for_undeclared_goods:
-            _report_other_goods(draft, each["ucr"], each["hs"], each.get("mass_g"))
+        elif draft.rules.accounts_for_undeclared_goods:
+            _report_goods(draft, each["ucr"], each.get("hs", ""), each.get("mass_g"))
     if draft.timeline.milestone == states.UNLOADED:
         draft.move(states.DISCREPANCY, StepKind.DISCREPANCY)
 
 
-def _report_other_goods(draft: MovementDraft, ucr: str, hs: str, mass_g: int | None) -> None:
-    """Open a finding unless the declaration has these goods. Without a mass, they are its whole lot."""
+def _report_goods(draft: MovementDraft, ucr: str, hs: str, mass_g: int | None) -> None:
+    """Open a finding for goods that the declaration lacks, by default its whole lot, or for a mass that differs."""
     if not is_declared(draft.declaration(ucr), hs):
         lot_g = sum(lot.mass_g for lot in draft.timeline.lots if lot.ucr == ucr)
         open_finding(draft, FindingKind.UNDECLARED, ucr, expected=mass_g or lot_g, seen=hs)
+    elif mass_g is not None:
+        open_finding(draft, FindingKind.REPORTED, ucr, seen=f"{ucr} differs by {mass_g} g")
+        assign_losses(draft)
 
 
 def recover(ctx: Context, draft: MovementDraft) -> None:

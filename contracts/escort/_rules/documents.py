@@ -19,7 +19,7 @@ from comity.contracts.escort._rules.items import by_item, by_line
 from comity.contracts.escort._rules.order import held_by_later_trucks
 from comity.contracts.escort._rules.superseded_precedence import without_what_was_yielded
 from comity.contracts.escort.required_documents import _load_changed_ms
-from comity.contracts.escort.timeline import ABOARD, DELIVERED, DESTROYED, RETURNED, SEIZED, Supplement
+from comity.contracts.escort.timeline import ABOARD, DELIVERED, DESTROYED, RETURNED, SEIZED, Removal, Supplement
 from comity.contracts.governance._requirement_history import requirements_at
 from comity.contracts.official_documents import kinds
 from comity.contracts.official_documents._allocation import (
@@ -61,10 +61,13 @@ def keeps_documents(supplement: Supplement, status: str) -> bool:
     return status in (DESTROYED, SEIZED) or (status == RETURNED and bool(supplement.keeps_documents))
 
 
+def _spent_at_home(supplement: Supplement) -> list[Removal]:
+    return [each for each in supplement.removed if not each.abroad and keeps_documents(supplement, each.fate)]
+
+
 def carried_g(draft: MovementDraft) -> dict[str, int]:
     """Return the mass of each declaration that needs documents to cross. Destroyed goods keep their part of them."""
-    timeline, supplement = draft.timeline, draft.timeline.supplement
-    spent = [each for each in supplement.removed if not each.abroad and keeps_documents(supplement, each.fate)]
+    timeline, spent = draft.timeline, _spent_at_home(draft.timeline.supplement)
     return {
         lot.ucr: lot.mass_g + sum(each.mass_g for each in spent if each.ucr == lot.ucr)
         for lot in timeline.lots
@@ -125,7 +128,9 @@ def _goods(draft: MovementDraft, ucr: str, content: Content, mass_g: int) -> Dec
     It can be, if destroyed goods were replaced or the declaration was lowered. A weighing error is not more goods.
     """
     declarant, declared_g = draft.declaration(ucr).declarant, content.gross_mass_g
-    if draft.timeline.supplement.items and (items_g := by_item(draft.timeline, ucr, mass_g)):
+    timeline, supplement = draft.timeline, draft.timeline.supplement
+    items_g = (supplement.items or supplement.removed) and by_item(timeline, ucr, mass_g, _spent_at_home(supplement))
+    if items_g:
         whole = declared_goods(ucr, declarant, content)
         net_g = sum(line.mass_g for line in whole.lines)
         parts = zip(whole.lines, by_line(whole.lines, items_g), strict=True)

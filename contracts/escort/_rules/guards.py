@@ -20,7 +20,7 @@ from comity.contracts.escort._base.fields import MAX_SEALS
 from comity.contracts.escort._base.guards import new_seals, place_of
 from comity.contracts.escort._rules.answers import answerable
 from comity.contracts.escort._rules.draft import Terms, has_vehicle
-from comity.contracts.escort._rules.items import is_declared
+from comity.contracts.escort._rules.items import is_declared, named_codes, removal_fault
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
 from comity.contracts.escort._rules.payloads import MAX_REMOVALS
 from comity.contracts.escort._rules.versions import Rules, only_if
@@ -333,13 +333,23 @@ def removals_are_new(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.GOODS_NOT_ABOARD)
 def items_are_declared(ctx: Context) -> Outcome | None:
-    """A share names only goods that its declaration has, and then every share of that declaration names its goods."""
+    """A share or a removal names only goods that its declaration has. Then every share of that declaration names its
+    goods, and so does a removal that could be of several.
+    """
     shares = ctx.payload.get("shares", ())
     named = {each["ucr"] for each in shares if "hs" in each}
     for each in shares:
         declaration = load_declaration(ctx.working, each["ucr"]) if each["ucr"] in named else None
         if declaration is not None and ("hs" not in each or not is_declared(declaration, each["hs"])):
             ctx.detail = f"shares: expected a tariff code of {each['ucr']}, got {each.get('hs', 'none')}"
+            return Outcome.GOODS_NOT_ABOARD
+    for each in ctx.payload.get("removed", ()):
+        ucr, codes = each["ucr"], named_codes(timeline_of(ctx.record), each["ucr"])
+        if "hs" not in each and (len(codes) > 1 or (ucr in named and not codes)):
+            ctx.detail = f"removed: say in hs which goods of {ucr} have left the vehicle"
+            return Outcome.GOODS_NOT_ABOARD
+        if "hs" in each and (fault := removal_fault(ctx.working, timeline_of(ctx.record), ucr, each["hs"])):
+            ctx.detail = f"removed: {fault}"
             return Outcome.GOODS_NOT_ABOARD
     return None
 

@@ -1,23 +1,29 @@
 """Which of its declaration's goods a lot consists of, under `Rules.shares_name_items`.
 
-A lot whose shares name no goods has all of them in proportion. The row `documents/items/<ucr>` has how much all
-movements have named of each tariff code, so that naming cannot let goods cross without their documents.
+A removal that names its goods is those goods. The rest of a lot has the proportions of its shares, or those of the
+declaration if they name no goods. The row `documents/items/<ucr>` has how much all movements have named of each tariff
+code, so that naming cannot let goods cross without their documents.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from typing import cast
 
 from comity.contracts.declaration.consignment import goods_tolerance_g
-from comity.contracts.declaration.record import Declaration
+from comity.contracts.declaration.record import Declaration, load_declaration
 from comity.contracts.declaration.required_documents import declared_goods
 from comity.contracts.escort._account import apportion
 from comity.contracts.escort._rules.bookings import booked_as_undeclared_g
 from comity.contracts.escort._rules.draft import MovementDraft
+from comity.contracts.escort._rules.payloads import MAX_SHARES
 from comity.contracts.escort.record import Plan
-from comity.contracts.escort.timeline import Lot, Timeline
+from comity.contracts.escort.timeline import Lot, Part, Removal, Timeline
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.coverage import GoodsLine
+
+_ROUNDING_G = 1_000
 
 
 def _key(ucr: str) -> str:
@@ -28,20 +34,77 @@ def _lines(declaration: Declaration) -> tuple[GoodsLine, ...]:
     return declared_goods(declaration.ucr, declaration.declarant, declaration.content).lines
 
 
+def _overlap(code: str, other: str) -> bool:
+    return code.startswith(other) or other.startswith(code)
+
+
 def _is_of(line: GoodsLine, hs: str) -> bool:
-    return line.code.startswith(hs) or hs.startswith(line.code)
+    return _overlap(line.code, hs)
 
 
 def is_declared(declaration: Declaration, hs: str) -> bool:
     return any(_is_of(line, hs) for line in _lines(declaration))
 
 
-def by_item(timeline: Timeline, ucr: str, mass_g: int) -> Counter[str]:
-    """Divide a mass of one lot between the tariff codes that its shares name. It is empty if they name none."""
+def by_item(timeline: Timeline, ucr: str, mass_g: int, at_home: Iterable[Removal] = ()) -> Counter[str]:
+    """Divide a mass of one lot between the tariff codes that are named. It is empty if none is.
+
+    The mass includes what left the vehicle abroad, and the removals `at_home`. Goods that nobody named have no code.
+    """
     items, found = [each for each in timeline.supplement.items if each.ucr == ucr], Counter[str]()
-    for item, part_g in zip(items, apportion(mass_g, [each.mass_g for each in items]), strict=True):
+    for each in (*(each for each in timeline.supplement.removed if each.abroad), *at_home):
+        if each.ucr == ucr and each.hs:
+            found[each.hs] += min(each.mass_g, mass_g - found.total())
+    rest_g = mass_g - found.total()
+    for item, part_g in zip(items, apportion(rest_g, [each.mass_g for each in items]), strict=True):
         found[item.hs] += part_g
+    if found and not items:
+        found[""] = rest_g
     return found
+
+
+def named_codes(timeline: Timeline, ucr: str) -> set[str]:
+    """Return the codes of the goods that a lot is said to have on the vehicle."""
+    return {each.hs for each in timeline.supplement.items if each.ucr == ucr and each.mass_g}
+
+
+def removal_fault(working: WorkingSet, timeline: Timeline, ucr: str, hs: str) -> str | None:
+    """Return why goods of this code cannot leave a lot, or None."""
+    codes = named_codes(timeline, ucr) or {
+        line.code for line in _lines(cast(Declaration, load_declaration(working, ucr)))
+    }
+    if any(_overlap(code, hs) for code in codes):
+        return None
+    return f"expected goods of {ucr} that are on the vehicle, such as {min(codes)}, got {hs}"
+
+
+def take_from_items(draft: MovementDraft, removal: Removal) -> None:
+    """Lower the proportion of the goods that a removal names. Call it before the removal is on record."""
+    supplement, ucr = draft.timeline.supplement, removal.ucr
+    items = [each for each in supplement.items if each.ucr == ucr]
+    others = [each for each in supplement.items if each.ucr != ucr]
+    items = items or [Part(ucr, line.code, line.mass_g) for line in _lines(draft.declaration(ucr))]
+    if len(items) + len(others) > MAX_SHARES:
+        return  # the rest of such a long list keeps the proportions of the declaration
+    named_g = sum(each.mass_g for each in supplement.removed if each.ucr == ucr and each.abroad and each.hs)
+    lot_g = sum(lot.mass_g for lot in draft.aboard() if lot.ucr == ucr) - named_g
+    masses_g = apportion(lot_g, [each.mass_g for each in items])
+    own_g = [mass_g if _overlap(each.hs, removal.hs) else 0 for each, mass_g in zip(items, masses_g, strict=True)]
+    taken_g = apportion(min(removal.mass_g, sum(own_g)), own_g)
+    left = (each._replace(mass_g=had - taken) for each, had, taken in zip(items, masses_g, taken_g, strict=True))
+    draft.amend_supplement(items=(*others, *left))
+
+
+def shifted_item(draft: MovementDraft, earlier: Lot, lot: Lot) -> str | None:
+    """Return the code of goods of which a lot has less than before the statement, beyond rounding."""
+    before, after = by_item(draft.before, lot.ucr, earlier.mass_g), by_item(draft.timeline, lot.ucr, lot.mass_g)
+    if before == after:
+        return None
+    lines = _lines(draft.declaration(lot.ucr))
+    masses = zip(by_line(lines, before or {"": earlier.mass_g}), by_line(lines, after or {"": lot.mass_g}), strict=True)
+    return next(
+        (line.code for line, (had_g, has_g) in zip(lines, masses, strict=True) if had_g - has_g > _ROUNDING_G), None
+    )
 
 
 def by_line(lines: Sequence[GoodsLine], masses_g: Mapping[str, int]) -> list[int]:
@@ -67,7 +130,10 @@ def _named_by_others(draft: MovementDraft, ucr: str) -> Counter[str]:
 
 def book_items(draft: MovementDraft) -> None:
     """Bring the named masses of each declaration in line with the lots as they are booked."""
-    for ucr in dict.fromkeys(each.ucr for each in (*draft.before.supplement.items, *draft.timeline.supplement.items)):
+    supplements = (draft.before.supplement, draft.timeline.supplement)
+    ucrs = [part.ucr for each in supplements for part in each.items]
+    ucrs += [part.ucr for each in supplements for part in each.removed if part.hs]
+    for ucr in dict.fromkeys(ucrs):
         named = _named_by_others(draft, ucr) + _booked(draft.plan, draft.timeline, ucr)
         draft.working.put(_key(ucr), tuple(value for each in sorted(named.items()) for value in each) or None)
 

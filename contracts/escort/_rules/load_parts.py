@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from contextlib import nullcontext
 
 from comity.contracts.escort._rules.draft import MovementDraft, Terms
+from comity.contracts.escort._rules.items import named_codes, take_from_items
 from comity.contracts.escort._rules.mass import (
     book_losses,
     explaining_a_loss,
@@ -14,14 +15,18 @@ from comity.contracts.escort._rules.mass import (
     measure_the_lots,
     restating_the_load,
 )
-from comity.contracts.escort._rules.quantities import lighten
+from comity.contracts.escort._rules.quantities import lighten, tare_of
 from comity.contracts.escort.timeline import GRAMS, LOST, MISSING, RETURNED, Lot, Removal
 
 
 def removal_of(entry: Terms, *, abroad: bool) -> Removal:
-    container = entry.get("container", "")
     return Removal(
-        ucr=entry["ucr"], container=container, mass_g=entry["mass_g"], fate=entry["fate"], abroad=int(abroad)
+        ucr=entry["ucr"],
+        container=entry.get("container", ""),
+        mass_g=entry["mass_g"],
+        fate=entry["fate"],
+        abroad=int(abroad),
+        hs=entry.get("hs", ""),
     )
 
 
@@ -40,9 +45,23 @@ def amend_parts(draft: MovementDraft, terms: Terms) -> None:
     # What a truck lost before it came back has left it abroad, whichever side says what became of it.
     is_lost = all(each["fate"] != RETURNED for each in terms["removed"]) and fits_a_loss(draft, mass_g, abroad=True)
     abroad = draft.has_crossed or is_lost
-    with explaining_a_loss(draft, mass_g, abroad=abroad) if draft.rules.conserves_mass else nullcontext():
+    may_explain = draft.rules.conserves_mass and not _is_weighed_as_further_goods(draft, terms, mass_g)
+    with explaining_a_loss(draft, mass_g, abroad=abroad) if may_explain else nullcontext():
         for each in terms["removed"]:
-            _remove(draft, removal_of(each, abroad=abroad))
+            removal, codes = removal_of(each, abroad=abroad), named_codes(draft.before, each["ucr"])
+            if not removal.hs and len(codes) == 1:
+                removal = removal._replace(hs=min(codes))
+            if removal.hs and "shares" not in terms:  # new shares are of what remains
+                take_from_items(draft, removal)
+            _remove(draft, removal)
+
+
+def _is_weighed_as_further_goods(draft: MovementDraft, terms: Terms, removed_g: int) -> bool:
+    """Return whether the statement's weighing is nearer to the recorded mass without these goods than with them."""
+    if "mass_g" not in terms:
+        return False
+    goods_g: int = terms["mass_g"] - (terms.get("tare_g") or tare_of(draft, terms["mass_g"]))
+    return 2 * (draft.on_vehicle_g() - goods_g) > removed_g
 
 
 def _remove(draft: MovementDraft, removal: Removal) -> None:

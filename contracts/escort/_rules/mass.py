@@ -14,6 +14,7 @@ from contextlib import contextmanager
 from comity.contracts.escort._account import apportion, crossed_at_ms, total_g
 from comity.contracts.escort._rules import superseded_counts as counts
 from comity.contracts.escort._rules.draft import MovementDraft
+from comity.contracts.escort._rules.items import is_declared
 from comity.contracts.escort._rules.quantities import divide, tolerance_g
 from comity.contracts.escort.timeline import CLOSED, GRAMS, LOST, PLANNED, RETURNING, Measure, Removal
 
@@ -150,6 +151,25 @@ def book_losses(draft: MovementDraft, masses_g: Mapping[str, int], *, abroad: bo
 def lose(draft: MovementDraft, mass_g: int, *, abroad: bool) -> None:
     """Book a loss for the lots aboard, in proportion."""
     book_losses(draft, _in_proportion(draft, mass_g), abroad=abroad)
+    assign_losses(draft)
+
+
+def assign_losses(draft: MovementDraft) -> None:
+    """Give what was lost abroad to the declarations that customs has found short, and the rest to all in proportion."""
+    aboard, short_g = {lot.ucr for lot in draft.aboard()}, Counter[str]()
+    # A later report about the same goods replaces the earlier one. Other goods than the declared ones are no shortage.
+    for (ucr, hs), mass_g in {(ucr, hs): mass_g for ucr, hs, mass_g, _ in draft.extension.found}.items():
+        if ucr in aboard and is_declared(draft.declaration(ucr), hs):
+            short_g[ucr] += mass_g
+    lost_g = losses_g(draft, abroad=True).total()
+    if not any(short_g.values()) or not lost_g:
+        return
+    find_again(draft, lost_g, abroad=True)
+    on_vehicle_g = _in_proportion(draft, draft.on_vehicle_g())
+    weights = [min(mass_g, on_vehicle_g[ucr]) for ucr, mass_g in short_g.items()]
+    named_g = min(lost_g, sum(weights))
+    book_losses(draft, dict(zip(short_g, apportion(named_g, weights), strict=True)), abroad=True)
+    book_losses(draft, _in_proportion(draft, lost_g - named_g), abroad=True)
 
 
 def take_back_gain(draft: MovementDraft, mass_g: int) -> int:

@@ -214,7 +214,8 @@ def with_any_plate(schema: Schema) -> Schema:
 
 def _removed(rules: Rules) -> tuple[Field, ...]:
     fates = choice(DELIVERED, DESTROYED, *only_if(rules.conserves_mass, SEIZED, RETURNED))
-    goods = _maps("removed goods", MAX_DECLARATIONS, *_GOODS, Field("fate", fates))
+    item = only_if(rules.shares_name_items, _optional("hs", _HS, "which goods; required if `shares` name several"))
+    goods = _maps("removed goods", MAX_DECLARATIONS, *_GOODS, Field("fate", fates), *item)
     before = _optional("removals_before", integer(0, MAX_REMOVALS), "the movement's `removals`, against a repetition")
     return (
         *only_if(

@@ -11,6 +11,7 @@ from comity.contracts.escort._rules.crossing import obstacles
 from comity.contracts.escort._rules.draft import MovementDraft, Violation
 from comity.contracts.escort._rules.findings import is_same_matter
 from comity.contracts.escort._rules.invariants import OUTCOMES, violations
+from comity.contracts.escort._rules.items import shifted_item
 from comity.contracts.escort._rules.kinds import FindingKind
 from comity.contracts.escort._rules.mass import imbalance
 from comity.contracts.escort._rules.verdicts import VERDICTS, is_contradicted
@@ -86,7 +87,7 @@ def what_crossed_stands(ctx: Context, draft: MovementDraft) -> Outcome | None:
 
 
 def _lowered_crossing(ctx: Context, draft: MovementDraft) -> str | None:
-    """Return a declaration of which less counts as crossed in the draft than on record."""
+    """Return a declaration, or goods of one, of which less counts as crossed in the draft than on record."""
     if crossed_at_ms(draft.plan, draft.before) is None:
         return None
     before = MovementDraft(draft.rules, ctx)
@@ -99,6 +100,8 @@ def _lowered_crossing(ctx: Context, draft: MovementDraft) -> str | None:
         lost_g = final_booking(before, earlier)[1] - final_booking(draft, lot)[1]
         if lost_g > len(lots) and not is_weighing:  # a division rounds each lot by a gram
             return lot.ucr
+        if not is_weighing and (code := shifted_item(draft, earlier, lot)):
+            return f"{code} in {lot.ucr}"
     return None
 
 

@@ -16,7 +16,7 @@ from comity.contracts.escort._base.fields import MAX_DECLARATIONS
 from comity.contracts.escort._rules.answers import close_findings
 from comity.contracts.escort._rules.draft import MovementDraft, Terms
 from comity.contracts.escort._rules.findings import open_finding
-from comity.contracts.escort._rules.items import is_declared
+from comity.contracts.escort._rules.items import is_declared, named_codes
 from comity.contracts.escort._rules.kinds import FindingKind
 from comity.contracts.escort._rules.load_parts import ruled_removals
 from comity.contracts.escort._rules.mass import (
@@ -103,6 +103,7 @@ def _state_account(draft: MovementDraft, on_vehicle: str, entry: Terms) -> None:
     with restating_the_load(draft):
         _add_lots(draft, (each["ucr"] for each in entries))
         parts = [_as_removal(draft, each) for each in entries]
+        _check_naming(draft, parts)
         stays = (DELIVERED if on_vehicle == CROSSED else on_vehicle, int(draft.has_crossed))
         lots = [_ruled_lot(draft, lot, [each for each in parts if each.ucr == lot.ucr], stays) for lot in timeline.lots]
         # A lot that has left the vehicle as a whole needs no removal.
@@ -110,13 +111,13 @@ def _state_account(draft: MovementDraft, on_vehicle: str, entry: Terms) -> None:
         rest = [each for each in parts if each.ucr in whole or (each.fate, each.abroad) == stays]
         removed = tuple(each for each in parts if each not in rest)
         _check_removals(draft, removed)
-        if stays[0] == DELIVERED:
-            removed += _delivered_on_the_way(draft, [each for each in rest if each.ucr not in whole])
+        aboard = [each for each in rest if each.ucr not in whole]
+        delivered = _delivered_on_the_way(draft, aboard) if stays[0] == DELIVERED else ()
         timeline.lots = tuple(lots)
         draft.amend_supplement(
-            removed=removed,
+            removed=(*removed, *delivered),
             undeclared=tuple(Part(each.ucr, each.undeclared, each.mass_g) for each in rest if each.undeclared),
-            items=_ruled_items(draft, entries),
+            items=_ruled_items(draft, rest, delivered),
         )
     _put_on_plan(draft)
 
@@ -128,9 +129,15 @@ def _as_removal(draft: MovementDraft, entry: Terms) -> Removal:
     abroad = entry.get("abroad", draft.has_crossed if implied is None else implied)
     if implied not in (None, abroad):
         raise ImpossibleAccount(f"account: goods that are {status} are {'' if implied else 'not '}abroad")
-    undeclared = hs if hs and not is_declared(draft.declaration(entry["ucr"]), hs) else ""
+    is_other = bool(hs) and not is_declared(draft.declaration(entry["ucr"]), hs)
     return Removal(
-        entry["ucr"], "", entry["mass_g"], DELIVERED if status == CROSSED else status, int(abroad), undeclared
+        ucr=entry["ucr"],
+        container="",
+        mass_g=entry["mass_g"],
+        fate=DELIVERED if status == CROSSED else status,
+        abroad=int(abroad),
+        undeclared=hs if is_other else "",
+        hs="" if is_other else hs,
     )
 
 
@@ -149,21 +156,41 @@ def _ruled_lot(draft: MovementDraft, lot: Lot, parts: Sequence[Removal], stays: 
 
 def _delivered_on_the_way(draft: MovementDraft, crossed: Sequence[Removal]) -> tuple[Removal, ...]:
     """Return the deliveries on record that fit in what crossed. The status does not say that they are off the truck."""
-    room_g = Counter[str]()
+    named = {each.ucr for each in crossed if each.hs}
+
+    def goods(part: Removal) -> tuple[str, str]:
+        return part.ucr, part.hs if part.ucr in named else ""
+
+    room_g = Counter[tuple[str, str]]()
     for each in crossed:
-        room_g[each.ucr] += 0 if each.undeclared else each.mass_g
+        room_g[goods(each)] += 0 if each.undeclared else each.mass_g
     delivered = [each for each in draft.timeline.supplement.removed if each.fate == DELIVERED and not each.undeclared]
     for each in delivered:
-        room_g[each.ucr] -= each.mass_g
-    return tuple(each for each in delivered if room_g[each.ucr] >= 0)
+        room_g[goods(each)] -= each.mass_g
+    return tuple(each for each in delivered if room_g[goods(each)] >= 0)
 
 
-def _ruled_items(draft: MovementDraft, entries: Sequence[Terms]) -> tuple[Part, ...]:
-    """Return the items of the lots. A lot keeps those that it has, unless all its entries name their goods."""
-    unnamed = {each["ucr"] for each in entries if "hs" not in each}
-    named = [Part(each["ucr"], each["hs"], each["mass_g"]) for each in entries if each["ucr"] not in unnamed]
-    kept = [each for each in draft.timeline.supplement.items if each.ucr in unnamed]
-    items = (*kept, *(each for each in named if is_declared(draft.declaration(each.ucr), each.hs)))
+def _check_naming(draft: MovementDraft, parts: Sequence[Removal]) -> None:
+    """Require the code of every part of a lot where a guess would write off the wrong documents. A loss needs none."""
+    supplement = draft.timeline.supplement
+    for ucr in dict.fromkeys(each.ucr for each in parts):
+        own = [each for each in parts if each.ucr == ucr and each.fate != LOST and not each.undeclared]
+        removed = {each.hs for each in supplement.removed if each.ucr == ucr and each.hs}
+        is_mixed = len(removed | named_codes(draft.timeline, ucr)) > 1 and (bool(removed) or len(own) > 1)
+        if (is_mixed or any(each.hs for each in own)) and not all(each.hs for each in own):
+            raise ImpossibleAccount(f"account: say in hs which goods each entry of {ucr} is")
+
+
+def _ruled_items(draft: MovementDraft, rest: Sequence[Removal], delivered: Sequence[Removal]) -> tuple[Part, ...]:
+    """Return the items of what remains of the lots. A lot whose entries name no goods keeps those that it has."""
+    named_g = Counter[tuple[str, str]]()
+    for each in rest:
+        named_g[each.ucr, each.hs] += each.mass_g
+    for each in delivered:
+        named_g[each.ucr, each.hs] -= each.mass_g
+    named = [Part(ucr, hs, mass_g) for (ucr, hs), mass_g in named_g.items() if hs and mass_g > 0]
+    kept = [each for each in draft.timeline.supplement.items if all(each.ucr != part.ucr for part in named)]
+    items = (*kept, *named)
     if len(items) > MAX_SHARES:
         raise ImpossibleAccount(f"account: expected at most {MAX_SHARES} named goods in all, got {len(items)}")
     return items

@@ -118,11 +118,19 @@ class Day:
         fate = self.dice.choice(("destroyed", "seized")) if self.post.view(truck.mrn)["removals"] else "destroyed"
         # Beside an unexplained loss, only a weighing can tell that these are further goods.
         is_weighed_first = truck.gone["lost", abroad] or self.dice.random() < 0.5
+        hs = max(truck.items, key=lambda each: truck.items[each] - truck.removed[each] + self.dice.randint(0, 9000))
         truck.gone[fate, abroad] += kg
+        truck.removed[hs] += kg
         if is_weighed_first:
             self.weigh_exactly(truck)
             self.confirm(truck)
-        self.enter("amend", truck, {"removed": [{"ucr": truck.ucr, "mass_g": kg * KG, "fate": fate}]})
+        removal = {"ucr": truck.ucr, "mass_g": kg * KG, "fate": fate}
+        if self.say("amend", self.officer(truck), truck, {"removed": [removal | {"hs": hs}], **WHY}).startswith(
+            "payload"
+        ):
+            self.enter("amend", truck, {"removed": [removal]})
+        elif self.dice.random() < 0.3:
+            self.enter("amend", truck, {"removed": [removal | {"hs": hs}]})
 
     def change_tractor(self, truck):
         """Nobody reports it, until a gate sees another plate and tare."""
@@ -179,7 +187,8 @@ class Day:
             is_over = truck.place in ("delivered", "home")
             self.expect("no dead end", (view["state"] == "discharged") == is_over, truck, view["state"])
             for name, kg in truck.certified().items():
-                self.expect("certificates", abs(post.used(name) * 1000 - kg) < 1, truck, name, post.used(name))
+                is_right = abs(post.used(name) * 1000 - kg) < 1 + truck.uncertainty()
+                self.expect("certificates", is_right, truck, name, post.used(name))
         ended = [each for each in self.trucks if each.place in ("delivered", "home")]
         exported = sum(each.crossed - each.undeclared for each in ended)
         self.expect("exports", round(post.exported(self.trucks[0].ucr) * 1000) == exported, exported)

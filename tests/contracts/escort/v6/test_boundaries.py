@@ -216,7 +216,7 @@ def test_a_ruled_item_replaces_the_one_on_record_and_undeclared_goods_are_none(f
 def test_a_movement_keeps_a_limited_number_of_items(p):
     a, b = p.declare(40), p.declare(40)
     truck = p.trip([a, b], "handed_over", load={"shares": [of_item(a, "843351", 0.5)] * 40 + shares({b: 10})})
-    account = [entry(a, "crossed", 20), *[entry(b, "crossed", 0.25, hs="843351")] * 40]
+    account = [entry(a, "crossed", 20), *(entry(b, "crossed", 0.25, hs=f"843351{n:04}") for n in range(40))]
     assert p.try_to_rule(truck, "delivered", account=account) == "goods_not_aboard"
 
 

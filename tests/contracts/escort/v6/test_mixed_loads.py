@@ -29,7 +29,7 @@ def test_undeclared_goods_of_several_codes_and_lots_each_keep_their_mass(p):
         {"ucr": b, "hs": SHOES},
     ]
     p.do("read", CN, truck, {"by_declaration": [*found, {"ucr": b, "mass_g": T}]})
-    assert p.view(truck)["finding_details"][-1]["expected"] == 10 * T
+    assert p.view(truck)["finding_details"][-2]["expected"] == 10 * T
     p.rule(truck, "delivered")
     assert undeclared(p, truck) == [(a, CLOTHES, 2), (a, SHOES, 3), (b, SHOES, 10)]
 

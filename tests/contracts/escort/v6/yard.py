@@ -18,6 +18,7 @@ class Truck:
     burnt: int = 0
     place: str = "line"  # then abroad, and delivered or home
     gone: Counter = field(default_factory=Counter)  # by fate and by whether it happened abroad
+    removed: Counter = field(default_factory=Counter)  # what was destroyed or seized, by tariff code
     undeclared: int = 0
     has_pests: bool = False
 
@@ -49,4 +50,12 @@ class Truck:
         """What stays used of each certificate. Only healthy goods that stayed at home, or vanished there, use none."""
         used = self.crossed + self.gone["destroyed", False] + self.gone["seized", False]
         used += self.aboard if self.place == "line" or (self.place == "home" and self.has_pests) else 0
-        return {self.certificates[hs]: used * mass / self.loaded for hs, mass in self.items.items()}
+        rest = (used - self.removed.total()) / (self.loaded - self.removed.total())
+        return {
+            self.certificates[hs]: self.removed[hs] + rest * (mass - self.removed[hs])
+            for hs, mass in self.items.items()
+        }
+
+    def uncertainty(self):
+        """Nobody knows which goods of a mixed load were lost. That matters once others have left it."""
+        return self.gone["lost", False] + self.gone["lost", True] if len(self.items) > 1 and self.removed else 0
