@@ -97,7 +97,8 @@ def _labelled_value(remark: Remark, language: str) -> str:
         mass(each, language) if isinstance(each, int) else each for each in (remark.expected, remark.seen)
     )
     if expected is not None:
-        parts.append(translate(language, "timeline.compared", expected=expected, seen="–" if seen is None else seen))
+        code = "timeline.found_goods" if remark.value == "undeclared" else "timeline.compared"
+        parts.append(translate(language, code, expected=expected, seen="–" if seen is None else seen))
     elif seen is not None:
         parts.append(seen)
     if remark.answer:

@@ -112,7 +112,8 @@ def _finding(finding: Finding, language: str) -> Iterator[str]:
         yield word(language, "value", str(finding.seen))
     elif (finding.expected, finding.seen) != (None, None):
         expected, seen = _amount(finding.expected, language), _amount(finding.seen, language)
-        yield translate(language, "timeline.compared", expected=expected, seen=seen)
+        code = "timeline.found_goods" if finding.kind == "undeclared" and finding.expected else "timeline.compared"
+        yield translate(language, code, expected=expected, seen=seen)
     yield word(language, "verdict", finding.verdict or "open")
     if finding.answered_by:
         by = translate(language, "verdict.by_rule") if finding.answered_by == BY_RULE else finding.answered_by

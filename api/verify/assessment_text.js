@@ -107,7 +107,8 @@ function labelledValue(remark, language) {
   const [expected, seen] = [remark.expected, remark.seen].map((value) =>
     typeof value === "number" ? mass(value, language) : value,
   );
-  if (expected !== null) each.push(say(language, "timeline.compared", { expected, seen: seen ?? "–" }));
+  const code = remark.value === "undeclared" ? "timeline.found_goods" : "timeline.compared";
+  if (expected !== null) each.push(say(language, code, { expected, seen: seen ?? "–" }));
   else if (seen !== null) each.push(seen);
   if (remark.answer) each.push(word(language, "verdict", remark.answer));
   return `${label}${language === "zh" ? "：" : ": "}${say(language, "timeline.one", { each })}`;

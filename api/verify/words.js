@@ -1449,6 +1449,7 @@ export const WORDS = {
   "timeline.happened_at": ["happened: {time}", "произошло: {time}", "болған уақыты: {time}", "实际发生：{time}"],
   "timeline.recorded_at": ["recorded: {time}", "записано: {time}", "тіркелген уақыты: {time}", "记录时间：{time}"],
   "timeline.compared": ["expected: {expected}, seen: {seen}", "ожидалось: {expected}, фактически: {seen}", "күтілгені: {expected}, іс жүзінде: {seen}", "应为：{expected}，实为：{seen}"],
+  "timeline.found_goods": ["{expected} with the code {seen}", "{expected}, код {seen}", "{expected}, коды {seen}", "{expected}，商品编码 {seen}"],
   "timeline.changed": ["{name}: {old} → {now}", "{name}: {old} → {now}", "{name}: {old} → {now}", "{name}：{old} → {now}"],
   "timeline.line": ["line {n}", "строка {n}", "{n}-жол", "第{n}行"],
   "timeline.pending": ["result pending", "результат ожидается", "нәтиже күтілуде", "结果待出"],

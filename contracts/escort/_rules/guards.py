@@ -11,7 +11,8 @@ from collections.abc import Callable
 from functools import cache
 from typing import Any, cast
 
-from comity.contracts.declaration.record import load_declaration
+from comity.contracts.declaration.consignment import goods_tolerance_g
+from comity.contracts.declaration.record import Declaration, load_declaration
 from comity.contracts.escort import incidents
 from comity.contracts.escort import record as states
 from comity.contracts.escort._base import positions
@@ -20,7 +21,7 @@ from comity.contracts.escort._base.fields import MAX_SEALS
 from comity.contracts.escort._base.guards import new_seals, place_of
 from comity.contracts.escort._rules.answers import answerable
 from comity.contracts.escort._rules.draft import Terms, has_vehicle
-from comity.contracts.escort._rules.items import is_declared, named_codes, removal_fault
+from comity.contracts.escort._rules.items import is_declared, named_codes, removable_g
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
 from comity.contracts.escort._rules.payloads import MAX_REMOVALS
 from comity.contracts.escort._rules.versions import Rules, only_if
@@ -343,14 +344,24 @@ def items_are_declared(ctx: Context) -> Outcome | None:
         if declaration is not None and ("hs" not in each or not is_declared(declaration, each["hs"])):
             ctx.detail = f"shares: expected a tariff code of {each['ucr']}, got {each.get('hs', 'none')}"
             return Outcome.GOODS_NOT_ABOARD
-    for each in ctx.payload.get("removed", ()):
-        ucr, codes = each["ucr"], named_codes(timeline_of(ctx.record), each["ucr"])
-        if "hs" not in each and (len(codes) > 1 or (ucr in named and not codes)):
-            ctx.detail = f"removed: say in hs which goods of {ucr} have left the vehicle"
-            return Outcome.GOODS_NOT_ABOARD
-        if "hs" in each and (fault := removal_fault(ctx.working, timeline_of(ctx.record), ucr, each["hs"])):
-            ctx.detail = f"removed: {fault}"
-            return Outcome.GOODS_NOT_ABOARD
+    ctx.detail = _removal_fault(ctx, named) if "removed" in ctx.payload else None
+    return None if ctx.detail is None else Outcome.GOODS_NOT_ABOARD
+
+
+def _removal_fault(ctx: Context, named_in_shares: set[str]) -> str | None:
+    timeline, removed_g = timeline_of(ctx.record), Counter[tuple[str, str]]()
+    for each in ctx.payload["removed"]:
+        ucr, codes = each["ucr"], named_codes(timeline, each["ucr"])
+        if "hs" in each:
+            declaration = cast(Declaration, load_declaration(ctx.working, ucr))  # an earlier guard has found it aboard
+            most_g = removable_g(timeline, declaration, each["hs"])
+            removed_g[ucr, each["hs"]] += each["mass_g"]
+            if not most_g or removed_g[ucr, each["hs"]] > most_g + goods_tolerance_g(
+                declaration, most_g, ctx.parameters
+            ):
+                return f"removed: expected at most {most_g} g of {each['hs']} in {ucr}"
+        elif len(codes) > 1 or (ucr in named_in_shares and not codes):
+            return f"removed: say in hs which goods of {ucr} have left the vehicle"
     return None
 
 

@@ -9,21 +9,20 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from typing import cast
 
 from comity.contracts.declaration.consignment import goods_tolerance_g
-from comity.contracts.declaration.record import Declaration, load_declaration
+from comity.contracts.declaration.record import Declaration
 from comity.contracts.declaration.required_documents import declared_goods
 from comity.contracts.escort._account import apportion
 from comity.contracts.escort._rules.bookings import booked_as_undeclared_g
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.payloads import MAX_SHARES
 from comity.contracts.escort.record import Plan
-from comity.contracts.escort.timeline import Lot, Part, Removal, Timeline
-from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.escort.timeline import LOST, Lot, Part, Removal, Supplement, Timeline
 from comity.contracts.official_documents.coverage import GoodsLine
 
 _ROUNDING_G = 1_000
+_UNDECLARED = "-"  # in place of a code: beside named goods, undeclared ones are no part of any line
 
 
 def _key(ucr: str) -> str:
@@ -51,31 +50,46 @@ def by_item(timeline: Timeline, ucr: str, mass_g: int, at_home: Iterable[Removal
 
     The mass includes what left the vehicle abroad, and the removals `at_home`. Goods that nobody named have no code.
     """
-    items, found = [each for each in timeline.supplement.items if each.ucr == ucr], Counter[str]()
-    for each in (*(each for each in timeline.supplement.removed if each.abroad), *at_home):
-        if each.ucr == ucr and each.hs:
-            found[each.hs] += min(each.mass_g, mass_g - found.total())
-    rest_g = mass_g - found.total()
-    for item, part_g in zip(items, apportion(rest_g, [each.mass_g for each in items]), strict=True):
-        found[item.hs] += part_g
-    if found and not items:
-        found[""] = rest_g
+    supplement, found = timeline.supplement, Counter[str]()
+    if not has_named_goods(supplement, ucr):
+        return found
+    for each in (*(each for each in supplement.removed if each.abroad), *at_home):
+        if each.ucr == ucr and (each.hs or each.undeclared):
+            found[each.hs or _UNDECLARED] += min(each.mass_g, mass_g - found.total())
+    items = [each for each in supplement.items if each.ucr == ucr] or [Part(ucr, "", 1)]
+    for item, part_g in zip(items, apportion(mass_g - found.total(), [each.mass_g for each in items]), strict=True):
+        found[_UNDECLARED if is_undeclared(supplement, item) else item.hs] += part_g
     return found
 
 
+def has_named_goods(supplement: Supplement, ucr: str) -> bool:
+    return any(each.ucr == ucr for each in supplement.items) or any(
+        each.ucr == ucr and each.hs for each in supplement.removed
+    )
+
+
+def is_undeclared(supplement: Supplement, item: Part) -> bool:
+    return any(each[:2] == item[:2] for each in supplement.undeclared)
+
+
 def named_codes(timeline: Timeline, ucr: str) -> set[str]:
-    """Return the codes of the goods that a lot is said to have on the vehicle."""
-    return {each.hs for each in timeline.supplement.items if each.ucr == ucr and each.mass_g}
+    """Return the codes of the declared goods that a lot is said to have on the vehicle."""
+    items = (each for each in timeline.supplement.items if each.ucr == ucr and each.mass_g)
+    return {each.hs for each in items if not is_undeclared(timeline.supplement, each)}
 
 
-def removal_fault(working: WorkingSet, timeline: Timeline, ucr: str, hs: str) -> str | None:
-    """Return why goods of this code cannot leave a lot, or None."""
-    codes = named_codes(timeline, ucr) or {
-        line.code for line in _lines(cast(Declaration, load_declaration(working, ucr)))
-    }
-    if any(_overlap(code, hs) for code in codes):
-        return None
-    return f"expected goods of {ucr} that are on the vehicle, such as {min(codes)}, got {hs}"
+def removable_g(timeline: Timeline, declaration: Declaration, hs: str) -> int:
+    """Return how much of these goods a lot has on the vehicle, or may have lost from it."""
+    ucr, supplement = declaration.ucr, timeline.supplement
+    own = [each for each in supplement.removed if each.ucr == ucr]
+    lot_g = sum(lot.mass_g for lot in timeline.lots if lot.ucr == ucr)
+    lot_g += sum(each.mass_g for each in own if each.fate == LOST and not each.abroad)
+    lot_g -= sum(each.mass_g for each in own if each.hs and each.abroad)
+    items = [each for each in supplement.items if each.ucr == ucr]
+    if not items:  # nobody has said how the lot divides
+        return lot_g if is_declared(declaration, hs) else 0
+    masses = zip(items, apportion(lot_g, [each.mass_g for each in items]), strict=True)
+    return sum(mass_g for each, mass_g in masses if _overlap(each.hs, hs) and not is_undeclared(supplement, each))
 
 
 def take_from_items(draft: MovementDraft, removal: Removal) -> None:
@@ -111,6 +125,8 @@ def by_line(lines: Sequence[GoodsLine], masses_g: Mapping[str, int]) -> list[int
     """Return the gross mass of each line. Goods that an amendment has since dropped count for all in proportion."""
     found = [0] * len(lines)
     for hs, mass_g in masses_g.items():
+        if hs == _UNDECLARED:
+            continue
         own = [at for at, line in enumerate(lines) if _is_of(line, hs)] or range(len(lines))
         for at, part_g in zip(own, apportion(mass_g, [lines[at].mass_g for at in own]), strict=True):
             found[at] += part_g

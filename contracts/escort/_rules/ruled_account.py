@@ -7,7 +7,7 @@ part of it. Their difference from the record is a gain or a loss, like that of a
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Container, Iterable, Sequence
 from dataclasses import replace
 
 from comity.contracts.declaration.record import load_declaration
@@ -16,7 +16,7 @@ from comity.contracts.escort._base.fields import MAX_DECLARATIONS
 from comity.contracts.escort._rules.answers import close_findings
 from comity.contracts.escort._rules.draft import MovementDraft, Terms
 from comity.contracts.escort._rules.findings import open_finding
-from comity.contracts.escort._rules.items import is_declared, named_codes
+from comity.contracts.escort._rules.items import is_declared, is_undeclared, named_codes
 from comity.contracts.escort._rules.kinds import FindingKind
 from comity.contracts.escort._rules.load_parts import ruled_removals
 from comity.contracts.escort._rules.mass import (
@@ -117,7 +117,7 @@ def _state_account(draft: MovementDraft, on_vehicle: str, entry: Terms) -> None:
         draft.amend_supplement(
             removed=(*removed, *delivered),
             undeclared=tuple(Part(each.ucr, each.undeclared, each.mass_g) for each in rest if each.undeclared),
-            items=_ruled_items(draft, rest, delivered),
+            items=_ruled_items(draft, {each.ucr for each in parts if each.hs}, rest, delivered),
         )
     _put_on_plan(draft)
 
@@ -181,16 +181,20 @@ def _check_naming(draft: MovementDraft, parts: Sequence[Removal]) -> None:
             raise ImpossibleAccount(f"account: say in hs which goods each entry of {ucr} is")
 
 
-def _ruled_items(draft: MovementDraft, rest: Sequence[Removal], delivered: Sequence[Removal]) -> tuple[Part, ...]:
-    """Return the items of what remains of the lots. A lot whose entries name no goods keeps those that it has."""
-    named_g = Counter[tuple[str, str]]()
+def _ruled_items(
+    draft: MovementDraft, named: Container[str], rest: Sequence[Removal], delivered: Sequence[Removal]
+) -> tuple[Part, ...]:
+    """Return the items of what remains of the lots. A lot that is not among the `named` keeps those that it has."""
+    supplement, masses_g = draft.timeline.supplement, Counter[tuple[str, str]]()
     for each in rest:
-        named_g[each.ucr, each.hs] += each.mass_g
+        masses_g[each.ucr, each.hs or each.undeclared] += each.mass_g
     for each in delivered:
-        named_g[each.ucr, each.hs] -= each.mass_g
-    named = [Part(ucr, hs, mass_g) for (ucr, hs), mass_g in named_g.items() if hs and mass_g > 0]
-    kept = [each for each in draft.timeline.supplement.items if all(each.ucr != part.ucr for part in named)]
-    items = (*kept, *named)
+        masses_g[each.ucr, each.hs] -= each.mass_g
+    kept = [each for each in supplement.items if each.ucr not in named]
+    items = (
+        *(each for each in kept if each[:2] in masses_g or not is_undeclared(supplement, each)),
+        *(Part(ucr, hs, mass_g) for (ucr, hs), mass_g in masses_g.items() if ucr in named and hs and mass_g > 0),
+    )
     if len(items) > MAX_SHARES:
         raise ImpossibleAccount(f"account: expected at most {MAX_SHARES} named goods in all, got {len(items)}")
     return items

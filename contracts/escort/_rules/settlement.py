@@ -142,7 +142,8 @@ def write_off(draft: MovementDraft) -> None:
 def _spent(draft: MovementDraft, earlier: Allocation, masses_g: Mapping[str, int]) -> Allocation:
     """Return the write-offs that stand whatever is declared now: those of goods that had crossed or been destroyed.
 
-    Goods that come back take their part with them. A joint ruling matches everything anew.
+    Goods that come back take their part with them: in proportion, unless the record says which goods stayed. A joint
+    ruling matches everything anew.
     """
     plan, timeline, before = draft.plan, draft.timeline, draft.before
     is_open = any(crossed_at_ms(plan, each) is None and is_under_way(each) for each in (before, timeline))
@@ -151,7 +152,8 @@ def _spent(draft: MovementDraft, earlier: Allocation, masses_g: Mapping[str, int
     before_g, spent = _used_g(draft.record.plan, before), {}
     for share, amount in earlier.items():
         had_g, has_g = before_g[share.ucr], masses_g.get(share.ucr, 0)
-        if has_g or not share.ucr:
+        is_known = has_g < had_g and any(each.ucr == share.ucr and each.hs for each in timeline.supplement.removed)
+        if (has_g and not is_known) or not share.ucr:
             spent[share] = amount * has_g // had_g if has_g < had_g else amount
     return spent
 

@@ -115,7 +115,7 @@ const answerable = ({ record, caller }) =>
 
 function FindingsToAnswer(context) {
   const compared = (each) =>
-    t("timeline.compared", {
+    t(each.kind === "undeclared" ? "timeline.found_goods" : "timeline.compared", {
       expected: findingValue(each, each.expected) || "—",
       seen: findingValue(each, each.seen) || "—",
     });

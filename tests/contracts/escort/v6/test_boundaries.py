@@ -202,13 +202,13 @@ def test_an_excess_of_one_item_stops_no_truck_with_another():
     assert p.goes_as_far_as("started", ucr, mass=35, load={"shares": [of_item(ucr, WHEAT, 20)]})
 
 
-def test_a_ruled_item_replaces_the_one_on_record_and_undeclared_goods_are_none(farm):
+def test_a_ruled_item_replaces_the_one_on_record(farm):
     _, _, ucr = wheat_and_seed(farm)
     truck = farm.trip(ucr, "handed_over", load={"shares": [of_item(ucr, WHEAT, 30)]})
     farm.rule(truck, "delivered", account=[entry(ucr, "crossed", 20, hs=SEED), entry(ucr, "crossed", 10, hs=CLOTHES)])
     view = farm.view(truck)
     assert (view["items"], [each["undeclared"] for each in view["account"]]) == (
-        [of_item(ucr, SEED, 20)],
+        [of_item(ucr, SEED, 20), of_item(ucr, CLOTHES, 10)],
         [CLOTHES, None],
     )
 

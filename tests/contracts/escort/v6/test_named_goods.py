@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, KZ, WHY, T, grams
+from tests.contracts.escort.v4.post_support import CN, GATE, KZ, WHY, T, grams
 from tests.contracts.escort.v5.border_support import WHEAT, shares
 from tests.contracts.escort.v6.yard_support import (
     CLOTHES,
@@ -52,7 +52,7 @@ def test_a_removal_names_only_goods_that_are_on_the_vehicle(farm):
     truck, ucr, used = mixed_truck(farm, "at_border", seed=0)
     for hs in (SEED, CLOTHES):
         assert remove(farm, truck, gone(ucr, 1, hs=hs)) == NOT_ABOARD
-        assert farm.detail.endswith(f"such as {WHEAT}, got {hs}")
+        assert farm.detail == f"removed: expected at most 0 g of {hs} in {ucr}"
     remove(farm, truck, gone(ucr, 5))
     farm.do("amend", KZ, truck, {"shares": [of_item(ucr, SEED, 15)], **WHY})
     assert used() == [5, 15]
@@ -139,3 +139,52 @@ def test_other_goods_and_a_declaration_that_has_left_the_truck_take_no_loss(p):
     assert p.open(truck) == ["mass", "reported", "undeclared"]
     p.rule(truck, "delivered")
     assert [(ucr, tonnes) for ucr, status, tonnes in goods(p, truck) if status == "lost"] == [(a, 1.2), (b, 0.8)]
+
+
+def test_no_more_of_an_item_is_removed_than_the_truck_has_or_has_lost(farm):
+    truck, ucr, used = mixed_truck(farm, "at_border")
+    for removed in ([gone(ucr, 10.2, hs=SEED)], [gone(ucr, 6, hs=SEED), gone(ucr, 5, "seized", hs=SEED)]):
+        assert remove(farm, truck, *removed) == NOT_ABOARD
+    confirm_weighing(farm, truck, 35)
+    remove(farm, truck, gone(ucr, 10, hs=SEED))
+    assert (used(), balance(farm, truck)) == ([20, 10], {"loaded": 30, "on_board": 20, "destroyed": 10})
+
+
+def test_goods_that_were_delivered_are_not_there_to_be_removed_again(farm):
+    truck, ucr, _ = mixed_truck(farm, "handed_over")
+    remove(farm, truck, gone(ucr, 6, "delivered", hs=SEED), by=CN)
+    assert remove(farm, truck, gone(ucr, 5, hs=SEED), by=CN) == NOT_ABOARD
+    assert farm.detail.startswith("removed: expected at most 4000000 g")
+
+
+@pytest.mark.parametrize(("hs", "tonnes", "expected"), [(SEED, 10, [0, 10]), (WHEAT, 20, [20, 0]), (SEED, 6, [0, 6])])
+def test_what_comes_home_is_given_back_to_its_own_certificate(farm, hs, tonnes, expected):
+    truck, ucr, used = mixed_truck(farm, "handed_over")
+    remove(farm, truck, gone(ucr, tonnes, hs=hs), by=CN)
+    farm.do("send_back", CN, truck, WHY)
+    farm.do("take_back", GATE, truck, farm.weighed(truck, 45 - tonnes))
+    farm.do("discharge", KZ, truck, WHY)
+    assert used() == expected
+
+
+@pytest.mark.parametrize("other", [{"status": "crossed"}, {"status": "seized"}, {"status": "seized", "abroad": False}])
+def test_undeclared_goods_beside_named_ones_take_nothing_from_those(farm, other):
+    truck, ucr, used = mixed_truck(farm, "arrived", wheat=30)
+    lawful = [entry(ucr, "crossed", 30, hs=WHEAT), entry(ucr, "crossed", 6, hs=SEED)]
+    farm.rule(truck, "delivered", account=[*lawful, entry(ucr, "", 4, hs=CLOTHES) | other], lift_breaches=True)
+    assert (used(), farm.breaches(truck)) == ([30, 6], [] if "abroad" in other else ["undeclared"])
+    farm.say("discharge", CN, truck, WHY)
+    assert farm.exported(ucr) == 36
+    assert farm.goes_as_far_as("discharged", ucr, mass=35, load={"shares": [of_item(ucr, SEED, 20)]})
+
+
+def test_a_later_ruling_without_codes_keeps_undeclared_goods_apart_or_drops_them(farm):
+    truck, ucr, used = mixed_truck(farm, "arrived")
+    other = entry(ucr, "crossed", 5, hs=CLOTHES)
+    farm.rule(
+        truck, "delivered", account=[entry(ucr, "crossed", 20, hs=WHEAT), entry(ucr, "crossed", 5, hs=SEED), other]
+    )
+    farm.rule(truck, "delivered", account=[entry(ucr, "crossed", 25), other])
+    assert used() == [20, 5]
+    farm.rule(truck, "delivered", account=[entry(ucr, "crossed", 30)], lift_breaches=True)
+    assert used() == [24, 6]
