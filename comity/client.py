@@ -21,6 +21,7 @@ from comity.api.client._sdk.signing import broken, intact
 from comity.api.client.async_http import AsyncClient
 from comity.api.client.errors import (
     ClientError,
+    GatewayDown,
     MalformedStatement,
     NotAuthenticated,
     NotCopied,
@@ -43,6 +44,7 @@ from comity.api.client.responses import Event, Receipt, StatementRecord
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.telemetry import Fix
 from comity.ledger.algorithms import PrivateKey, PublicKey
+from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.keys.loader import private_key
 from comity.ledger.statement import Statement, parse_statement, sign_statement
 
@@ -60,7 +62,10 @@ __all__ = [
     "Document",
     "Event",
     "Fix",
+    "GatewayDown",
+    "Malformed",
     "MalformedStatement",
+    "Misuse",
     "MovementHandle",
     "NotAuthenticated",
     "NotCopied",

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from comity.api.client._receipt import Receipt
 from comity.api.problems import code_of
 
 # The type of a problem that did not come from a gateway, for example from a proxy.
@@ -12,7 +13,12 @@ NON_GATEWAY_PROBLEM_TYPE = "about:blank"
 
 
 class ClientError(Exception):
-    """Base class of the exceptions that the clients raise."""
+    """Base class of the exceptions that the clients raise.
+
+    `receipt` is set if a connection's call failed after its statement was recorded. Do not sign that statement again.
+    """
+
+    receipt: Receipt | None = None
 
 
 class Unreachable(ClientError):

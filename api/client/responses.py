@@ -19,6 +19,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
+from comity.api.client._receipt import Receipt as Receipt
 from comity.api.client.errors import UnexpectedAnswer, UntrueAnswer
 from comity.ledger.errors import LedgerError
 from comity.ledger.merkle import leaf_hash
@@ -28,29 +29,6 @@ T = TypeVar("T")
 
 
 # ---- response types
-
-
-@dataclass(frozen=True, slots=True)
-class Receipt:
-    """The gateway's acknowledgement of a submitted statement. Only `id` is checked; `Client.proof` proves inclusion.
-
-    `state` is "committed" or "final". `index` is the position in the log; `height` and `block_time_ms` describe the
-    block. `duplicate` means that the statement was already on the log. `missing_authorities` names those that were
-    unreachable during a wait for finality.
-    """
-
-    id: str
-    state: str
-    index: int
-    height: int
-    block_time_ms: int
-    duplicate: bool
-    missing_authorities: tuple[str, ...] = ()
-
-    @property
-    def final(self) -> bool:
-        """Whether the gateway reports that both authorities have cosigned the statement."""
-        return self.state == "final"
 
 
 @dataclass(frozen=True, slots=True)

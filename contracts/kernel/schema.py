@@ -188,7 +188,7 @@ def _joined(path: str, name: str) -> str:
 _TYPES: dict[type, str] = {
     int: "an integer",
     bool: "true or false",
-    float: "a float: round it, or give a decimal amount as text",
+    float: "a float",
     bytes: "bytes",
     list: "an array",
     tuple: "an array",
@@ -199,6 +199,8 @@ _TYPES: dict[type, str] = {
 
 def _wrong_type(path: str, expected: str, value: object) -> PayloadError:
     got = f"the text {value[:40]!r}" if isinstance(value, str) else _TYPES.get(type(value), type(value).__name__)
+    if isinstance(value, float) and expected == _TYPES[int]:
+        got += ": round it"
     return PayloadError(Outcome.PAYLOAD_FIELD_WRONG_TYPE, path, f"expected {expected}, got {got}")
 
 

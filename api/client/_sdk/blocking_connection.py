@@ -4,25 +4,40 @@ from __future__ import annotations
 
 import datetime
 import hashlib
+import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
-from typing import Any, Generic, Self, TypeVar
+from typing import Any, Generic, Literal, Self, TypeVar
+
+import httpx
 
 from comity.api.attachments.kinds import PHOTO
 from comity.api.client._sdk import records, statements
-from comity.api.client._sdk.results import PROVABLE, Certificate, Result, proven_index, record_in, verified
+from comity.api.client._sdk.results import (
+    PROVABLE,
+    Certificate,
+    Result,
+    add_advice,
+    after_recording,
+    proven_index,
+    record_in,
+    verified,
+)
 from comity.api.client._sdk.signing import Identity, KeySource, Payload, TrustSource, Unconfirmed, payload_of
 from comity.api.client.errors import (
+    ClientError,
     MalformedStatement,
+    NotAuthenticated,
     NotFinal,
     NotFound,
     RejectedStatement,
     UntrueAnswer,
     UntrueStatement,
 )
-from comity.api.client.exchange import Retry
+from comity.api.client.exchange import Retry, is_temporary_error
 from comity.api.client.http import Client
-from comity.api.client.responses import Event
+from comity.api.client.httpx_transport import CONNECT_TIMEOUT_S, REQUEST_TIMEOUT_S
+from comity.api.client.responses import Event, Receipt
 from comity.contracts.proofs.certificate import parse_certificate
 from comity.ledger.errors import Misuse
 from comity.ledger.statement import Statement, parse_statement
@@ -32,6 +47,12 @@ from comity.ledger.tlog.note import parse_note
 T = TypeVar("T")
 Day = datetime.date | str | None
 _POLL_S = 0.2
+# An answer may come this much later than the gateway was asked to wait.
+_TRANSIT_S = 2.0
+_TOKEN_ADVICE = (
+    "nothing was sent: check that the trust file is of this gateway's authority, that the participant is enrolled "
+    "with this key, and the clock"
+)
 
 
 def connect(
@@ -52,13 +73,16 @@ def connect(
     - `key`: a key file, a PKCS #11 URI or a `PrivateKey`.
     - `trust`: the trust file that your authority gave you, or its bytes.
     - `authority`: whose gateway it is, if not the trust file's authority.
-    - `timeout_s`: how long to wait for a committed statement to become final, or for a gateway that is behind.
+    - `timeout_s`: how long to wait for finality, for a gateway that is behind, and (2 s more) for each answer.
     - `retry`, `verify`, `transport`: as for `Client`.
 
     Raises `OSError` if a file cannot be read, and `LedgerError` if it or an argument is invalid.
     """
     identity = Identity(participant, key, trust, authority)
+    url = re.sub(r"(?<=[^/])/console(/.*)?$", "", url)  # people copy the address from the console
     client = Client(url, signer=identity.tokens, retry=retry, verify=verify, transport=transport)
+    request_s = min(timeout_s + _TRANSIT_S, REQUEST_TIMEOUT_S)
+    client._http.timeout = httpx.Timeout(request_s, connect=min(request_s, CONNECT_TIMEOUT_S))
     return Connection(client, identity, timeout_s)
 
 
@@ -76,7 +100,9 @@ class Connection:
         self._identity = identity
         self._timeout_s = timeout_s
         self._unconfirmed = Unconfirmed()
+        self._receipts: dict[bytes, Receipt] = {}
         self._last_index = -1
+        self._is_checked = False
 
     def __enter__(self) -> Self:
         return self
@@ -127,26 +153,50 @@ class Connection:
         """Send a signed statement and the photo that it names, wait until it is final, and verify its proof.
 
         Sending it again is safe. Raises `RejectedStatement` if a contract rejects it, and `NotFinal` after `timeout_s`.
+        An error has a `receipt` if the statement was recorded.
         """
         signed = parse_statement(statement) if isinstance(statement, bytes) else statement
-        if photo is not None:
-            if hashlib.sha256(photo).digest() != signed.payload.get("photo_sha256"):
-                raise Misuse("photo: expected the file that the statement names, got another one")
-            self.client.put_attachment(PHOTO.media_type, photo)
+        if photo is not None and hashlib.sha256(photo).digest() != signed.payload.get("photo_sha256"):
+            raise Misuse("photo: expected the file that the statement names, got another one")
+        is_sent = False
         try:
+            self._check()
+            if photo is not None:
+                self.client.put_attachment(PHOTO.media_type, photo)
+            is_sent = True
             result = self._confirm(signed)
-        except (RejectedStatement, MalformedStatement, UntrueStatement):
-            self._unconfirmed.discard(signed)
-            raise
-        except BaseException:  # also an interruption: the gateway may have the statement by now
-            self._unconfirmed.add(signed)
+        except BaseException as error:  # also an interruption: the gateway may have the statement by now
+            receipt = self._receipts.get(signed.id)
+            if receipt is None and isinstance(error, RejectedStatement | MalformedStatement | UntrueStatement):
+                self._unconfirmed.discard(signed)
+            elif is_sent or (isinstance(error, ClientError) and is_temporary_error(error)):
+                self._unconfirmed.add(signed)
+            if isinstance(error, RejectedStatement):
+                add_advice(error)
+            if receipt is not None and isinstance(error, Exception):
+                raise after_recording(error, receipt)  # noqa: B904 (it keeps the cause)
             raise
         self._unconfirmed.discard(signed)
+        self._receipts.pop(signed.id, None)
         return result
+
+    def _check(self) -> None:
+        """Do once what confirming a statement will need: use a token, and verify a proof. Submitting needs neither."""
+        if self._is_checked:
+            return
+        try:
+            verified(self.client.status_proof("participants", self.participant), self._identity.trust)
+        except NotAuthenticated as error:
+            error.args = (f"{error}; {_TOKEN_ADVICE}",)
+            raise
+        except (NotFound, NotFinal):
+            pass  # only a caller whose token was accepted is told that there is no proof
+        self._is_checked = True
 
     def _confirm(self, statement: Statement) -> Result[Any]:
         wait_ms = max(1, min(int(self._timeout_s * 1000), 10_000))
         receipt = self.client.submit(statement.raw, wait="final", timeout_ms=wait_ms)
+        self._receipts[statement.id] = receipt
         proof = self.client.proof(receipt.id, wait_s=self._timeout_s - wait_ms / 1000)
         index = proven_index(proof, statement.id, self._identity.policy)
         self._last_index = max(self._last_index, index)
@@ -154,12 +204,13 @@ class Connection:
         try:
             record, size = self._read(contract, statement.sub)
         except NotFound:  # some may report on a record without being allowed to read it
-            return Result(statement, index, proof, None, (), None)
+            return Result(statement, index, proof, None, (), None, receipt)
         # The ledger keeps only the latest record, so find out whether anything has come between.
         stream = self.client.events(first=index, subject=statement.sub, kinds=[f"{contract}.*"], until=size)
         events = [each for each in stream]
         state = next((each.state for each in events if each.index == index), None)
-        return Result(statement, index, proof, state, tuple(each for each in events if each.index > index), record)
+        later = tuple(each for each in events if each.index > index)
+        return Result(statement, index, proof, state, later, record, receipt)
 
     def _fresh(self, fetch: Callable[[], Any]) -> tuple[Any, int]:
         """Fetch a value and the size of the log that it is of, until that log has what this connection has seen."""
@@ -203,6 +254,8 @@ class Connection:
         `kinds` are such as `escort.incident` or `escort.*`. It reconnects by itself, and ends only before the index
         `until`. Nothing proves that no event was left out.
         """
+        if isinstance(kinds, str):
+            raise Misuse(f"kinds: expected a list, such as [{kinds!r}], got text")
         for event in self.client.events(first=first, subject=subject, kinds=kinds, until=until):
             proof = self.client.proof(event.id, wait_s=self._timeout_s)
             index = proven_index(proof, bytes.fromhex(event.id), self._identity.policy)
@@ -221,9 +274,11 @@ class Connection:
         state: str | None = None,
         carrier: str | None = None,
         post: str | None = None,
-        under_way: bool | None = None,
+        under_way: Literal[True] | None = None,
     ) -> Iterator[records.Movement]:
         """Iterate over the movements that you may see, by MRN. All lists and figures are only the gateway's word."""
+        if under_way not in (True, None):
+            raise Misuse(f"under_way: expected True, got {under_way!r}: leave it out, or select ended ones by `state`")
         filters = {"state": state, "carrier": carrier, "post": post, "under_way": under_way}
         return self._list("/v1/movements", "movements", records.Movement, **filters)
 

@@ -10,11 +10,12 @@ from typing import Any, Generic, NamedTuple, TypeVar
 
 from comity.api.client._sdk import records
 from comity.api.client._sdk.record import Record
-from comity.api.client.errors import NotFound, UntrueAnswer
-from comity.api.client.responses import Event
+from comity.api.client.errors import ClientError, NotFound, RejectedStatement, UnexpectedAnswer, UntrueAnswer
+from comity.api.client.responses import Event, Receipt
 from comity.contracts.proofs._assessment.result import Assessment, InOrder
 from comity.contracts.proofs.file_verifier import verify_file
 from comity.contracts.proofs.verifier_types import Context, Verification
+from comity.contracts.reference.advice import ADVICE
 from comity.ledger.errors import LedgerError
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.policy import Policy
@@ -58,6 +59,7 @@ class Result(Generic[T]):
     state: str | None
     later: tuple[Event, ...]
     _record: T | None = field(repr=False)
+    _receipt: Receipt = field(repr=False)
 
     @property
     def record(self) -> T:
@@ -66,8 +68,8 @@ class Result(Generic[T]):
         Raises `NotFound` if the signer may not read the record.
         """
         if self._record is None:
-            detail = f"the statement is final, but {self.statement.iss} may not read {self.statement.sub}"
-            raise NotFound("not_found", {"status": 404, "detail": detail})
+            detail = f"{self.statement.iss} may not read {self.statement.sub}"
+            raise after_recording(NotFound("not_found", {"status": 404, "detail": detail}), self._receipt)
         return self._record
 
 
@@ -87,12 +89,34 @@ class Certificate:
 
     @property
     def in_order(self) -> bool:
-        """Whether the crossing has ended, and nothing adverse is on record."""
+        """Whether the crossing has ended, the file shows all of its records, and nothing in them is adverse."""
         return self.assessment.in_order is InOrder.YES
+
+    @property
+    def adverse(self) -> bool:
+        """Whether something adverse stands, such as a loss. If neither is true, `assessment.in_order` says why."""
+        return self.assessment.in_order is InOrder.NO
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Write the file, for `comity verify` or a bank."""
         Path(path).write_bytes(self.raw)
+
+
+def after_recording(cause: Exception, receipt: Receipt) -> ClientError:
+    """Return the error of a call whose statement is on the ledger, so that it says so."""
+    error = cause if isinstance(cause, ClientError) else UnexpectedAnswer(repr(cause))
+    if error is not cause:
+        error.__cause__ = cause
+    error.args = (f"the statement is recorded at index {receipt.index}, so do not sign it again; but then: {error}",)
+    error.receipt = receipt
+    return error
+
+
+def add_advice(error: RejectedStatement) -> None:
+    """Add to the message what the outcome means and what to do, unless only a later release knows the outcome."""
+    for outcome, advice in ADVICE.items():
+        if outcome == error.outcome_code:
+            error.args = (f"{error}. {advice.means} {advice.do}",)
 
 
 def proven_index(proof: bytes, statement_id: bytes, policy: Policy) -> int:

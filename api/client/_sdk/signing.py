@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import functools
 import hashlib
+import inspect
 import os
 import time
 from collections.abc import Callable, Mapping
@@ -37,9 +39,34 @@ class Statements(Generic[R]):
         self.subject = subject
         self._act = act
 
+    def __init_subclass__(cls) -> None:
+        super().__init_subclass__()
+        if Statements in cls.__bases__:
+            for name, method in inspect.getmembers(cls, inspect.isfunction):
+                if not name.startswith("_"):
+                    setattr(cls, name, _with_payload_errors(method))
+
     def _statement(self, kind: str, arguments: Payload) -> R:
         given = {name: value for name, value in arguments.items() if name != "self" and value is not None}
         return self._act(kind, self.subject, given)
+
+
+def _with_payload_errors(method: Callable[..., R]) -> Callable[..., R]:
+    """Report a wrong or missing keyword as any other bad field. `**fields` would hide it from type checkers."""
+
+    @functools.wraps(method)
+    def checked(*positional: object, **given: object) -> R:
+        fields = {name: each for name, each in inspect.signature(method).parameters.items() if name != "self"}
+        for name in given:
+            if name not in fields:
+                expected = f"one of {', '.join(fields)}" if fields else "no field"
+                raise PayloadError(Outcome.PAYLOAD_FIELD_UNKNOWN, name, f"unknown field: expected {expected}")
+        for name, each in fields.items():
+            if each.default is each.empty and name not in given:
+                raise PayloadError(Outcome.PAYLOAD_FIELD_MISSING, name, "expected the field, got none")
+        return method(*positional, **given)
+
+    return checked
 
 
 def intact(seal: str) -> SealReading:

@@ -1,12 +1,25 @@
 // A participant's connection to a gateway, in the shape of the Python one (api/client/_sdk/connection.py).
 //
 // Guarantees: a call signs at most once, and a call that failed without a verdict is not signed again if it is
-// repeated. Results, events and certificates have been verified against the trust file. Records are the gateway's word.
+// repeated. Nothing is submitted before the gateway has accepted the token and proven itself against the trust file,
+// and an error after the statement is recorded says so.
+// Results, events and certificates have been verified against the trust file. Records are the gateway's word.
 
 import { fromBase64, hex, sha256, payloadOf as signedPayload } from "../../console/core/bytes.js";
 import { parseCrossing } from "../../verify/checks.js";
 import { parseCheckpoint, parseNote } from "../../verify/notes.js";
-import { NotFinal, NotFound, problem, RejectedStatement, UntrueAnswer } from "./errors.js";
+import {
+  afterRecording,
+  NotFinal,
+  NotFound,
+  ProblemError,
+  problem,
+  type Receipt,
+  RejectedStatement,
+  Unavailable,
+  Unreachable,
+  UntrueAnswer,
+} from "./errors.js";
 import { Http, type Query, sleep } from "./http.js";
 import {
   type Assessment,
@@ -18,6 +31,7 @@ import {
   readStatement,
   type Statement,
 } from "./identity.js";
+import { checked } from "./options.js";
 import * as payloads from "./payloads.js";
 import type * as records from "./records.js";
 
@@ -29,7 +43,7 @@ export interface Options {
   trust: string | Uint8Array;
   /** Whose gateway it is, if not the trust file's authority. */
   authority?: string;
-  /** How long to wait for a committed statement to become final, or for a gateway that is behind. By default 60. */
+  /** How long to wait for finality, for a gateway that is behind, and (2 s more) for each answer. By default 60. */
   timeout_s?: number;
   /** How often to try a request that fails for the time being. By default 8. */
   attempts?: number;
@@ -53,8 +67,10 @@ export interface Result<T> {
 /** A crossing certificate that has been verified as authentic. */
 export interface Certificate {
   raw: Uint8Array;
-  /** Whether the crossing has ended, and nothing adverse is on record. */
+  /** Whether the crossing has ended, the file shows all of its records, and nothing in them is adverse. */
   in_order: boolean;
+  /** Whether something adverse stands, such as a loss. If neither is true, `assessment.in_order` says why. */
+  adverse: boolean;
   assessment: Assessment;
   summary: string;
 }
@@ -103,6 +119,11 @@ type Months = { first?: string; last?: string; post?: string; transit?: boolean 
 
 const POLL_MS = 200;
 const FINAL_WAIT_MS = 10_000;
+// An answer may come this much later than the gateway was asked to wait.
+const TRANSIT_MS = 2_000;
+const REQUEST_TIMEOUT_MS = 75_000;
+const TOKEN_ADVICE =
+  "nothing was sent: check that the trust file is of this gateway's authority, that the participant is enrolled with this key, and the clock";
 
 const withOpenFindings = (record: records.Movement): Movement => ({
   ...record,
@@ -111,18 +132,23 @@ const withOpenFindings = (record: records.Movement): Movement => ({
 
 /** Return a connection to the gateway at `url`. Nothing is sent yet, so this also works offline. */
 export async function connect(url: string | URL, options: Options): Promise<Connection> {
-  const { participant, key, trust, authority, timeout_s = 60, attempts = 8 } = options;
+  const { participant, key, trust, authority, timeout_s = 60, attempts = 8 } = checked("connect", options);
   if (!/^https?:\/\//.test(`${url}`))
     throw new TypeError(`the address of a gateway begins with https:// or http://, got ${url}`);
   const identity = await identityOf(participant, key, trust, authority);
-  const http = new Http(new URL(`${url}`.replace(/\/?$/, "/")), identity.token, attempts, options.fetch ?? fetch);
+  // People copy the address from the console.
+  const base = new URL(`${url}`.replace(/(?<=[^/])\/console(\/.*)?$/, "").replace(/\/?$/, "/"));
+  const request_ms = Math.min(Math.ceil(timeout_s * 1000) + TRANSIT_MS, REQUEST_TIMEOUT_MS);
+  const http = new Http(base, identity.token, attempts, request_ms, options.fetch ?? fetch);
   return new Connection(participant, identity, http, timeout_s * 1000);
 }
 
 /** A gateway, a participant and a trust file. `connect` makes one. */
 export class Connection {
   private readonly unconfirmedByCall = new Map<string, Statement>();
+  private readonly receipts = new Map<string, Receipt>();
   private lastIndex = -1;
+  private isChecked = false;
 
   constructor(
     readonly participant: string,
@@ -167,7 +193,8 @@ export class Connection {
       subject,
       sign: methods(async (kind, given) => this.identity.sign(kind, subject, await payloadOf(given))),
       get: async () => (await this.read(contract, subject)).record,
-      events: (range = {}) => this.events({ ...range, subject, kinds: [`${contract}.*`] }),
+      events: (range = {}) =>
+        this.events({ ...checked("a record's events", range), subject, kinds: [`${contract}.*`] }),
     } as H;
   }
 
@@ -179,36 +206,76 @@ export class Connection {
   /** Sign and send a statement of any kind. The methods of the handles do this, with typed arguments. */
   async submit<T = Untyped>(kind: string, subject: string, given: object = {}): Promise<Result<T>> {
     const payload = await payloadOf(given);
+    const { photo } = given as { photo?: Uint8Array };
     const statement = this.unconfirmedByCall.get(callOf(kind, subject, payload));
-    return this.send(statement ?? (await this.identity.sign(kind, subject, payload)), given);
+    return this.send(statement ?? (await this.identity.sign(kind, subject, payload)), { photo });
   }
 
   /** Send a signed statement and the photo that it names, wait until it is final, and verify its proof. */
-  async send<T = Untyped>(signed: Statement | Uint8Array, { photo }: { photo?: Uint8Array } = {}): Promise<Result<T>> {
+  async send<T = Untyped>(signed: Statement | Uint8Array, options: { photo?: Uint8Array } = {}): Promise<Result<T>> {
+    const { photo } = checked("send", options);
     const { statement, payload } = await readStatement(signed instanceof Uint8Array ? signed : signed.raw);
-    if (photo) {
-      const [named, hash] = [payload.get("photo_sha256"), hex(await sha256(new Uint8Array(photo)))];
-      if (!(named instanceof Uint8Array) || hex(named) !== hash)
-        throw new TypeError("photo: expected the file that the statement names");
-      await this.http.bytes(`v1/attachments/${hash}`, { method: "PUT", type: "image/jpeg", body: photo });
-    }
+    const [named, hash] = [payload.get("photo_sha256"), photo && hex(await sha256(new Uint8Array(photo)))];
+    if (photo && (!(named instanceof Uint8Array) || hex(named) !== hash))
+      throw new TypeError("photo: expected the file that the statement names");
     const call = callOf(statement.kind, statement.sub, payload);
-    const forget = () => this.unconfirmedByCall.get(call)?.id === statement.id && this.unconfirmedByCall.delete(call);
+    const forget = () => {
+      this.receipts.delete(statement.id);
+      if (this.unconfirmedByCall.get(call)?.id === statement.id) this.unconfirmedByCall.delete(call);
+    };
+    let isSent = false;
     try {
+      await this.check();
+      if (photo) await this.http.bytes(`v1/attachments/${hash}`, { method: "PUT", type: "image/jpeg", body: photo });
+      isSent = true;
       const result = await this.confirm<T>(statement);
       forget();
       return result;
     } catch (error) {
-      if (error instanceof RejectedStatement) forget();
-      else if (!this.unconfirmedByCall.has(call)) this.unconfirmedByCall.set(call, statement);
-      throw error;
+      const receipt = this.receipts.get(statement.id);
+      if (!receipt && error instanceof RejectedStatement) {
+        forget();
+        throw await this.advised(error);
+      }
+      const isOpen = isSent || error instanceof Unreachable || error instanceof Unavailable;
+      if (isOpen && !this.unconfirmedByCall.has(call)) this.unconfirmedByCall.set(call, statement);
+      throw receipt ? afterRecording(error, receipt) : error;
     }
+  }
+
+  /** Do once what confirming a statement will need: use a token, and verify a proof. Submitting needs neither. */
+  private async check(): Promise<void> {
+    if (this.isChecked) return;
+    try {
+      const proof = await this.http.bytes(`v1/participants/${encodeURIComponent(this.participant)}/status-proof`);
+      await this.identity.verified("status-proof", proof);
+    } catch (error) {
+      if (error instanceof ProblemError && error.status === 401) error.message += `; ${TOKEN_ADVICE}`;
+      // Only a caller whose token was accepted is told that there is no proof.
+      if (!(error instanceof NotFound || error instanceof NotFinal)) throw error;
+    }
+    this.isChecked = true;
+  }
+
+  /** Add what the outcome means and what to do. The rejection stands even if that cannot be fetched. */
+  private async advised(error: RejectedStatement): Promise<RejectedStatement> {
+    const path = `v1/outcomes/${Number(error.document.outcome_code)}`;
+    const advice = await this.http.json<{ means: string; do: string }>(path, { attempts: 1 }).catch(() => null);
+    if (advice) error.message += `. ${advice.means} ${advice.do}`;
+    return error;
   }
 
   private async confirm<T>(statement: Statement): Promise<Result<T>> {
     const timeout_ms = Math.max(1, Math.floor(Math.min(this.timeout_ms, FINAL_WAIT_MS)));
-    const query = { wait: "final", timeout_ms };
-    await this.http.bytes("v1/statements", { method: "POST", type: "application/cose", body: statement.raw, query });
+    const sending = {
+      method: "POST",
+      type: "application/cose",
+      body: statement.raw,
+      query: { wait: "final", timeout_ms },
+    };
+    const receipt = await this.http.json<Receipt>("v1/statements", sending);
+    if (receipt?.id !== statement.id) throw new UntrueAnswer(`expected the receipt of statement ${statement.id}`);
+    this.receipts.set(statement.id, receipt);
     const { proof, index } = await this.prove(statement, this.timeout_ms - timeout_ms);
     const [contract] = statement.kind.split(".");
     const found = await this.read<T>(contract, statement.sub).catch((error) => {
@@ -224,7 +291,7 @@ export class Connection {
     const result = { statement, index, proof, state, later: events.filter((each) => each.index > index) };
     if (found) return { ...result, record: found.record };
     const get = () => {
-      throw problem("not_found", 404, `the statement is final, but ${statement.iss} may not read ${statement.sub}`);
+      throw afterRecording(problem("not_found", 404, `${statement.iss} may not read ${statement.sub}`), receipt);
     };
     return Object.defineProperty(result, "record", { get }) as Result<T>;
   }
@@ -276,7 +343,7 @@ export class Connection {
       if (got !== mrn) throw new UntrueAnswer(`certificate: expected movement ${mrn}, got ${got}`);
       return { ...found, raw, size: Number(parseCheckpoint(parseNote(note).text).size) };
     });
-    return { raw, assessment, summary, in_order: assessment.in_order === "yes" };
+    return { raw, assessment, summary, in_order: assessment.in_order === "yes", adverse: assessment.in_order === "no" };
   }
 
   /**
@@ -286,7 +353,7 @@ export class Connection {
   async *events(
     filter: { subject?: string; kinds?: string[]; first?: number; until?: number } = {},
   ): AsyncGenerator<records.Event> {
-    const { subject, kinds, first = 0, until } = filter;
+    const { subject, kinds, first = 0, until } = checked("events", filter);
     for await (const event of this.http.events({ subject, kind: kinds?.join(",") || undefined }, first, until)) {
       const { statement } = await readStatement(fromBase64(event.statement)).catch((cause) => {
         throw new UntrueAnswer(`event ${event.index} is not a statement: ${cause.message}`, { cause });
@@ -302,9 +369,14 @@ export class Connection {
 
   /** Iterate over the movements that you may see, by MRN. All lists and figures are only the gateway's word. */
   async *movements(
-    filter: { state?: Movement["state"]; carrier?: string; post?: string; under_way?: boolean } = {},
+    filter: { state?: Movement["state"]; carrier?: string; post?: string; under_way?: true } = {},
   ): AsyncGenerator<Movement> {
-    const listed = this.http.list<records.Movement>("v1/movements", "movements", filter, ({ mrn }) => mrn);
+    const listed = this.http.list<records.Movement>(
+      "v1/movements",
+      "movements",
+      checked("movements", filter),
+      ({ mrn }) => mrn,
+    );
     for await (const each of listed) yield withOpenFindings(each);
   }
 
@@ -316,25 +388,31 @@ export class Connection {
       home?: string;
     } = {},
   ) {
-    return this.http.list<records.Declaration>("v1/declarations", "declarations", filter, ({ ucr }) => ucr);
+    return this.http.list<records.Declaration>(
+      "v1/declarations",
+      "declarations",
+      checked("declarations", filter),
+      ({ ucr }) => ucr,
+    );
   }
 
-  async *documents({
-    status,
-    kind,
-    ...others
-  }: {
-    status?: records.OfficialDocument["status"];
-    kind?: string;
-  } = {}): AsyncGenerator<records.OfficialDocument> {
+  async *documents(
+    filter: { status?: records.OfficialDocument["status"]; kind?: string } = {},
+  ): AsyncGenerator<records.OfficialDocument> {
     type Listed = { key: string; record: records.OfficialDocument };
-    const query = { ...others, state: status, category: kind };
+    const { status, kind } = checked("documents", filter);
+    const query = { state: status, category: kind };
     for await (const each of this.http.list<Listed>("v1/records/document", "records", query, ({ key }) => key))
       yield each.record;
   }
 
   participants(filter: { role?: string } = {}) {
-    return this.http.list<records.Participant>("v1/participants", "participants", filter, ({ id }) => id);
+    return this.http.list<records.Participant>(
+      "v1/participants",
+      "participants",
+      checked("participants", filter),
+      ({ id }) => id,
+    );
   }
 
   /** Iterate over the records that mention a plate, container, seal, number or participant, newest first. */
@@ -344,7 +422,7 @@ export class Connection {
 
   /** Iterate over the records that wait for you, in the order in which to serve them. */
   work(filter: { contract?: string } = {}) {
-    return this.http.list<records.Work>("v1/work", "work", filter, ({ key }) => key);
+    return this.http.list<records.Work>("v1/work", "work", checked("work", filter), ({ key }) => key);
   }
 
   private figures<T>(name: string, { first, last, ...others }: Query): Promise<T> {
@@ -352,20 +430,20 @@ export class Connection {
   }
 
   /** The trucks and tonnes of each day (`YYYY-MM-DD`), by default today's. All figures are for customs and auditors. */
-  traffic(days: Days = {}): Promise<records.TrafficDocument> {
-    return this.figures("traffic", days);
+  async traffic(days: Days = {}): Promise<records.TrafficDocument> {
+    return this.figures("traffic", checked("traffic", days));
   }
 
-  dwellTimes(days: Days = {}): Promise<records.DwellTimes> {
-    return this.figures("dwell", days);
+  async dwellTimes(days: Days = {}): Promise<records.DwellTimes> {
+    return this.figures("dwell", checked("dwellTimes", days));
   }
 
   /** The trade by tariff heading, in the months (`YYYY-MM`) from `first` to `last`. */
-  trade(months: Months = {}): Promise<records.TradeStatistics> {
-    return this.figures("trade", months);
+  async trade(months: Months = {}): Promise<records.TradeStatistics> {
+    return this.figures("trade", checked("trade", months));
   }
 
-  mirror(months: Months = {}): Promise<records.MirrorDocument> {
-    return this.figures("mirror", months);
+  async mirror(months: Months = {}): Promise<records.MirrorDocument> {
+    return this.figures("mirror", checked("mirror", months));
   }
 }

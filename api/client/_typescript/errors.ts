@@ -1,7 +1,16 @@
 // The errors of a connection. They have the names of those in Python.
 
+/** The gateway's word that it has recorded a statement. */
+export interface Receipt {
+  id: string;
+  state: "committed" | "final";
+  index: number;
+}
+
 export class ClientError extends Error {
   override name = this.constructor.name;
+  /** Set if the call failed after its statement was recorded. Do not sign that statement again. */
+  receipt?: Receipt;
 }
 
 /** The gateway did not respond, although the request was repeated. */
@@ -62,6 +71,14 @@ export function errorOf(document: Problem): ProblemError {
   if (document.status === 404) return new NotFound(document);
   const isTemporary = [408, 429].includes(document.status) || document.status >= 500;
   return isTemporary ? new Unavailable(document) : new ProblemError(document);
+}
+
+/** Return the error of a call whose statement is on the ledger, so that it says so. */
+export function afterRecording(cause: unknown, receipt: Receipt): ClientError {
+  const error = cause instanceof ClientError ? cause : new UntrueAnswer(`${cause}`, { cause });
+  error.message = `the statement is recorded at index ${receipt.index}, so do not sign it again; but then: ${error.message}`;
+  error.receipt = receipt;
+  return error;
 }
 
 export const problem = (code: string, status: number, detail: string) =>

@@ -10,9 +10,9 @@ interface Sending {
   body?: Uint8Array;
   type?: string;
   query?: Query;
+  attempts?: number;
 }
 
-const REQUEST_TIMEOUT_MS = 75_000;
 // The gateway sends a comment every 15 seconds.
 const STREAM_SILENCE_MS = 60_000;
 const FIRST_PAUSE_MS = 200;
@@ -27,6 +27,7 @@ export class Http {
     private readonly url: URL,
     private readonly token: () => Promise<string>,
     private readonly attempts: number,
+    private readonly timeout_ms: number,
     private readonly fetcher: typeof fetch,
   ) {}
 
@@ -42,9 +43,9 @@ export class Http {
   }
 
   /** Wait before the next attempt, or throw if the failure is permanent or has come too often. */
-  private async pause(error: unknown, failures: number): Promise<void> {
+  private async pause(error: unknown, failures: number, attempts = this.attempts): Promise<void> {
     if (error instanceof ClientError && !(error instanceof Unavailable)) throw error;
-    if (failures >= this.attempts) {
+    if (failures >= attempts) {
       throw error instanceof Unavailable ? error : new Unreachable(`no answer from ${this.url}`, { cause: error });
     }
     const asked_ms = error instanceof Unavailable ? (error.document.retry_after_ms ?? 0) : 0;
@@ -57,14 +58,14 @@ export class Http {
       try {
         const parts: BlobPart[] = [];
         let size = 0;
-        for await (const part of partsOf(await this.open(path, sending, AbortSignal.timeout(REQUEST_TIMEOUT_MS)))) {
+        for await (const part of partsOf(await this.open(path, sending, AbortSignal.timeout(this.timeout_ms)))) {
           size += part.length;
           if (size > MAX_ANSWER_BYTES) throw new UntrueAnswer(`answer is larger than ${MAX_ANSWER_BYTES} bytes`);
           parts.push(part);
         }
         return new Uint8Array(await new Blob(parts).arrayBuffer());
       } catch (error) {
-        await this.pause(error, failures);
+        await this.pause(error, failures, sending.attempts);
       }
     }
   }

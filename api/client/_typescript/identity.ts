@@ -6,6 +6,7 @@ import { verify } from "../../verify/checks.js";
 import { parseStatement } from "../../verify/records.js";
 import { parseAnyPolicy } from "../../verify/trust.js";
 import { UntrueAnswer } from "./errors.js";
+import { checked } from "./options.js";
 
 /** The contents of a key file (unencrypted PKCS #8 in PEM), or a WebCrypto pair. The key is Ed25519 or P-256. */
 export type Key = string | Uint8Array | CryptoKeyPair;
@@ -43,13 +44,24 @@ const bytesOf = (file: string | Uint8Array) => (typeof file === "string" ? utf8(
 /** Verify a certificate, pass, status proof, or the proof of `statement`, offline. An invalid file does not throw. */
 export async function verifyFile(
   file: Uint8Array,
-  { trust, statement }: { trust: string | Uint8Array; statement?: Uint8Array },
+  options: { trust: string | Uint8Array; statement?: Uint8Array },
 ): Promise<Verification> {
+  const { trust, statement } = checked("verifyFile", options);
   const context = { policy: bytesOf(trust), statement: statement ? bytesOf(statement) : null, now: now_s() };
-  const report = (await verify(bytesOf(file), context)) as unknown as Verification;
+  const report = (await verify(bytesOf(file), context)) as unknown as Verification & { account?: Goods[] };
   const checks = report.checks.map(({ name, verdict, detail }) => ({ name, verdict, detail: String(detail) }));
   const { kind, holds, summary, assessment } = report;
-  return { kind, holds, checks, summary: String(summary), assessment };
+  return { kind, holds, checks, summary: `${summary}${holds ? goodsText(report.account) : ""}`, assessment };
+}
+
+type Goods = { status: string; mass_g: number };
+
+/** The verifier's page shows the account in a table. A program has only the summary, which must not hide a loss. */
+function goodsText(account: Goods[] = []): string {
+  const totals_g = new Map<string, number>();
+  for (const { status, mass_g } of account) totals_g.set(status, (totals_g.get(status) ?? 0) + mass_g);
+  const totals = [...totals_g].map(([status, mass_g]) => `${mass_g / 1000} kg ${status.replaceAll("_", " ")}`);
+  return totals.length ? ` Goods: ${totals.join(", ")}.` : "";
 }
 
 export async function readStatement(raw: Uint8Array) {

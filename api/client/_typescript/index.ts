@@ -16,6 +16,7 @@ export type {
   TripHandle,
 } from "./connection.js";
 export { connect } from "./connection.js";
+export type { Receipt } from "./errors.js";
 export {
   ClientError,
   NotFinal,

@@ -39,30 +39,39 @@ function head(major, count) {
 
 /**
  * Encode a value as deterministic CBOR (RFC 8949 section 4.2.1). Members that are undefined are left out.
+ * Throws a TypeError that names the field if the bytes would not decode to the same value.
  * @param {unknown} value
  * @param {string} [path] where the value is within a payload, for errors
  * @returns {Uint8Array<ArrayBuffer>}
  */
 export function encode(value, path = "") {
+  /** @param {string} expected */
+  const refusal = (expected, got = String(value)) =>
+    new TypeError(`${path || "value"}: expected ${expected}, got ${got}`);
   if (value === false) return Uint8Array.of(0xf4);
   if (value === true) return Uint8Array.of(0xf5);
   if (value === null) return Uint8Array.of(0xf6);
-  if (typeof value === "string") return concat(head(3, utf8(value).length), utf8(value));
+  if (typeof value === "string") {
+    if (/\p{Surrogate}/u.test(value)) throw refusal("Unicode text", "half of a surrogate pair");
+    return concat(head(3, utf8(value).length), utf8(value));
+  }
   if (value instanceof Uint8Array) return concat(head(2, value.length), value);
   if (typeof value === "number" && !Number.isSafeInteger(value)) {
-    throw new TypeError(`${path || "value"}: expected an integer, got ${value}: round it, or give a decimal as text`);
+    if (Number.isInteger(value)) throw refusal("a number below 2^53, or a bigint");
+    throw refusal("an integer", `${value}: round it, unless the field's type is text`);
   }
   if (typeof value === "number" || typeof value === "bigint") {
+    if (value < -(2n ** 63n) || value >= 2n ** 64n) throw refusal("an integer from -2^63 to 2^64 - 1");
     return value < 0 ? head(1, -1n - BigInt(value)) : head(0, value);
   }
   if (Array.isArray(value))
-    return concat(head(4, value.length), ...value.map((each, at) => encode(each, `${path}[${at}]`)));
+    return concat(head(4, value.length), ...Array.from(value, (each, at) => encode(each, `${path}[${at}]`)));
   if (!(value instanceof Map) && Object.prototype.toString.call(value) !== "[object Object]") {
-    throw new TypeError(`${path || "value"}: expected text, an integer, bytes, an array or an object, got ${value}`);
+    throw refusal("text, an integer, bytes, an array or an object");
   }
   const members = (value instanceof Map ? [...value] : Object.entries(/** @type {object} */ (value)))
     .filter(([, each]) => each !== undefined)
-    .map(([name, each]) => [encode(name), encode(each, path ? `${path}.${name}` : String(name))])
+    .map(([name, each]) => [encode(name, path), encode(each, path ? `${path}.${name}` : String(name))])
     .sort(([one], [other]) => compare(one, other));
   return concat(head(5, members.length), ...members.flat());
 }

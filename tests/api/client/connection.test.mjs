@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { connect, NotFinal, RejectedStatement, Unreachable, UntrueAnswer } from "comity";
+import { connect, NotFinal, RejectedStatement, Unreachable, UntrueAnswer, verifyFile } from "comity";
 
-const { url, options, ucr, mrn } = JSON.parse(process.env.GIVEN);
+const { url, options, ucr, mrn, otherTrust } = JSON.parse(process.env.GIVEN);
 const honest = await connect(url, options);
 const remark = (note) => ({ kind: "remark", note });
 
@@ -84,11 +84,69 @@ test("bad arguments are refused by name", async () => {
   await assert.rejects(connect(url, { ...options, trust: "kz-kgd.trust" }), /trust: expected the contents/);
 });
 
+test("a value that cannot be signed exactly is refused by name", async () => {
+  const { sign } = honest.movement(mrn);
+  for (const mass_g of [2n ** 64n, 2n ** 64n + 5_000_000_000n, -(2n ** 63n) - 1n, 2 ** 53, Number.NaN])
+    await assert.rejects(sign.read({ mass_g }), /TypeError: mass_g: expected/);
+  await assert.rejects(sign.note(remark("a\ud800")), /TypeError: note: expected Unicode/);
+  await sign.read({ mass_g: 2n ** 64n - 1n, note: "🚚" });
+});
+
+test("every method refuses an option that it does not take", async () => {
+  const ended = async (result) => (result.next ? result.next() : result);
+  const lists = ["events", "movements", "declarations", "documents", "participants", "work"];
+  const calls = [
+    ...[...lists, "traffic", "dwellTimes", "trade", "mirror"].map((name) => (given) => honest[name](given)),
+    (given) => honest.movement(mrn).events(given),
+    (given) => honest.send(new Uint8Array(), given),
+    (given) => connect(url, { ...options, ...given }),
+    (given) => verifyFile(new Uint8Array(), { trust: options.trust, ...given }),
+  ];
+  for (const call of calls)
+    await assert.rejects(async () => ended(call({ from: 0 })), /TypeError: .* expected the options .*, got from$/);
+  await assert.rejects(honest.traffic({ frist: "2020-01-01" }), /first, last, post/);
+  await assert.rejects(honest.movements({ carrier: null }).next(), /carrier: expected text, got null/);
+  await assert.rejects(honest.movements({ under_way: false }).next(), /under_way: expected true/);
+  await assert.rejects(honest.events({ kinds: "escort.plan" }).next(), /kinds: expected an array/);
+  const fromConsole = await connect(`${url}/console/`, options);
+  assert.equal((await fromConsole.trade({ first: "2020-01", last: "2020-02" })).from, "2020-01");
+});
+
+test("a wrong connection submits nothing", async () => {
+  const link = { submitted: [], alter: (body) => body };
+  const officer = await through("/status-proof", link, { trust: otherTrust });
+  await assert.rejects(officer.declaration(ucr).note(remark("never")), /nothing was sent: check that the trust file/);
+  link.alter = (body) => body.subarray(1);
+  await assert.rejects((await through("/status-proof", link)).declaration(ucr).note(remark("never")), UntrueAnswer);
+  assert.deepEqual([link.submitted, officer.unconfirmed], [[], []]);
+});
+
+test("an error after the statement is recorded says so", async () => {
+  for (const ending of ["/proof", `/declaration/${ucr}`]) {
+    const link = { alter: () => "null" };
+    const declaration = (await through(ending, link)).declaration(ucr);
+    const error = await declaration.note(remark(ending)).catch((error) => error);
+    link.alter = (body) => body;
+    const { index } = await declaration.note(remark(ending));
+    assert.equal(error.receipt.index, index);
+    assert.match(error.message, new RegExp(`recorded at index ${index}, so do not sign it again`));
+  }
+});
+
+test("a request to a silent gateway is limited by the timeout", async (context) => {
+  const timeout = context.mock.method(AbortSignal, "timeout", () => AbortSignal.abort());
+  await assert.rejects((await connect(url, { ...options, timeout_s: 1, attempts: 1 })).traffic(), Unreachable);
+  assert.deepEqual(timeout.mock.calls[0].arguments, [3000]);
+});
+
 test("a P-256 key that cannot be exported signs statements", async () => {
   const key = await crypto.subtle.generateKey({ name: "ECDSA", namedCurve: "P-256" }, false, ["sign"]);
   const stranger = await connect(url, { ...options, key });
   // Half of all signatures have a high s at first, which the gateway would refuse before it looks up the key.
   for (let count = 0; count < 12; count++) {
-    await assert.rejects(stranger.declaration(ucr).register(), { outcome: "key_unknown" });
+    await assert.rejects(honest.send(await stranger.declaration(ucr).sign.register()), {
+      outcome: "key_unknown",
+      message: /sign with the enrolled key/,
+    });
   }
 });

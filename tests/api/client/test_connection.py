@@ -4,12 +4,16 @@ import asyncio
 import json
 import os
 import shutil
+import socket
 from pathlib import Path
 
 import httpx
 import pytest
 
 from comity.client import (
+    ClientError,
+    Misuse,
+    NotAuthenticated,
     NotFinal,
     NotFound,
     PayloadError,
@@ -56,8 +60,9 @@ class Link(httpx.BaseTransport):
 
 
 def connected(world, who, how=connect, url=None, **options):
-    side, options = side_of(who), {"timeout_s": PATIENCE_S, **options}
-    return how(url or world.urls[side], participant=who, key=world.key(who), trust=world.trust(side), **options)
+    side = side_of(who)
+    options = {"timeout_s": PATIENCE_S, "key": world.key(who), "trust": world.trust(side), **options}
+    return how(url or world.urls[side], participant=who, **options)
 
 
 def lose(_):
@@ -77,7 +82,60 @@ def test_an_acceptance_with_goods_missing_says_so(world):
     (finding,) = result.record.open_findings
     assert (result.state, result.record.state, result.later) == ("disputed", "disputed", ())
     assert (finding.kind, finding.expected - finding.seen) == ("mass", 9_000_000)
-    assert not connected(world, f"{CN}/officer").movement(mrn).certificate().in_order
+    world.seen_everywhere(result.index)
+    certificate = connected(world, "kz/carrier/steppe").movement(mrn).certificate()
+    assert (certificate.in_order, certificate.adverse) == (False, True)
+
+
+def test_a_wrong_connection_submits_nothing(world):
+    link, ucr = Link("", bytes), world.lodged()[0]
+    for wrong in ({"trust": world.trust(CN)}, {"key": world.key(KZ_GATE)}):
+        officer = connected(world, OFFICER, transport=link, **wrong)
+        with pytest.raises(NotAuthenticated, match="nothing was sent: check that the trust file"):
+            officer.declaration(ucr).register()
+        assert officer.unconfirmed == ()
+    link.alter = lambda body: body.replace(b"customs.officer", b"customs.offices")
+    with pytest.raises(UntrueAnswer, match="does not verify"):
+        connected(world, OFFICER, transport=link).declaration(ucr).register()
+    assert link.submitted == []
+
+
+@pytest.mark.parametrize("alter", [lose, lambda _: b"nonsense"])
+@pytest.mark.parametrize("ending", ["/proof", "/status-proof"])
+def test_an_error_after_the_statement_is_recorded_says_so(world, ending, alter):
+    link = Link(ending, bytes)
+    declaration = connected(world, OFFICER, transport=link, retry=Retry(1)).declaration(world.lodged()[0])
+    declaration.register()
+    # The second time, even the receipt is lost.
+    for link.ending, link.alter in ((ending, alter), ("/statements", lose)):
+        with pytest.raises(ClientError) as raised:
+            declaration.note(kind="remark", note="once")
+        assert f"recorded at index {raised.value.receipt.index}, so do not sign it again" in str(raised.value)
+    link.alter = bytes
+    result = declaration.note(kind="remark", note="once")
+    assert (result.index, len(result.record.notes)) == (raised.value.receipt.index, 1)
+
+
+def test_the_address_of_the_console_works_and_a_rejection_has_its_advice(world):
+    gate = connected(world, KZ_GATE, url=f"{world.urls[KZ]}/console/")
+    with pytest.raises(RejectedStatement, match="The registrar gives the roles"):
+        gate.declaration(world.lodged()[0]).register()
+
+
+def test_a_request_to_a_silent_gateway_is_limited_by_the_timeout(world):
+    limits = []
+
+    class Watching(httpx.HTTPTransport):
+        def handle_request(self, request):
+            limits.append(request.extensions["timeout"]["read"])
+            return super().handle_request(request)
+
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        url = f"http://127.0.0.1:{silent.getsockname()[1]}"
+        officer = connected(world, OFFICER, url=url, timeout_s=0.5, retry=Retry(1), transport=Watching())
+        with pytest.raises(Unreachable):
+            officer.declaration("KZ-NONE").register()
+    assert (limits, len(officer.unconfirmed)) == ([2.5], 1)
 
 
 def test_a_statement_is_final_even_if_its_signer_may_not_read_the_record(world):
@@ -89,7 +147,7 @@ def test_a_statement_is_final_even_if_its_signer_may_not_read_the_record(world):
     officer = connected(world, OFFICER, transport=Hiding())
     result = officer.declaration(world.lodged()[0]).register()
     assert officer.unconfirmed == ()
-    with pytest.raises(NotFound, match="the statement is final"):
+    with pytest.raises(NotFound, match=f"recorded at index {result.index}"):
         _ = result.record
 
 
@@ -184,10 +242,22 @@ def test_lists_and_figures_are_typed(world):
 def test_bad_arguments_are_refused_before_anything_is_sent(world):
     link = Link("", bytes)
     gate = connected(world, KZ_GATE, transport=link).movement(c.MRN)
-    with pytest.raises(PayloadError, match="mass_g: expected an integer, got a float: round it"):
+    with pytest.raises(PayloadError, match=r"mass_g: expected an integer, got a float: round it$"):
         gate.load(containers=[], mass_g=45e6)
     with pytest.raises(PayloadError, match="photo: expected a JPEG"):
         gate.reach_border(photo=b"text")
+    with pytest.raises(PayloadError, match=r"mas_g: unknown field: .* mass_g"):
+        gate.load(containers=[], mas_g=1)
+    with pytest.raises(PayloadError, match="containers: expected the field"):
+        gate.sign.load()
+    officer = connected(world, OFFICER)
+    with pytest.raises(Misuse, match="kinds: expected a list"):
+        next(officer.events(kinds="escort.accept"))
+    for misspelt in (officer.events(subject=c.MRN.lower(), until=1), officer.declaration("kz-1").events(until=1)):
+        with pytest.raises(ProblemError, match=r"subject: .* would be one"):
+            next(misspelt)
+    with pytest.raises(Misuse, match="under_way"):
+        officer.movements(under_way=False)
     assert link.submitted == []
     with pytest.raises(LedgerError, match="expected a trust file"):
         connect("", participant=KZ_GATE, key=world.key(KZ_GATE), trust=world.trust(KZ).with_suffix(".policy"))
@@ -207,6 +277,7 @@ def options_of(world, who):
 def test_the_typescript_package_resends_and_verifies(world, package):
     mrn = world.trip(7, "plan")
     given = {"url": world.urls[KZ], "options": options_of(world, OFFICER), "ucr": world.lodged()[0], "mrn": mrn}
+    given["otherTrust"] = world.trust(CN).read_text()
     shutil.copy(Path(__file__).with_name("connection.test.mjs"), package)
     installed_typescript.run(package, "node", "connection.test.mjs", env=os.environ | {"GIVEN": json.dumps(given)})
 

@@ -187,6 +187,11 @@ def test_early_answers_wait_and_late_or_bad_ones_stop_nothing(world, tmp_path):
     assert home.once(status=1)["system"]["waiting"] == 3
     reasons = home.dead_letters("system")
     assert {name: word in reasons[name] for name, (_, word) in bad.items()} == dict.fromkeys(bad, True), reasons
+    # SIGTERM, which ends a connector in the background, leaves the waiting files waiting.
+    home.drop("last.json", b"{")
+    with home.in_background():
+        wait_until(lambda: "last.json" in home.dead_letters("system"), "the connector's start")
+    assert home.dead_letters("system").keys() == {*bad, "last.json"}
 
     world.say("declaration.lodge", TRADER, ucr, {"home": KZ, "partner": CN, "content": c.content()})
     assert "too early" in partner.once()["system"]["held_up"][0]["reason"]

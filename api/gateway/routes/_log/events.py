@@ -18,6 +18,8 @@ from comity.api.gateway.core import Gateway, StreamEvent
 from comity.api.gateway.routes.common import AUTHENTICATION, CallerDep, GatewayDep, problems
 from comity.api.problems import Problem
 from comity.contracts._view_types.common import EventView
+from comity.contracts.kernel.schema import PayloadError
+from comity.contracts.payloads import validate_subject
 from comity.contracts.queries._kinds import UnknownKindError, select_kinds
 from comity.contracts.reference._view_schemas import REFERENCE
 
@@ -87,6 +89,24 @@ async def _kinds(
         raise Problem("bad_request", f"kind: {error}") from error
 
 
+def _check_subject(subject: str, kinds: frozenset[str]) -> None:
+    """Refuse a subject that no selected statement can have, because its stream would just stay silent."""
+    # An MRN in lower case is also a well-formed participant id, but its check digit shows what was meant.
+    if not kinds and _fault("escort.plan", subject.upper()) is None:
+        kinds = frozenset(["escort.plan"])
+    faults = [_fault(kind, subject) for kind in sorted(kinds)]
+    if faults and all(faults):
+        raise Problem("bad_request", f"subject: {faults[0]}")
+
+
+def _fault(kind: str, subject: str) -> str | None:
+    try:
+        validate_subject(kind, subject)
+    except PayloadError as error:
+        return str(error).removeprefix("sub: ")
+    return None
+
+
 async def _stream(
     gateway: Gateway, caller: Principal, first: int, subject: str, address: str, kinds: frozenset[str] = frozenset()
 ) -> AsyncIterator[bytes]:
@@ -135,6 +155,8 @@ async def get_events(
     kinds: Annotated[frozenset[str], Depends(_kinds)] = frozenset(),
 ) -> StreamingResponse:
     first = first_event_index(from_index, last_event_id)
+    if subject:
+        _check_subject(subject, kinds)
     gateway.admit_stream(caller, address)
     headers = {"Cache-Control": "no-store", "X-Accel-Buffering": "no"}
     return StreamingResponse(
