@@ -22,18 +22,18 @@ class _Told(TrafficGenerator):
 
     def __init__(self) -> None:
         super().__init__(load_scenario(shipped_scenario()), {}, {}, TrafficTiming(step_s=0.001, patience_s=0.02))
-        self.decided: dict[str, str | None] = {KZ: None, CN: None}
+        self.proposed: list[dict[str, Any]] = []
         self.first: list[str] = []
         self.left: list[Trip] = []
         self.out: list[Trip] = []
         self.all_out = asyncio.Event()
 
     async def record(self, ground: str, collection: str, subject: str) -> dict[str, Any]:
-        return {"state": "disputed", "decisions": self.decided}
+        return {"state": "disputed", "decisions": {KZ: None, CN: None}, "proposed_rulings": self.proposed}
 
     async def say(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
-        self.first += [] if any(self.decided.values()) else [ground]
-        self.decided[ground] = payload["decision"]
+        self.first += [] if self.proposed else [ground]
+        self.proposed.append({"authority": ground, "terms": payload})
         return ""
 
     async def _left_on_the_road(self) -> list[Trip]:
@@ -56,8 +56,10 @@ async def test_a_dispute_is_left_to_the_side_that_has_a_visiting_officer(monkeyp
     traffic = _Told()
     traffic.welcome(KZ, "kz-kgd/visitor-1", ["customs.officer"])
     for number in range(8):  # which side begins is drawn by lot where nobody visits
-        traffic.decided = {KZ: None, CN: None}
+        traffic.proposed = []
         await Trip(traffic, next(iter(traffic.scenario.trucks.values())), number, 0)._settle()
+        first, second = traffic.proposed
+        assert first["terms"] == second["terms"]
     assert traffic.first == [CN] * 8
 
 
