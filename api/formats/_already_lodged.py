@@ -31,7 +31,7 @@ from comity.api.formats.interface import InputFile
 from comity.api.formats.lodging import differences
 from comity.api.formats.ucr import _is_of_another_secret, _successor
 from comity.contracts.declaration.private_fields import COMMITMENTS
-from comity.contracts.declaration.record import REJECTED
+from comity.contracts.declaration.record import INVALIDATED, REFUSED, REJECTED
 from comity.contracts.queries._fingerprints import fingerprint
 
 # The kinds of document that belong to one consignment, unlike a contract or a licence.
@@ -179,6 +179,12 @@ def _by_identifiers(result: ImportResult, candidate: Candidate, *, is_derived: b
     our_ids, their_ids = _identifiers(ours), _identifiers(lodged)
     has_documents = bool(our_ids.keys() - set(_TRANSPORT))
     is_headless = _is_headless(result, lodged)
+    # A sheet's UCR is that of its invoice. The truck may have been replaced, or the invoice may be split over several.
+    sealed = {each["name"] for each in lodged.get(COMMITMENTS, ())}
+    comparable = our_ids.keys() & (their_ids.keys() | sealed) & set(_TRANSPORT)
+    may_be_other_truck = any(our_ids[kind] != their_ids.get(kind) for kind in comparable)
+    if result.sheets and is_derived and model.INVOICE in our_ids and not is_headless and may_be_other_truck:
+        return Verdict.OTHER if candidate.status in (REFUSED, INVALIDATED) else Verdict.UNKNOWN
     if is_derived and has_documents and (candidate.is_amended or not (is_headless or their_ids.keys() & our_ids)):
         return Verdict.SAME  # the UCR vouches for identifiers that are sealed, or were amended since
     original = candidate.original() if is_headless or not has_documents else b""
@@ -187,7 +193,6 @@ def _by_identifiers(result: ImportResult, candidate: Candidate, *, is_derived: b
         their_ids = _identifiers_in(original) | their_ids
     shared = our_ids.keys() & their_ids.keys()
     differing = {kind for kind in shared if our_ids[kind].isdisjoint(their_ids[kind])}
-    # The truck may have been replaced, or the invoice may be split over several.
     may_be_reloaded = result.sheets and model.INVOICE in shared and not _differ(ours, lodged, "consignor")
     if differing - set(_TRANSPORT if may_be_reloaded else ()):
         return Verdict.UNKNOWN if candidate.is_amended and not is_headless else Verdict.OTHER
@@ -261,9 +266,22 @@ def _codes(content: Content) -> set[str]:
 
 def reason_for_doubt(result: ImportResult, doubt: Candidate) -> str:
     ours, theirs = (_identifiers(each).get(model.INVOICE, set()) for each in (result.payload["content"], doubt.content))
-    if ours & theirs:
-        return "although it has the same invoice number, its date, seller or transport differs or cannot be read here"
-    return "no invoice, waybill or customs number that can be read here confirms it"
+    if ours.isdisjoint(theirs) and not (result.sheets and ours and doubt.ucr == result.subject):
+        return "no invoice, waybill or customs number that can be read here confirms it"
+    here, there = _details(result.payload["content"]), _details(doubt.content)
+    pairs = [f"{name} {there[name]} there, {text} here" for name, text in here.items() if there.get(name, text) != text]
+    shown = "; ".join(pairs) or "its seller or transport cannot be read here"
+    return f"with the same invoice number it may also be another part of that invoice ({shown:.400})"
+
+
+def _details(content: Content) -> dict[str, str]:
+    details = {
+        "vehicle": "/".join(each["id"] for each in content.get("vehicles", ())),
+        "container": "/".join(content.get("containers", ())),
+        "date": "/".join(_invoice_dates(content).values()),
+        "seller": content.get("consignor", ""),
+    }
+    return {name: text for name, text in details.items() if text}
 
 
 def changes(result: ImportResult, lodged: Content) -> list[str]:

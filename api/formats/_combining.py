@@ -12,8 +12,8 @@ from __future__ import annotations
 import dataclasses
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from decimal import Decimal
-from itertools import zip_longest
+from decimal import ROUND_HALF_UP, Decimal
+from itertools import product, zip_longest
 from typing import Any
 
 from comity.api._messages import Message, located
@@ -21,8 +21,20 @@ from comity.api.formats._control_totals import figure_text
 from comity.api.formats._matching import ListedItem, added_up, match_items, quantity_text, total_of, unmatched_products
 from comity.api.formats._names import are_other_goods, are_other_parties, number_key, plain_key
 from comity.api.formats._questions import FIGURE_NAMES, Question, Reading
-from comity.api.formats.model import INVOICE, Address, Declaration, Item, Party, Producer, Quantity, Valuation, plain
+from comity.api.formats.model import (
+    INVOICE,
+    Address,
+    Declaration,
+    Item,
+    Money,
+    Party,
+    Producer,
+    Quantity,
+    Valuation,
+    plain,
+)
 from comity.api.formats.report import Report, ValueDisposition
+from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 
 # With more unmatched products than this, one question replaces a question about each.
 _FEW_ITEMS = 5
@@ -117,11 +129,12 @@ class _Join:
         self._is_packing_list = not _has_values(listed, list_report)
         self._total_conflicts = list(_total_conflicts(first, listed))
         # The reports of the list that has the items, and of the one whose rows are added up.
-        self._of_items, self._of_rows = report, list_report
+        self._of_items, self._of_rows, self._invoice = report, list_report, first
         if report.is_goods_list and not self._is_packing_list and not _has_values(first, report):
             first.items, listed.items = listed.items, first.items
             report.articles, list_report.articles = list_report.articles, report.articles
-            self._of_items, self._of_rows = list_report, report
+            self._of_items, self._of_rows, self._invoice = list_report, report, listed
+        self._invoiced, self._follows_list = _total(self._invoice, "value") or _value(first.items), False
         self._ours, self._theirs = (
             [ListedItem(item, article or "") for item, article in zip_longest(each.items, own.articles)]
             for each, own in ((first, report), (listed, list_report))
@@ -136,9 +149,11 @@ class _Join:
             for reading in question.readings
             for key in reading.answers
         )
-        conflicts = self._total_conflicts
+        conflicts: list[Conflict] = []
         is_other_invoice = self._compare_headers(conflicts)
         pairs = self._pairs()
+        if self._answers.get("unmatched") == "absent" and self._may_be_part(pairs):
+            pairs = self._leave_out_unpaired(pairs)
         is_complete = len(pairs) == len(self._theirs) and len(set(pairs.values())) == len(self._ours)
         has_other_items = len(first.items) != len(listed.items) and not (is_complete and self._is_packing_list)
         if not first.items or (has_other_items and not report.is_goods_list):
@@ -147,6 +162,10 @@ class _Join:
             if not is_complete and not is_open and not is_other_invoice:
                 self._ask_about_unmatched(pairs)
             conflicts += self._merge_items(pairs, may_ask=not is_open and not is_other_invoice)
+        if self._follows_list:
+            self._drop_invoice_totals()
+        else:
+            conflicts = self._total_conflicts + conflicts
         overruled: list[str] = []
         _merge_documents(first, listed, self._list_report)
         # A declaration has its own parties, transport and terms.
@@ -219,8 +238,46 @@ class _Join:
     def _unpaired(self, pairs: dict[int, int]) -> list[int]:
         return sorted(set(range(len(self._ours))) - set(pairs.values()))
 
+    def _may_be_part(self, pairs: dict[int, int]) -> bool:
+        """Whether the list has nothing but some of the invoice's items."""
+        return self._report.is_goods_list and 0 < len(pairs) == len(self._theirs) and bool(self._unpaired(pairs))
+
+    def _leave_out_unpaired(self, pairs: dict[int, int]) -> dict[int, int]:
+        moved = {our: at for at, our in enumerate(sorted(set(pairs.values())))}
+        self._of_items.discard([f"items[{at}]" for at in self._unpaired(pairs)], "not in the packing list")
+        self._of_items.renumber_items(moved)
+        self._ours, self._follows_list = [self._ours[at] for at in moved], True
+        self._first.items = [each.item for each in self._ours]
+        self._report.articles = [each.article for each in self._ours]
+        return {their: moved[our] for their, our in pairs.items()}
+
+    def _follow_list(self, item: Item, other: Item, packed: list[Quantity], path: str) -> list[Conflict]:
+        """Give an item the list's quantity. The invoice's other figures are those of another quantity."""
+        value, self._follows_list = _value_of_packed(item, other, packed), True
+        if item.value and value is None:
+            return [(f"{path}.value", Message("sheet.no_proportion", got=quantity_text([Item(quantities=packed)])))]
+        item.quantities, item.value = packed, value
+        item.packages = item.net_mass_kg = item.gross_mass_kg = None
+        self._of_items.approximate([f"{path}.value"], "in proportion to the other list's quantity")
+        replaced = ("quantities", *(name for name in _FIGURES if name != "value"))
+        self._of_items.discard([f"{path}.{name}" for name in replaced], "the other list's quantity is used")
+        return []
+
+    def _drop_invoice_totals(self) -> None:
+        for field in _FIGURES:
+            setattr(self._invoice, field, None)
+        self._of_items.discard(_FIGURES, "the packing list has other quantities")
+        self._invoice.value = value = _value(self._first.items)
+        if value and self._invoiced:
+            self._report.warn(self._with_values(Message("sheet.follows_list"), value))
+
+    def _with_values(self, text: Message, value: Money | None) -> Message:
+        if value is None or not self._invoiced:
+            return text
+        return Message("sheet.with_values", text=text, got=figure_text(value), first=figure_text(self._invoiced))
+
     def _ask_about_unmatched(self, pairs: dict[int, int]) -> None:
-        if self._answers.get("unmatched"):
+        if self._answers.get("unmatched") == "keep":
             return
         rest = [self._ours[at] for at in self._unpaired(pairs)]
         products = [[self._theirs[at] for at in rows] for rows in unmatched_products(self._theirs, pairs)]
@@ -239,6 +296,11 @@ class _Join:
         if len(products) != len(rest):
             products = [[each] for at, each in enumerate(self._theirs) if at not in pairs]
         readings = [keep]
+        if self._may_be_part(pairs):
+            value = _value([self._ours[at].item for at in set(pairs.values())])
+            readings.insert(
+                0, Reading(self._with_values(Message("sheet.absent"), value), {"lists.unmatched": "absent"})
+            )
         if len(products) == len(rest):
             shown = (f"{_shown([our])} = {_shown(rows)}" for our, rows in zip(rest, products, strict=True))
             readings.insert(0, Reading(Message("sheet.same_order", pairs=_some(list(shown))), {"order": "same"}))
@@ -255,6 +317,7 @@ class _Join:
         conflicts: list[Conflict] = []
         overruled: list[str] = []
         differing = []
+        values = [item.value for item in self._first.items]  # if the list's quantities are the right ones
         for index in sorted(rows):
             item, other, path = self._first.items[index], added_up(rows[index]), f"items[{index}]"
             packed = other.quantities
@@ -265,9 +328,9 @@ class _Join:
                 packed != other.quantities or any(_contradicted(item, each) for each in packed)
             ):
                 if self._answers.get("quantities") == "second":
-                    item.quantities = packed
-                    self._of_items.discard([f"{path}.quantities"], "the other list's quantity is used")
+                    conflicts += self._follow_list(item, other, packed, path)
                 else:
+                    values[index] = _value_of_packed(item, other, packed)
                     ours = quantity_text([item]) or figure_text(item.net_mass_kg or 0, "kg")
                     differing.append(
                         f"{self._ours[index].label:.60}: {ours} / {quantity_text([Item(quantities=packed)])}"
@@ -281,9 +344,10 @@ class _Join:
             self._report.articles[our] = self._report.articles[our] or self._theirs[their].article
         of_rows.discard(overruled, "the first file has another value")
         if differing and may_ask and not self._answers.get("quantities"):
+            second = self._with_values(Message("sheet.second_quantities"), total_of(values))
             readings = [
                 Reading(Message("sheet.first_quantities"), {"lists.quantities": "first"}),
-                Reading(Message("sheet.second_quantities"), {"lists.quantities": "second"}),
+                Reading(second, {"lists.quantities": "second"}),
             ]
             self._ask(Message("sheet.ask_quantities", pairs=_some(differing)), readings)
         return conflicts
@@ -296,6 +360,30 @@ class _Join:
         _keep_totals(first)
         report.discard(["items"], f"replaced by the items of {list_name}")
         first.items, report.articles = listed.items, self._list_report.articles
+
+
+def _value(items: Sequence[Item]) -> Money | None:
+    total: Money | None = total_of([item.value for item in items])
+    return total
+
+
+def _value_of_packed(item: Item, other: Item, packed: list[Quantity]) -> Money | None:
+    """Return the list's own amount, or else that of its quantity at the invoice's price, if their units compare."""
+    if other.value or not item.value:
+        return other.value or item.value
+    invoiced = [*item.quantities, Quantity(item.net_mass_kg or Decimal(0), "KGM")]
+    digits = MINOR_UNIT_DIGITS.get(item.value.currency, USUAL_MINOR_UNIT_DIGITS)
+    for (ours, unit), (theirs, their_unit) in product(map(_measure, invoiced), map(_measure, packed)):
+        if ours and unit == their_unit:
+            minor_units = (item.value.amount * theirs / ours).scaleb(digits).to_integral_value(ROUND_HALF_UP)
+            return Money(minor_units.scaleb(-digits), item.value.currency)
+    return None
+
+
+def _measure(quantity: Quantity) -> tuple[Decimal, str]:
+    if quantity.unit in _KILOGRAMS:
+        return quantity.amount * _KILOGRAMS[quantity.unit], "KGM"
+    return quantity.amount, "H87" if quantity.unit in _COUNTS else quantity.unit
 
 
 def _shown(rows: Sequence[ListedItem]) -> str:

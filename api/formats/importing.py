@@ -77,6 +77,7 @@ class ImportOptions:
     # Keys a derived UCR. Without it, whoever reads the UCR can test guesses of what it is derived from.
     ucr_secret: bytes = field(default=b"", repr=False)
     cites: Sequence[bytes] = ()  # crossing certificates of the previous leg, for a file that is not one itself
+    finds_amended: bool = False  # the caller will look for the declaration to amend, so `ucr` may be empty
 
 
 @dataclass(frozen=True, slots=True)
@@ -332,11 +333,11 @@ def _subjects(
 ) -> tuple[str, ...]:
     given = options.ucr or declaration.ucr
     if not given:
-        if options.amendment_reason and not declaration.number:
+        if options.amendment_reason and not (declaration.number or options.finds_amended):
             report.problem(Message("import.no_ucr_to_amend"), "subject")
         basis = "customs number" if declaration.number else "parties, transport, documents and goods"
         by_invoice = _invoice_ucrs(declaration) if is_sheet and not declaration.number else ()
-        report.note(f"the UCR is derived from the {'consignor, invoice and transport' if by_invoice else basis}")
+        report.note(f"the UCR is derived from the {'consignor and invoice' if by_invoice else basis}")
         unkeyed = by_invoice or derived_ucrs(declaration)
         if options.ucr_secret:
             return _keyed_ucrs(unkeyed, headless, options.ucr_secret)

@@ -42,15 +42,14 @@ def derived_ucrs(declaration: Declaration) -> tuple[str, ...]:
 
 
 def _invoice_ucrs(declaration: Declaration) -> tuple[str, ...]:
-    """Return the unkeyed UCR of a sheet that names its invoice. Another truck changes it, and other goods do not."""
+    """Return the unkeyed UCR of a sheet that names its invoice. Neither the truck nor the goods change it."""
     # Some suppliers count from 1 again each year.
     invoices = [
         [number_key(each.number), each.date and each.date.year]
         for each in declaration.documents
         if each.kind == INVOICE
     ]
-    transport = sorted(map(plain_key, (*(each.id for each in declaration.vehicles), *declaration.containers)))
-    basis = [plain_key(declaration.consignor.name), sorted(invoices, key=str), transport]
+    basis = [plain_key(declaration.consignor.name), sorted(invoices, key=str)]
     return (_ucr(declaration, "invoice", basis),) if invoices else ()
 
 

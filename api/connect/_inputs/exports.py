@@ -187,7 +187,7 @@ class ExportPlanner:
                 return record, ucr
             content: Mapping[str, Any] = record.content.payload()
             is_own = self._is_own(source, result, record)
-            if is_own and ucr not in search.derived:
+            if is_own and (result.sheets or ucr not in search.derived):  # a sheet's UCR does not tell its truck
                 content = self._opener.open(ucr, record.content.payload(), record.content_statement).content
             candidate = Candidate(ucr, content, record.number, is_own, record.version > 1)
             search.consider(replace(candidate, status=record.status, lodged_ms=record.lodged_ms, is_named=ucr in named))

@@ -11,6 +11,7 @@ import datetime
 import re
 from collections.abc import Iterator
 from contextlib import suppress
+from itertools import pairwise
 
 from comity.api._messages import Message
 from comity.api.formats.model import INVOICE, Declaration, Document, Vehicle
@@ -38,7 +39,8 @@ _LABELS = {
     "consignor": "(?:the )?(?:consignor|shipper)|(?:грузо)?отправитель|发货[人方]",
     "seller": "(?:the )?(?:sellers?|exporter|supplier)|продавец|поставщик|экспорт[её]р|卖方|出口商",
     "consignee": "(?:the )?consignee|(?:грузо)?получатель|收货[人方]",
-    "buyer": "(?:the )?(?:buyers?|importer)|sold to|bill to|messrs|покупатель|импорт[её]р|买方|进口商",
+    "buyer": "(?:the )?(?:buyers?|importer)|sold to|bill to|(?:to )?messrs|покупатель|импорт[её]р|买方|进口商",
+    "addressee": "to|кому|致",
     "vehicles": rf"(?:truck|vehicle|trailer|wagon|plate|автомобиль|авто|а/м|машина|прицеп|вагон){_NO}?"
     r"|(?:№|(?:гос\W*)?номер) ?(?:автомобиля|авто|а/м|машины|тс|прицепа|вагона)|гос\W*номер|车牌号?码?|车号",
     "origin": "(?:country of )?origin|страна происхождения|原产[国地]",
@@ -67,6 +69,10 @@ _AFTER_PLACE = re.compile(r"(?i)\s*\b(incoterms?|инкотермс|usd|cny|kzt|
 _AFTER_NAME = re.compile(
     r"(?i)[,，;](?! ?(ltd|limited|inc|llc|llp)\b|[^«\"]*\w[»\"]).*|(?<=\bltd\.) .*|(?<=\bltd) .*|(?<=有限公司).+"
 )
+_COMPANY = re.compile(
+    r"(?i:\b(ltd|limited|inc|llc|llp|jsc|gmbh|corp|company)\b)|\b([TТ][OО]{2}|[OО]{3}|[ЗОП]?АО|ИП|ЖШС|ОсОО)\b|[«\"“]|公司"
+)
+_MAKE = re.compile(r"^[^\W\d]{3,}[ .].*?(?<!\w)(?=\w{7,}$)(?=\w*[^\W\d])")  # or `trailer`, before a whole plate
 _NO_NAME = re.compile(r"(?i)same\b|to (the )?order|(тот|он) же|同|[\W_]*$")
 _LONGEST_CELL, _LONGEST_NAME, _LONGEST_ID, _MOST_ROWS = 400, 120, 35, 120
 
@@ -155,7 +161,7 @@ def read_header(table: Table) -> list[HeaderValue]:
             first[name] = own
     found = [*_invoices(first), *_parties(first)]
     for text, cell in first.get("vehicles", ()):
-        plates = (each.strip() for each in re.split(r"[/,;+，、]", text))
+        plates = (_MAKE.sub("", each.strip()) for each in re.split(r"[/,;+，、]", text))
         found += (HeaderValue("vehicles", each, cell) for each in plates if _is_plate(each))
     found += (HeaderValue("items[*].origin", text, cell) for text, cell in first.get("origin", ()))
     found += _terms([cell for row in (*above, *below) for cell in sheet.rows[row].values()])
@@ -166,6 +172,8 @@ def read_header(table: Table) -> list[HeaderValue]:
 def _is_value(name: str, text: str) -> bool:
     if name == "number":
         return bool(_STARTS_AS_NUMBER.match(text)) and not _DATE.fullmatch(text)
+    if name == "addressee":  # `To:` also heads a destination
+        return bool(_COMPANY.search(_AFTER_NAME.sub("", text)))
     return bool(_date(text)) if name == "date" else not _NO_NAME.match(text)
 
 
@@ -190,8 +198,8 @@ def _invoices(first: dict[str, list[tuple[str, Cell]]]) -> Iterator[HeaderValue]
 
 
 def _parties(first: dict[str, list[tuple[str, Cell]]]) -> Iterator[HeaderValue]:
-    for field, names in ((CONSIGNOR, ("consignor", "seller")), (CONSIGNEE, ("consignee", "buyer"))):
-        stated = first.get(names[0]) or first.get(names[1], [])
+    for field, names in ((CONSIGNOR, ("consignor", "seller")), (CONSIGNEE, ("consignee", "buyer", "addressee"))):
+        stated = next((first[name] for name in names if name in first), [])
         found = {_AFTER_NAME.sub("", text).strip(): cell for text, cell in reversed(stated)}
         if len(found) == 1:
             yield from (HeaderValue(field, name, cell) for name, cell in found.items() if len(name) <= _LONGEST_NAME)
@@ -210,6 +218,12 @@ def _date(text: str) -> str:
         with suppress(ValueError):
             dates.append(datetime.date(2000 + int(year[-2:]), *reading))
     return dates[0].isoformat() if len(dates) == 1 else ""
+
+
+def split_at_labels(text: str) -> list[str]:
+    return [
+        text[start:end] for start, end in pairwise(sorted({0, len(text), *(each.start() for each in _labels(text))}))
+    ]
 
 
 def without_dates(text: str) -> str:

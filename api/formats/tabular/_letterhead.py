@@ -1,7 +1,7 @@
 """Decides whether a sheet is that of a saved party. Equal headings prove nothing, since suppliers share templates.
 
-The evidence is the text above the table. It has the party's name, or it is what it was when the party was saved, apart
-from numbers and dates.
+The evidence is the text above the table. The party's name stands in it as it did when it was saved: whole, and after
+the same label. If the sheet did not have the name then, all of the text is unchanged, apart from numbers and dates.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from comity.api.formats.tabular._grid import Sheet, column_letters
-from comity.api.formats.tabular._header import without_dates
+from comity.api.formats.tabular._header import split_at_labels, without_dates
 from comity.api.formats.tabular._headings import MAX_ROWS_TO_HEADING
 from comity.api.formats.tabular._mapping import lookup_key
 
@@ -26,28 +26,45 @@ def row_text(sheet: Sheet, row: int) -> str:
     return " | ".join(f"{column_letters(at)}: {cell.text:.200}" for at, cell in sorted(sheet.rows[row].items()))
 
 
-def letterhead(sheets: Iterable[Sheet], match: Iterable[str]) -> str:
-    """Return a digest of the words above these heading rows."""
-    words = (word for text in _texts_above(sheets, match) for word in _words(without_dates(text)))
-    return hashlib.sha256(" ".join(filter(str.isalpha, words)).encode()).hexdigest()[:16]
-
-
-def shows(sheets: list[Sheet], saved: Mapping[str, Any], name: str) -> bool:
-    """Return whether the sheets have evidence of the party that a saved mapping has under this name."""
-    match, wanted = saved.get("match", ()), " ".join(_words(name))
-    if wanted and any(f" {wanted} " in f" {' '.join(_words(text))} " for text in _texts_above(sheets, match)):
-        return True
-    return bool(saved.get("basis", {}).get(LETTERHEAD) == letterhead(sheets, match))
-
-
-def _texts_above(sheets: Iterable[Sheet], match: Iterable[str]) -> list[str]:
+def texts_above(sheets: Iterable[Sheet], match: Iterable[str]) -> list[str]:
+    """Return the words of each value above these heading rows, after those of its label."""
     headings, texts = set(map(lookup_key, match)), list[str]()
     for sheet in (each for each in sheets if not each.hidden):
         rows = sorted(sheet.rows)[:MAX_ROWS_TO_HEADING]
         top = next((at for at, row in enumerate(rows) if lookup_key(row_text(sheet, row)) in headings), len(rows))
-        texts += (cell.text[:_LONGEST_CELL] for row in rows[:top] for _, cell in sorted(sheet.rows[row].items()))
-    return texts
+        for row in rows[:top]:
+            before = ""
+            for column, cell in sorted(sheet.rows[row].items()):
+                above = sheet.rows.get(row - 1, {}).get(column)
+                label = before or (above.text if above and above.text.endswith((":", "：")) else "")
+                for part in split_at_labels(cell.text[:_LONGEST_CELL]):
+                    texts.append(_words(without_dates(f"{label:.{_LONGEST_CELL}} {part}")))
+                    label = ""
+                before = "" if re.search(r"\d", cell.text) else cell.text
+    return list(filter(None, texts))
 
 
-def _words(text: str) -> list[str]:
-    return _WORD.findall(unicodedata.normalize("NFKC", text).casefold())
+def letterhead(texts: list[str]) -> str:
+    """Return a digest of the words, in which any number stands for any other."""
+    return _digest("|".join(re.sub(r"(?:\b\w*\d\w* ?)+", "#", text) for text in texts))
+
+
+def places_of(name: str, texts: list[str]) -> str:
+    """Return the digests of the values that have this name, each whole and with its label."""
+    return " ".join(sorted({_digest(text) for text in texts if f" {_words(name)} " in f" {text} "}))
+
+
+def shows(sheets: list[Sheet], saved: Mapping[str, Any], party: str, name: str) -> bool:
+    """Return whether the sheets have evidence of the `supplier` or `buyer` that a saved mapping has under this name."""
+    texts, basis = texts_above(sheets, saved.get("match", ())), saved.get("basis", {})
+    if places := basis.get(party):
+        return set(places.split()) <= set(places_of(name, texts).split())
+    return bool(basis.get(LETTERHEAD) == letterhead(texts)) or (party == "supplier" and _words(name) in texts)
+
+
+def _digest(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()[:16]
+
+
+def _words(text: str) -> str:
+    return " ".join(_WORD.findall(unicodedata.normalize("NFKC", text).casefold()))

@@ -27,7 +27,7 @@ _ROLES = ("item", "total", "charge", "tare", "total_with_tare", "skip", "continu
 MASS_UNITS = ("kg", "t", "g", "lb", "jin")
 _SCALES = ("1000", "10000", "1000000")
 _ENCODINGS = tuple(page.lower() for page in (*CODE_PAGES, "KZ1048"))
-_LIST_ANSWERS = {"invoice": "same", "unmatched": "keep", "quantities": "first|second", "second": NOT_READ}
+_LIST_ANSWERS = {"invoice": "same", "unmatched": "keep|absent", "quantities": "first|second", "second": NOT_READ}
 _ROW = "a row number, or 0 for none"
 _ROWS = "a list of row numbers, such as [27, 28]"
 

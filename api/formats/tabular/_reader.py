@@ -21,7 +21,7 @@ from comity.api.formats.tabular._columns import assign_columns
 from comity.api.formats.tabular._grid import Sheet
 from comity.api.formats.tabular._header import CONSIGNOR, read_header, texts_of
 from comity.api.formats.tabular._headings import MAX_ROWS_TO_HEADING, Table, find_table
-from comity.api.formats.tabular._letterhead import shows
+from comity.api.formats.tabular._letterhead import shows, texts_above
 from comity.api.formats.tabular._listing import Listing, read_listing
 from comity.api.formats.tabular._mapping import SUMMED, ColumnMapping, lookup_key, parse_mapping
 from comity.api.formats.tabular._plausibility import check_masses
@@ -79,7 +79,8 @@ def read(file: InputFile, options: ReadOptions, report: Report) -> Declaration:
     kept["supplier"] = declaration.consignor.name or kept.get("supplier", "")
     report.mappings_to_save.append(to_save(kept, sheets, tables, basis))
     buyer = saved.get("buyer") or saved.get("fields", {}).get("consignee.name", "")
-    report.shows_saved_buyer = bool(buyer) and shows(sheets, saved, buyer)
+    report.shows_saved_buyer = bool(buyer) and shows(sheets, saved, "buyer", buyer)
+    report.texts_above = texts_above(sheets, report.mappings_to_save[-1].get("match", ()))
     if not options.has_other_files:  # otherwise the items are known only when the files are joined
         supply_codes(declaration.items, given.get("codes", {}), report, whole.lines if len(tables) == 1 else ())
     return declaration

@@ -20,7 +20,7 @@ from comity.api.formats.errors import FormatError
 from comity.api.formats.model import plain
 from comity.api.formats.tabular._grid import Sheet
 from comity.api.formats.tabular._headings import MAX_ROWS_TO_HEADING, Table
-from comity.api.formats.tabular._letterhead import LETTERHEAD, letterhead, row_text, shows
+from comity.api.formats.tabular._letterhead import LETTERHEAD, letterhead, places_of, row_text, shows, texts_above
 from comity.api.formats.tabular._listing import Listing
 from comity.api.formats.tabular._mapping import MASSES, POSITION, SUMMED, lookup_key, parse_mapping
 from comity.ledger.parsing.text import UnparsableInput
@@ -122,7 +122,9 @@ def to_save(values: Values, sheets: list[Sheet], tables: Sequence[Table], basis:
         kept["basis"] = dict(basis)
     kept["match"] = [row_text(table.sheet, row) for table in tables for row in table.heading_rows]
     if kept.get("supplier"):
-        kept["basis"] = kept.get("basis", {}) | {LETTERHEAD: letterhead(sheets, kept["match"])}
+        texts = texts_above(sheets, kept["match"])
+        evidence = {LETTERHEAD: letterhead(texts), "supplier": places_of(kept["supplier"], texts), "buyer": ""}
+        kept["basis"] = {key: text for key, text in (kept.get("basis", {}) | evidence).items() if text}
     return {key: value for key, value in kept.items() if value}
 
 
@@ -134,7 +136,11 @@ def find_saved(saved: Sequence[Values], sheets: list[Sheet], supplier: str) -> V
     tops = ((sheet, row) for sheet in (sheets if saved else ()) for row in sorted(sheet.rows)[:MAX_ROWS_TO_HEADING])
     rows = {lookup_key(row_text(sheet, row)) for sheet, row in tops}
     found = [each for each in saved if each.get("match") and rows.issuperset(map(lookup_key, each["match"]))]
-    named = [each for each in found if each.get("supplier") and (supplier or shows(sheets, each, each["supplier"]))]
+    named = [
+        each
+        for each in found
+        if each.get("supplier") and (supplier or shows(sheets, each, "supplier", each["supplier"]))
+    ]
     found = named or [each for each in found if not each.get("supplier")]
     closest = [each for each in found if len(each["match"]) == max(len(other["match"]) for other in found)]
     if any(each != closest[0] for each in closest):

@@ -10,6 +10,7 @@ from comity.api._messages import Message
 from comity.api.formats.interface import ReadOptions
 from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
+from comity.api.formats.tabular._letterhead import places_of
 from comity.api.formats.tabular._saved import name_key, without_letterhead
 
 # They hold only while the supplier sells to the same buyer.
@@ -46,4 +47,6 @@ def supplier_fields(
         report.warn(Message("sheet.fields_applied", fields=f"{'; '.join(shown):.600}"))
     lasting = {name: text for name, text in {**saved, **overrides}.items() if name.startswith(_LASTING)}
     to_save |= {name: value for name, value in (("fields", lasting), ("buyer", buyer)) if value}
+    if (buyer or "consignee.name" in lasting) and (places := places_of(to_save.get("buyer", ""), report.texts_above)):
+        to_save["basis"] = to_save.get("basis", {}) | {"buyer": places}
     return saved

@@ -43,7 +43,7 @@ def _lines(report: dict[str, Any], full: bool) -> Iterator[str]:
         yield f"  and {len(others) - len(problems)} more problems: --report shows all"
     for question in report["questions"]:
         yield from _question(question)
-    yield from _header(report["sheets"])
+    yield from _header(report["sheets"], report["payload"].get("content"))
     yield from _items(report["payload"].get("content"), full)
     yield from _totals(report["totals"])
     yield from (f"  note: {note}" for note in report["notes"])
@@ -73,11 +73,15 @@ def _question(question: dict[str, Any]) -> Iterator[str]:
         yield f"    {reading['label']['text']}{totals}: {options}"
 
 
-def _header(sheets: list[dict[str, Any]]) -> Iterator[str]:
-    """Show each value once, with the first cell that has it."""
+def _header(sheets: list[dict[str, Any]], content: object) -> Iterator[str]:
+    """Show each value once, with the first cell that has it. The parties are those that are declared."""
     places: dict[tuple[str, str], str] = {}
     for each in (each for sheet in sheets for each in sheet["header"]):
         places.setdefault((each["name"]["text"], each["text"]), each["path"])
+    for party in ("consignor", "consignee") if sheets else ():
+        if isinstance(content, dict) and (used := (party, str(content.get(party, ""))))[1]:
+            places = {key: path for key, path in places.items() if key[0] != party or key == used}
+            places.setdefault(used, "saved or given")
     yield from (f"  {name:<14}  {text} ({path})" for (name, text), path in places.items())
 
 

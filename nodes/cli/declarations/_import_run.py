@@ -136,6 +136,10 @@ def skip_if_lodged(job: ImportJob, earlier: dict[str, Candidate], gateway: Gatew
         )
         job.report.update(state="failed", problem="possibly_already_lodged", detail=detail)
         return True
+    if lodged is None and result.kind != LODGE and not result.number:
+        detail = "not sent: the declaration to amend was not found; give its --ucr"
+        job.report.update(state="failed", problem="not_found", detail=detail)
+        return True
     if lodged is None or result.kind != LODGE:
         subject = search.subject if lodged is None else lodged.ucr
         job.result, job.report["subject"] = replace(result, subject=subject), subject

@@ -372,6 +372,7 @@ def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway
         fields=fields,
         documents={name: _sha256(path) for name, path in documents.items()},
         amendment_reason=arguments.amendment_reason,
+        finds_amended=gateway is not None,
         read=_read_options(arguments),
         goods_sheet=arguments.goods_sheet,
         authorities=network.authorities,

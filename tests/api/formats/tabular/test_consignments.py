@@ -48,6 +48,13 @@ def goods(result, *names):
         ("Bank of seller: First Bank", "consignor.name", None),
         ("Buyer: Trader\nГрузополучатель:;ТОО «Шам», г. Семей", "consignee.name", "ТОО «Шам»"),
         ("Buyer: Trader\nConsignee: same as buyer", "consignee.name", "Trader"),
+        ("To:;TOO Sham-2", "consignee.name", "TOO Sham-2"),
+        ("致：塔城商贸公司", "consignee.name", "塔城商贸公司"),
+        ("To: Sham LLP\nBuyer: Nur", "consignee.name", "Nur"),
+        ("From: Urumqi;To: Almaty", "consignee.name", None),
+        ("Truck: Volvo FH 123ABC18", "vehicles", "123ABC18"),
+        ("Truck: - / прицеп 45DEF18", "vehicles", "45DEF18"),
+        ("Truck: ABC 1234", "vehicles", "ABC 1234"),
         ("Truck: 2 trucks", "vehicles", None),
         ("Container: CSQU 305438-3", "containers", "CSQU3054383"),
         ("Container: CSQU3054384", "containers", None),
@@ -100,6 +107,7 @@ def test_one_item_takes_the_totals_of_its_packing_list(packing):
         (f"Invoice No. 5\n{INVOICE}", f"Invoice No. 6\n{PALLETS}", "the invoice 5, and the second 6"),
         (f"Seller: Ili Trade Ltd\n{INVOICE}", f"Seller: Nur Trade Ltd\n{PALLETS}", "Ili Trade Ltd / Nur Trade Ltd"),
         (f"买方：塔城商贸公司\n{INVOICE}", f"买方：伊宁商贸公司\n{PALLETS}", "塔城商贸公司 / 伊宁商贸公司"),
+        (f"To: Sham LLP\n{INVOICE}", f"To: Nur LLP\n{PALLETS}", "Sham LLP / Nur LLP"),
         (f"Truck: G00018\n{INVOICE}", f"Truck: G00777\n{PALLETS}", "G00018 / G00777"),
         (RICE, "Goods;Qty (t);G.W. (kg)\nBricks;2;2020", "'Bricks' (2 TNE)"),
         (RICE, "Goods;G.W. (kg)\nBricks;9000", "'Bricks' (9000 kg)"),
@@ -132,6 +140,32 @@ def test_another_spelling_of_the_header_is_no_question(header):
 def test_either_quantity_may_be_the_right_one(side, amount):
     result = joined(INVOICE, PALLETS.replace("Lamp;30", "Lamp;36"), {"lists.quantities": side})
     assert goods(result, "quantities")[0][0][0]["amount"] == amount
+
+
+@pytest.mark.parametrize("form", ["files", "packing list first", "sheets"])
+def test_a_truck_with_part_of_an_invoice_declares_that_part_of_its_value(form):
+    invoice = "Goods;Qty (pcs);N.W. (kg);Amount (USD)\nFan;40;80;800\nLamp;90;180;1000\nTotal;130;260;1800"
+    packing = "Goods;Qty (pcs);G.W. (kg)\nLamp;60;130"
+
+    def read(answers):
+        if form == "sheets":
+            return imported(as_xlsx(rows_of(invoice), Packing=rows_of(packing)), answers)
+        return joined(invoice, packing, answers) if form == "files" else joined(packing, invoice, answers)
+
+    absent = read({}).questions[0].readings[0]
+    assert "not on this truck: 1000 USD instead of 1800 USD" in absent.label
+    second = read(absent.answers).questions[0].readings[1]
+    assert "in proportion: 666.67 USD instead of 1800 USD" in second.label
+    result = read(absent.answers | second.answers)
+    value = {"amount": 66_667, "currency": "USD"}
+    assert goods(result, "description", "value", "mass_g", "gross_mass_g") == [("Lamp", value, None, 130_000)]
+    assert (result.payload["content"]["value"], totals_of(result)["net_mass"]) == (value, "")
+    assert any("666.67 USD instead of 1800 USD" in each for each in result.warnings)
+
+
+def test_the_amount_of_goods_sold_by_mass_follows_the_packed_mass():
+    result = joined(RICE, "Goods;N.W. (kg);G.W. (kg)\nRice;500;510", {"lists.quantities": "second"})
+    assert goods(result, "value") == [({"amount": 22_500, "currency": "USD"},)]
 
 
 def test_a_packing_list_does_not_replace_the_items_of_a_declaration():

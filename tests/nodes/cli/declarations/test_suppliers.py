@@ -49,7 +49,8 @@ class Ledger:
 
     def submit(self, raw, wait):
         statement = parse_statement(raw)
-        assert self.statements.setdefault(statement.sub, statement) is statement
+        if statement.kind == "declaration.lodge":
+            assert self.statements.setdefault(statement.sub, statement) is statement
         return SimpleNamespace(state=wait, index=len(self.statements))
 
     def required_documents(self, *_):
@@ -155,9 +156,47 @@ def test_identifiers_are_compared_as_people_read_them(field, first, second, is_n
 
 def test_the_same_invoice_on_another_truck_names_the_earlier_lodging_and_both_remedies():
     first = lodge_first()
-    detail = lodge(truck="G00777").detail
+    detail = lodge("--set", "gross_mass_kg=200", truck="G00777").detail
+    assert "vehicle G00018 there, G00777 here" in detail
     assert all(each in detail for each in (first.subject, "same invoice number", "--amend", "a new --ucr"))
     assert lodge("--ucr", "SECOND", truck="G00777").outcome == "final"
+
+
+def test_an_amendment_needs_no_ucr_unless_its_declaration_is_in_doubt():
+    first, amend = lodge_first(), ("--amend", "weighed", "--set", "gross_mass_kg=200")
+    assert lodge(*amend, truck="G00777").outcome == "possibly_already_lodged"
+    assert lodge(*amend, number="A-2").outcome == "not_found"
+    Path("lodged").rename("earlier")
+    amended = lodge(*amend)
+    assert (amended.outcome, amended.subject) == ("final", first.subject)
+
+
+def test_a_sealed_plate_that_cannot_be_opened_is_not_taken_for_this_one(monkeypatch):
+    lodge_first()
+    read = _import_network.lodged_content
+
+    def sealed(*arguments):
+        content = {name: value for name, value in read(*arguments).items() if name != "vehicles"}
+        return content | {"commitments": [{"name": "vehicles"}]}
+
+    monkeypatch.setattr(_import_network, "lodged_content", sealed)
+    assert lodge(truck="G00777").outcome == "possibly_already_lodged"
+
+
+def test_the_invoice_of_an_invalidated_declaration_may_go_on_another_truck(ledger):
+    ledger.status[lodge_first().subject] = "invalidated"
+    assert [lodge(truck="G00777").outcome for _ in range(2)] == ["final", "already_lodged"]
+
+
+@pytest.mark.parametrize("label", ["Client: ", "Client:;", "Client:\n"])
+@pytest.mark.parametrize("other", ["Sham 1 Astana", "Sham 1-2", "Sham 2", "Nur\nNotify party: Sham 1"])
+def test_a_saved_buyer_is_its_whole_name_after_the_same_label(label, other):
+    header = HEADER.replace("Buyer: ", label)
+    lodge_first("--set", "consignee.name=Sham 1", header=header, buyer="Sham 1")
+    assert "consignee" not in lodge(header=header, number="A-2", buyer=other).payload["content"]
+    write(header=f"Second copy\n{header}", number="A-3", buyer="Sham 1")
+    shown = run_command("import", "invoice.csv", "packing.csv", "--mappings", "suppliers").output
+    assert "consignee       Sham 1 (saved or given)" in shown
 
 
 @pytest.mark.parametrize("given", ["Ili Parts", "Или Партс"], ids=["as printed", "translated"])
