@@ -37,6 +37,7 @@ PAYLOAD_SUFFIX = ".payload.json"
 REPORT_SUFFIX = ".report.json"
 GOODS_SUFFIX = ".goods"
 OPENINGS_SUFFIX = ".openings"
+AMENDMENT_PREFIX = "amendment-"  # of its folder, in that of its consignment
 ALREADY_LODGED = "already_lodged"
 _KEY_OPTIONS = "--policy with --submit, or --seal-to"
 _MAX_NAMED_FIELDS = 12
@@ -176,9 +177,10 @@ def skip_if_lodged(job: ImportJob, earlier: dict[str, Candidate], gateway: Gatew
 
 
 def _saved_openings(job: ImportJob) -> bytes:
-    """Return the openings that an earlier import of a file of this name wrote into the folder, if there are any."""
-    path = None if job.out is None else job.out / f"{job.file.stem}{OPENINGS_SUFFIX}"
-    return read_small_file(path, MAX_OPENINGS_BYTES) if path is not None and path.is_file() else b""
+    """Return the openings that the last import of a file of this name wrote into the folder, if there are any."""
+    folders = () if job.out is None else (job.out, *job.out.glob(f"{AMENDMENT_PREFIX}*"))
+    paths = [path for each in folders if (path := each / f"{job.file.stem}{OPENINGS_SUFFIX}").is_file()]
+    return read_small_file(max(paths, key=lambda each: each.stat().st_mtime_ns), MAX_OPENINGS_BYTES) if paths else b""
 
 
 def sign(job: ImportJob, signing: SigningOptions, options: ImportOptions, lists: tuple[Path, ...]) -> None:

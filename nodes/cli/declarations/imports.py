@@ -22,6 +22,7 @@ from comity.api.formats.importing import ImportOptions, format_names
 from comity.api.formats.interface import MAX_FILE_BYTES, ReadOptions
 from comity.api.formats.tabular._pairing import packing_lists
 from comity.api.formats.ucr import _secret_of
+from comity.api.formats.wco.importer import AMEND
 from comity.api.runtime._rare_collections import rare_collections
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
 from comity.ledger.keys.loader import KeyLocation
@@ -323,6 +324,8 @@ def _choose_folders(jobs: list[ImportJob], out: Path | None, *, is_saved: bool) 
         job.out = out
         if out is not None and is_saved:
             job.out = out / job.report["subject"].replace("/", "_") if job.report["ready"] else None
+            if job.out is not None and job.statement is not None and job.statement.kind == AMEND:
+                job.out /= f"{_import_run.AMENDMENT_PREFIX}{job.statement.id_hex:.12}"
 
 
 def _check_usage(arguments: _Arguments, files: list[Path]) -> None:

@@ -166,7 +166,6 @@ def test_an_amendment_needs_no_ucr_unless_its_declaration_is_in_doubt():
     first, amend = lodge_first(), ("--amend", "weighed", "--set", "gross_mass_kg=200")
     assert lodge(*amend, truck="G00777").outcome == "possibly_already_lodged"
     assert lodge(*amend, number="A-2").outcome == "not_found"
-    Path("lodged").rename("earlier")
     amended = lodge(*amend)
     assert (amended.outcome, amended.subject) == ("final", first.subject)
 
