@@ -21,7 +21,7 @@ from comity.contracts.escort._rules.order import started_ms
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import load_movement
 from comity.contracts.escort.required_documents import _REFUSALS
-from comity.contracts.escort.timeline import PLANNED, UNDER_WAY
+from comity.contracts.escort.timeline import GRAMS, PLANNED, UNDER_WAY
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.official_documents import kinds
 from comity.contracts.official_documents.coverage import Coverage, first_shortfall
@@ -44,8 +44,8 @@ def obstacles(draft: MovementDraft, crossed_ms: int | None = None, *, starting: 
     if starting:
         return found
     # A vehicle that weighs no more than its tare is credible if the account says where all its goods went.
-    is_emptied = draft.rules.conserves_mass and draft.timeline.supplement.removed and not draft.on_vehicle_g()
-    if is_unweighed(draft.timeline) and not (is_emptied and draft.timeline.measures):
+    is_emptied = draft.rules.conserves_mass and draft.timeline.supplement.removed and draft.timeline.measure(GRAMS)
+    if is_unweighed(draft.timeline) and not is_emptied:
         found.append(UNWEIGHED_LOAD)
     found += adverse_inspections(draft)
     found += undeclared_goods(draft)

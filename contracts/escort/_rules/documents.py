@@ -61,13 +61,13 @@ def keeps_documents(supplement: Supplement, status: str) -> bool:
     return status in (DESTROYED, SEIZED) or (status == RETURNED and bool(supplement.keeps_documents))
 
 
-def _spent_at_home(supplement: Supplement) -> list[Removal]:
+def spent_at_home(supplement: Supplement) -> list[Removal]:
     return [each for each in supplement.removed if not each.abroad and keeps_documents(supplement, each.fate)]
 
 
 def carried_g(draft: MovementDraft) -> dict[str, int]:
     """Return the mass of each declaration that needs documents to cross. Destroyed goods keep their part of them."""
-    timeline, spent = draft.timeline, _spent_at_home(draft.timeline.supplement)
+    timeline, spent = draft.timeline, spent_at_home(draft.timeline.supplement)
     return {
         lot.ucr: lot.mass_g + sum(each.mass_g for each in spent if each.ucr == lot.ucr)
         for lot in timeline.lots
@@ -129,7 +129,7 @@ def _goods(draft: MovementDraft, ucr: str, content: Content, mass_g: int) -> Dec
     """
     declarant, declared_g = draft.declaration(ucr).declarant, content.gross_mass_g
     timeline, supplement = draft.timeline, draft.timeline.supplement
-    items_g = (supplement.items or supplement.removed) and by_item(timeline, ucr, mass_g, _spent_at_home(supplement))
+    items_g = (supplement.items or supplement.removed) and by_item(timeline, ucr, mass_g, spent_at_home(supplement))
     if items_g:
         whole = declared_goods(ucr, declarant, content)
         net_g = sum(line.mass_g for line in whole.lines)

@@ -49,7 +49,7 @@ def amend_parts(draft: MovementDraft, terms: Terms) -> None:
     with explaining_a_loss(draft, mass_g, abroad=abroad) if may_explain else nullcontext():
         for each in terms["removed"]:
             removal, codes = removal_of(each, abroad=abroad), named_codes(draft.before, each["ucr"])
-            if not removal.hs and len(codes) == 1:
+            if len(codes) == 1:
                 removal = removal._replace(hs=min(codes))
             if removal.hs and "shares" not in terms:  # new shares are of what remains
                 take_from_items(draft, removal)

@@ -100,7 +100,7 @@ def _lowered_crossing(ctx: Context, draft: MovementDraft) -> str | None:
         lost_g = final_booking(before, earlier)[1] - final_booking(draft, lot)[1]
         if lost_g > len(lots) and not is_weighing:  # a division rounds each lot by a gram
             return lot.ucr
-        if not is_weighing and (code := shifted_item(draft, earlier, lot)):
+        if code := shifted_item(draft, earlier, lot):
             return f"{code} in {lot.ucr}"
     return None
 

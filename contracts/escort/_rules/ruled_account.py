@@ -193,7 +193,7 @@ def _ruled_items(
     kept = [each for each in supplement.items if each.ucr not in named]
     items = (
         *(each for each in kept if each[:2] in masses_g or not is_undeclared(supplement, each)),
-        *(Part(ucr, hs, mass_g) for (ucr, hs), mass_g in masses_g.items() if ucr in named and hs and mass_g > 0),
+        *(Part(ucr, hs, mass_g) for (ucr, hs), mass_g in masses_g.items() if ucr in named),
     )
     if len(items) > MAX_SHARES:
         raise ImpossibleAccount(f"account: expected at most {MAX_SHARES} named goods in all, got {len(items)}")

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace
+from typing import cast
 
 from comity.contracts.declaration._recognised_content import recognised_content
 from comity.contracts.escort import record as states
@@ -16,11 +17,11 @@ from comity.contracts.escort import trip_request
 from comity.contracts.escort._account import account, crossed_at_ms
 from comity.contracts.escort._rules.bookings import book_lots, is_same_journey
 from comity.contracts.escort._rules.crossing import missing_documents, uncovered_gain
-from comity.contracts.escort._rules.documents import Match, keeps_documents, matches
+from comity.contracts.escort._rules.documents import Match, keeps_documents, matches, spent_at_home
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.findings import record_breaches
 from comity.contracts.escort._rules.invariants import excesses
-from comity.contracts.escort._rules.items import book_items
+from comity.contracts.escort._rules.items import book_items, by_item, has_named_goods
 from comity.contracts.escort._rules.kinds import FindingKind
 from comity.contracts.escort._rules.order import lots_abroad, movements_key
 from comity.contracts.escort.record import Plan
@@ -36,6 +37,7 @@ from comity.contracts.official_documents._allocation import (
 )
 from comity.contracts.official_documents.coverage import documents_matter
 from comity.contracts.official_documents.ids import kind_in
+from comity.contracts.official_documents.record import OfficialDocument, load_document
 
 # The movements of one declaration whose write-offs follow a new version of it. Earlier ones keep theirs.
 MAX_MOVEMENTS_FOLLOWED = 1_000
@@ -152,10 +154,20 @@ def _spent(draft: MovementDraft, earlier: Allocation, masses_g: Mapping[str, int
     before_g, spent = _used_g(draft.record.plan, before), {}
     for share, amount in earlier.items():
         had_g, has_g = before_g[share.ucr], masses_g.get(share.ucr, 0)
-        is_known = has_g < had_g and any(each.ucr == share.ucr and each.hs for each in timeline.supplement.removed)
-        if (has_g and not is_known) or not share.ucr:
+        if has_g < had_g and has_named_goods(timeline.supplement, share.ucr):
+            document = cast(OfficialDocument, load_document(draft.working, share.document))
+            had_g, has_g = (
+                _covered_g(each, share.ucr, g, document) for each, g in ((before, had_g), (timeline, has_g))
+            )
+        if has_g or not share.ucr:
             spent[share] = amount * has_g // had_g if has_g < had_g else amount
     return spent
+
+
+def _covered_g(timeline: Timeline, ucr: str, mass_g: int, document: OfficialDocument) -> int:
+    """Return how much of a lot's used mass is goods that a document is for, or may be."""
+    items_g = by_item(timeline, ucr, mass_g, spent_at_home(timeline.supplement)) or {"": mass_g}
+    return sum(item_g for hs, item_g in items_g.items() if not hs or document.match_length(hs) is not None)
 
 
 def _keeping_what_falls_short(match: Match, earlier: Allocation) -> Allocation:

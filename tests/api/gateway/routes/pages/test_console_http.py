@@ -21,6 +21,7 @@ from tests.api.people import enrol, participant
 from tests.ledger.loose_keys import spelled_loosely
 
 REFERENCE = re.compile(r'(?:src=|href=|from ?|import[ (]|url\(|URL\()"([\w./-]+\.(?:js|css|svg|woff2))"')
+TYPES = re.compile(r"/\*\*.*?\*/", re.DOTALL)  # only the type checker reads what these comments import
 PERSON = "kz-kgd/officer-17"
 
 
@@ -34,7 +35,7 @@ async def test_the_page_and_all_that_it_refers_to_is_served(running: Running) ->
         answer = await running.http.get(path)
         assert answer.status_code == 200, path
         if not path.endswith(("woff2", "leaflet.css")):  # the map uses none of Leaflet's images
-            waiting += [urljoin(path, each) for each in REFERENCE.findall(answer.text)]
+            waiting += [urljoin(path, each) for each in REFERENCE.findall(TYPES.sub("", answer.text))]
     served = {f"/console/{name}" for name in pages_of("console")}
     assert served - seen == {"/console/vendor/LICENSES.txt"}, "a file that nothing refers to"
 
