@@ -145,10 +145,14 @@ def test_a_ruling_keeps_a_delivery_only_if_that_much_of_its_goods_has_crossed(fa
 
 
 def test_a_movement_with_as_many_items_as_it_can_keep_gets_no_more(farm):
-    (a, b), _ = two_declarations(farm)
+    (a, b), certificates = two_declarations(farm)
     truck = farm.trip([a, b], "at_border", mass=31.3, load={"shares": [of_item(a, SEED, 0.1)] * 63 + shares({b: 10})})
     assert remove(farm, truck, gone(b, 1, hs=SEED)) == "at_border"
     assert len(farm.view(truck)["items"]) == 63
+    assert farm.offer_and_accept(truck, 30.3)
+    farm.do("send_back", CN, truck, WHY)
+    farm.do("take_back", GATE, truck, farm.weighed(truck, 30.3))
+    assert used(farm, certificates) == {(b, SEED): 1}
 
 
 def test_an_amendment_frees_nothing_that_stayed_abroad(farm):
