@@ -111,7 +111,7 @@ class GatewayMetrics:
         )
         self._attachments_damaged = Gauge(
             "comity_gateway_attachments_damaged",
-            "Attachments set aside because their bytes had changed",
+            "Attachments set aside because their bytes had changed, or vanished and not given up",
             registry=self.registry,
         )
         self._free_bytes = Gauge(
@@ -128,7 +128,7 @@ class GatewayMetrics:
         )
         self._deletion_paused = Gauge(
             "comity_gateway_deletion_paused",
-            "Whether nothing is deleted because the database and the stored files have disagreed",
+            "Whether nothing is deleted because the stores have disagreed or a restore is not confirmed",
             registry=self.registry,
         )
         self._database_id = Gauge(
@@ -217,7 +217,7 @@ class GatewayMetrics:
 
     def _read_files(self) -> None:
         if self._store is not None:
-            self._attachments_damaged.set(self._store.damaged)
+            self._attachments_damaged.set(self._store.damaged + self._store._count_losses())
 
     def _render(self) -> bytes:
         pool = self._pool

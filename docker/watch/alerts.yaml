@@ -205,9 +205,9 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: >-
-            Attachments at {{ $labels.instance }} have changed on the disk
+            Attachments at {{ $labels.instance }} have changed or vanished
           description: >-
-            Look at the disk, and fetch them again from the other authority's gateway.
+            Run comity doctor, look at the disk, and fetch them again from the other authority's gateway.
           runbook: docs/configuration.md#attachments
       - alert: ComityAttachmentsNotCopied
         expr: comity_gateway_copy_source_up == 0
@@ -266,10 +266,10 @@ groups:
         labels: {severity: page}
         annotations:
           summary: >-
-            The database and the files of {{ $labels.instance }} have disagreed, so it deletes nothing
+            The database of {{ $labels.instance }} may lack legal holds, so it deletes nothing
           description: >-
-            One of them was rolled back, or a gateway uses a copy of the database. Missing holds have been brought
-            back. Find the cause, and run comity backup restore.
+            A store was rolled back, a gateway uses a copy of the database, or a restore is not confirmed. Run
+            comity doctor, which says what to do.
           runbook: docs/shared-storage.md#when-the-stores-disagree
       - alert: ComityStorageNotShared
         # Any other label, such as a corridor's, separates groups of gateways.

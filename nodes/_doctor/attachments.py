@@ -8,6 +8,7 @@ from pathlib import Path
 
 from comity.api.gateway._backup_times import last_backup_s
 from comity.api.gateway.files._journals import describe_pause
+from comity.api.gateway.files._storage import losses
 from comity.api.gateway.files._storage.interfaces import Database
 from comity.api.gateway.files._storage.settings import DISAGREED_S
 from comity.api.gateway.files._transfer.tables import StateTables
@@ -25,6 +26,19 @@ def check_pause(tables: StateTables) -> Iterator[Finding]:
         return
     if (reason := describe_pause(values)) is not None:
         yield failed("generations" if DISAGREED_S in values else "restore", "", reason, advice)
+
+
+def check_files(tables: StateTables) -> Iterator[Finding]:
+    try:
+        lost, subjects = tables.losses(), tables.incomplete_erasures()
+    except OSError as error:
+        yield failed("files", "", str(error.strerror), "Run this as the gateway's user, and check the storage.")
+        return
+    if lost:
+        yield failed("lost files", "", losses.describe_losses(lost), f"Run comity backup restore. {losses.ADVICE}.")
+    if subjects:
+        detail = f"{len(subjects)} erased subjects have files from before their erasure, such as {subjects[0]}"
+        yield warning("erasures", "", detail, "Run comity erase for them again.")
 
 
 def check_backup(place: Path | Database, what: str) -> Finding:

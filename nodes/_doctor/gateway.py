@@ -101,6 +101,7 @@ def _check_storage(limits: AttachmentLimits, authority: str) -> Iterator[Finding
         yield from machine.check_disk(limits.directory)
         with closing(SourceFolder(limits.directory, authority)) as folder:
             yield from attachments.check_pause(folder)
+            yield from attachments.check_files(folder)
         yield from (attachments.check_backup(limits.directory, what) for what in BACKUPS)
         return
     from comity.nodes._doctor.shared_storage import check_shared_storage  # needs the extra `storage`

@@ -22,7 +22,7 @@ from comity.api.gateway.files._transfer.move_in import is_moved_in
 from comity.api.gateway.files._transfer.shared_state import SharedState
 from comity.api.gateway.files._transfer.source_folder import SourceFolder
 from comity.api.gateway.files._transfer.tables import FIRST_BYTES
-from comity.nodes._doctor.attachments import check_backup, check_pause
+from comity.nodes._doctor.attachments import check_backup, check_files, check_pause
 from comity.nodes._doctor.findings import Finding, failed, ok, warning
 
 _LATEST_DELETIONS = 100
@@ -38,6 +38,7 @@ def check_shared_storage(limits: AttachmentLimits, storage: SharedStorage, autho
             if database.verdict != "failed":
                 yield from _check_folder(shared, limits.directory, authority)
                 yield from _check_bucket(shared)
+                yield from check_files(shared)
                 yield from _check_retention(shared, Retention.of(limits))
                 yield from (check_backup(shared.database, what) for what in BACKUPS)
     except OSError as error:
@@ -135,7 +136,10 @@ def _check_erased(shared: SharedState) -> Finding:
         scanned += 1
     suspects -= {sha256 for _, sha256, since_s in shared.index.unsettled() if time.time() - since_s < _PURGE_S}
     if example := next((each for each in sorted(suspects) if shared.blobs.has_trace(each)), None):
-        advice = "Delete all its versions with the store's tools, find what restores or replicates them, and run again."
+        advice = (
+            "After a rollback, run comity backup confirm: the gateways then remove it. Otherwise delete all its "
+            "versions with the store's tools, and find what restores or replicates them."
+        )
         return failed("erased files", "", f"the bucket still has a version of {example.hex()}", advice)
     share = "" if scanned == len(FIRST_BYTES) else f" (checked: the latest, and {scanned}/256 of the others)"
     return ok("erased files", "", f"the bucket has no version of a deleted file{share}")

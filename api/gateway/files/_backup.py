@@ -5,7 +5,8 @@ erasures, openings) are consistent snapshots. A run can be interrupted at any ti
 
 Guarantees: a file leaves the backup only if the gateway has recorded its deletion and removed it, and no hold stands on
 its subject or sender. So erasures reach the backup and accidents do not. If the gateway's folder has lost files, holds
-or deletions, or it or one of its databases was started anew, the backup keeps its own databases.
+or deletions, or it or one of its databases was started anew, the backup keeps its own databases. A folder that is
+behind its backup, or whose holds were restored from it, is paused (`api.gateway.files._journals`).
 """
 
 from __future__ import annotations
@@ -21,13 +22,14 @@ from errno import EIO
 from pathlib import Path
 from typing import Any
 
-from comity.api.gateway.files._journals import DELETIONS
+from comity.api.gateway.files._journals import DELETIONS, pause
 from comity.api.gateway.files._restore_plan import RestorePlan
 from comity.api.gateway.files._signed_rows import ERASURES, HOLDS, SignedRow, held_subjects
 from comity.api.gateway.files._storage import settings
 from comity.api.gateway.files._storage.file_format import MAX_STORED_BYTES, decode_stored
 from comity.api.gateway.files._storage.folder import JOURNAL
 from comity.api.gateway.files._storage.journal import rows_of
+from comity.api.gateway.files.attachment_index import AttachmentIndex
 from comity.api.gateway.files.store import DAMAGED, INDEX, subject_in
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, lock_exclusively, replace_file, sync
 from comity.ledger.errors import LedgerError, Misuse
@@ -58,6 +60,8 @@ class CopyReport:
     damaged: list[str] = field(default_factory=list)
     # Files and deletions that the backup knows, and the gateway's folder has lost.
     lost: list[str] = field(default_factory=list)
+    # Files that have vanished, and that the backup lacks too.
+    unrecoverable: list[str] = field(default_factory=list)
     # Deleted files that stay in the backup while a hold stands.
     held: list[str] = field(default_factory=list)
 
@@ -72,6 +76,9 @@ def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
         raise Misuse(f"{backup}: is neither empty nor a backup of attachments")
     report = CopyReport()
     with locked(backup, BACKUP_LOCK, "another backup or restore is using it"):
+        if _is_behind(folder, backup):
+            with closing(AttachmentIndex(folder / INDEX)) as live:
+                pause(live._database)
         held = held_subjects(_holds(folder) + _holds(backup))
         for number, prefix in enumerate(_PREFIXES):
             _back_up_prefix(folder, backup, prefix, held, report)
@@ -79,7 +86,7 @@ def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
         if not report.lost:
             _claim(folder, backup)
             _claim_databases(folder, backup)
-            if {row.id for row in _holds(backup)} - {row.id for row in _holds(folder)}:
+            if _lacks_holds(folder, backup):
                 raise Misuse(
                     f"{folder / HOLDS}: lacks holds that {backup} has: stop the gateway, move this file away and run "
                     "comity backup restore"
@@ -90,6 +97,26 @@ def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
                 index.executemany("INSERT INTO about VALUES (?, ?) ON CONFLICT (subject, sha256) DO NOTHING", links)
             replace_file(backup / COMPLETE, b"", PRIVATE_FILE_MODE)
     return report
+
+
+def _lacks_holds(folder: Path, backup: Path) -> bool:
+    return bool({row.id for row in _holds(backup)} - {row.id for row in _holds(folder)})
+
+
+def _is_behind(folder: Path, backup: Path) -> bool:
+    return bool(_identity(backup)) and (_lacks_holds(folder, backup) or not _continues(folder, backup))
+
+
+def _is_paused(folder: Path) -> bool:
+    return bool(_select(folder / INDEX, "settings", "SELECT 1 FROM {} WHERE name IN (?, ?, ?)", *settings.PAUSES))
+
+
+def record_losses(index: AttachmentIndex, hashes: Iterable[bytes], exists: Callable[[bytes], bool]) -> None:
+    """Record the loss of indexed files that a listing lacks, unless a second look finds them."""
+    for sha256 in hashes:
+        with index.locked(sha256):
+            if index.find(sha256) is not None and not exists(sha256):
+                index._record_loss(sha256)
 
 
 def _select(path: Path, table: str, sql: str, *parameters: object) -> list[Any]:
@@ -186,12 +213,16 @@ def remove_unfinished(root: Path, prefix: str) -> None:
 
 def _back_up_prefix(folder: Path, backup: Path, prefix: str, held: Mapping[str, int], report: CopyReport) -> None:
     remove_unfinished(backup, prefix)
-    saved, present = _names(backup, prefix), _names(folder, prefix)
+    indexed, saved, present = _listed(folder, "files", prefix), _names(backup, prefix), _names(folder, prefix)
     # Read after the listing: the gateway records a deletion before it removes the file.
     deleted = _deleted(folder, prefix)
     for name in sorted(present - saved - deleted):
         _copy_file(folder, backup, name, report)
-    remove_unless_held(backup, (saved & deleted) - present, held, report)
+    if (removed := (saved & deleted) - present) and not _is_paused(folder):
+        remove_unless_held(backup, removed, held, report)
+    if absent := indexed - present:
+        with closing(AttachmentIndex(folder / INDEX)) as index:
+            record_losses(index, map(bytes.fromhex, absent), lambda each: (folder / prefix / each.hex()).exists())
     vanished = {name for name in saved - present - deleted if not (folder / DAMAGED / name).exists()}
     report.lost += sorted(vanished | (_deleted(backup, prefix) - deleted - _pending(folder, prefix)))
 
@@ -255,7 +286,13 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
     ):
         replace_file(folder / IDENTITY, _identity(backup), PRIVATE_FILE_MODE)
         erased = _journaled_deletions(folder)
-        report.databases = _copy_databases(_lacking_databases(backup, folder), folder)
+        lacking = _lacking_databases(backup, folder)
+        # The holds come last: a run that is interrupted before the pause is set still finds them lacking.
+        report.databases = _copy_databases([path for path in lacking if path.name != HOLDS], folder)
+        if backup / HOLDS in lacking:
+            if not (folder / JOURNAL / HOLDS).exists():
+                _await_confirmation(folder, int((backup / COMPLETE).stat().st_mtime))
+            report.databases += _copy_databases([backup / HOLDS], folder)
         _request_reconciliation(folder)
         _forget_lost_journals(folder)
         for number, prefix in enumerate(_PREFIXES):
@@ -264,6 +301,12 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
                 _copy_file(backup, folder, name, report)
             progress(number + 1, len(_PREFIXES))
     return report
+
+
+def _await_confirmation(folder: Path, backup_s: int) -> None:
+    with _database(folder / INDEX) as index, index:
+        index.execute(settings.TABLE)
+        settings.set_default(index, settings.RESTORED_S, str(backup_s))
 
 
 def _forget_lost_journals(folder: Path) -> None:
@@ -323,8 +366,12 @@ def _deleted(root: Path, prefix: str) -> set[str]:
 
 
 def _pending(root: Path, prefix: str) -> set[str]:
+    return _listed(root, "pending_deletions", prefix)
+
+
+def _listed(root: Path, table: str, prefix: str) -> set[str]:
     sql, start = "SELECT sha256 FROM {} WHERE sha256 BETWEEN ? AND ?", bytes.fromhex(prefix)
-    return {row[0].hex() for row in _select(root / INDEX, "pending_deletions", sql, start, start + b"\xff" * 31)}
+    return {row[0].hex() for row in _select(root / INDEX, table, sql, start, start + b"\xff" * 31)}
 
 
 def _read(root: Path, name: str) -> bytes:

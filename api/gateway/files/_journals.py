@@ -4,7 +4,8 @@ The rule: each of these is committed to the database, then copied to a journal b
 acknowledged. Each journal has a generation that only rises, and the database records the one that it has read. A
 gateway removes a file's bytes only after it has copied the deletion and then found no hold that its database lacks. If
 a journal has something that the database lacks, the database is an old one or a copy: gateways add what is missing and
-delete nothing until an operator confirms. The same holds if the store has lost entries. A hold that comes back, from a
+pause. So they do if the store has lost entries, if a backup is ahead of the database, and after the database has been
+restored. Until an operator confirms, no gateway, command or backup removes a file. A hold that comes back, from a
 journal or from a backup, turns every deletion whose bytes still exist into a pending one, which is carried out only if
 no hold covers the file. A restore returns each file of the backup unless a deletion that stands is recorded for it.
 
@@ -77,13 +78,8 @@ class Journals:
         return any(self._blobs.entries(name, "") for name in (HOLDS, ERASURES, DELETIONS))
 
     def _pause(self, *, has_late_holds: bool = False) -> None:
-        with self._database.transaction("pause") as db:
-            if settings.get_setting(db, settings.DISAGREED_S) is None:
-                log.error("stores_disagree")
-                settings.set_setting(db, settings.DISAGREED_S, str(int(time.time())))
-            if has_late_holds:
-                settings.set_setting(db, settings.LATE_HOLDS, secrets.token_hex(8))
-            settings.remove_setting(db, settings.RECONCILED_S)  # an old index also lacks files
+        if pause(self._database, has_late_holds=has_late_holds):
+            log.error("stores_disagree")
 
     def late_holds(self) -> str | None:
         """Return a token if holds have come back, and the deletions have not been checked against the files since."""
@@ -96,31 +92,51 @@ class Journals:
 
     def is_paused(self) -> bool:
         with self._database.transaction() as db:
-            sql = "SELECT 1 FROM settings WHERE name IN (?, ?)"
-            return bool(db.execute(sql, (settings.DISAGREED_S, settings.LATE_HOLDS)).fetchall())
+            return bool(db.execute("SELECT 1 FROM settings WHERE name IN (?, ?, ?)", settings.PAUSES).fetchall())
+
+
+def pause(database: Database, *, has_late_holds: bool = False) -> bool:
+    """Record a disagreement, which stops all deletion. Return False if one was recorded already."""
+    with database.transaction("pause") as db:
+        is_new = settings.get_setting(db, settings.DISAGREED_S) is None
+        settings.set_default(db, settings.DISAGREED_S, str(int(time.time())))
+        if has_late_holds:
+            settings.set_setting(db, settings.LATE_HOLDS, secrets.token_hex(8))
+        settings.remove_setting(db, settings.RECONCILED_S)  # an old index also lacks files
+    return is_new
 
 
 def describe_pause(values: Mapping[str, str]) -> str | None:
     """Return why files are not deleted and what to do, given a database's settings; None if they are."""
     if settings.DISAGREED_S in values:
         return (
-            f"nothing is deleted, because the database and the files disagreed at "
+            f"nothing is deleted, because the database disagreed with the files or a backup at "
             f"{time_text(int(values[settings.DISAGREED_S]))}. Make sure that all gateways use one database, and run "
-            "comity backup confirm"
+            "comity backup restore, or comity backup confirm if there is no backup"
         )
     if settings.RESTORED_S in values:
         return (
-            f"nothing expires until you check the holds and erasures since "
-            f"{time_text(int(values[settings.RESTORED_S]))}, repeat any that are missing, and run comity backup confirm"
+            f"nothing is deleted until you place the holds since {time_text(int(values[settings.RESTORED_S]))} again "
+            "and run comity backup confirm. Then repeat the erasures since that time"
         )
     return None
 
 
 def end_disagreement(database: Database) -> None:
+    """Record that the stores agree again. A restore that awaits confirmation keeps the pause."""
+    _clear(database, settings.DISAGREED_S)
+
+
+def end_pause(database: Database) -> None:
     """Let the gateways delete again."""
+    for name in (settings.DISAGREED_S, settings.RESTORED_S):
+        _clear(database, name)
+
+
+def _clear(database: Database, name: str) -> None:
     with database.transaction("pause") as db:
-        if settings.get_setting(db, settings.DISAGREED_S) is not None:
-            settings.remove_setting(db, settings.DISAGREED_S)
+        if settings.get_setting(db, name) is not None:
+            settings.remove_setting(db, name)
             settings.remove_setting(db, settings.RECONCILED_S)  # so that what was left in the pause is removed
 
 

@@ -60,11 +60,12 @@ class RestorePlan:
         if self.lost_since_s is not None:
             since = f"since the backup of {time_text(self.lost_since_s)}"
             steps.append(
-                f"accept the loss of the openings {since}. The bucket has the holds and erasures"
+                f"accept the loss of the openings {since}. The bucket has the holds and erasures, unless it was "
+                "rolled back too"
                 if self.has_journals
                 else f"accept the loss of the holds, erasures and openings {since}. Files that were erased since then "
                 "will come back. If PostgreSQL can be recovered to a later time, do that instead"
             )
         if self.has_disagreed:
-            steps.append("end the disagreement between the database and the bucket, so that erasures work again")
+            steps.append("end the disagreement between the stores")
         return steps

@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 
 from comity.api.gateway.files._storage import settings
 from comity.api.gateway.files._storage.interfaces import Database
+from comity.api.gateway.files._storage.losses import loss_setting
 from comity.api.gateway.files._storage.sqlite import SqliteDatabase
 from comity.api.gateway.files._storage.usage import ALL_SENDERS, recount_usage_sql, usage_change_sql
 
@@ -110,6 +111,7 @@ class AttachmentIndex:
             db.execute("INSERT INTO deleted VALUES (?, ?) ON CONFLICT (sha256) DO NOTHING", (sha256, at_s))
             for table in ("about", "files", "lost_files", "pending_deletions"):
                 db.execute(f"DELETE FROM {table} WHERE sha256 = ?", (sha256,))
+            settings.remove_setting(db, loss_setting(sha256))
 
     def defer_deletion(self, sha256: bytes, at_s: int) -> None:
         """Record that a file is to be deleted as soon as no hold covers it."""
@@ -148,6 +150,7 @@ class AttachmentIndex:
             for file in files:
                 db.execute("DELETE FROM files WHERE sha256 = ?", (file.sha256,))
                 db.execute("INSERT INTO files VALUES (?, ?, ?, ?, ?)", file)
+                settings.remove_setting(db, loss_setting(file.sha256))
                 if subject is not None:
                     self.add(file.sha256, subject)
 
@@ -175,6 +178,12 @@ class AttachmentIndex:
         with self._database.transaction() as db:
             db.executemany(_RECORD_LOSS, rows)
             db.executemany("DELETE FROM files WHERE sha256 = ?", rows)
+
+    def _record_loss(self, sha256: bytes) -> None:
+        """Forget a file that has vanished, and keep its loss reported."""
+        with self._database.transaction() as db:
+            settings.set_setting(db, loss_setting(sha256), "")
+            self.forget([sha256])
 
     def subjects(self, sha256: bytes) -> frozenset[str]:
         """Return the known subjects of a file."""

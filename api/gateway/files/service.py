@@ -325,6 +325,7 @@ class AttachmentService:
         if not principal.sees_all:
             raise Problem("not_found")
         store = self.store
+        await in_file_thread(store._complete_index)
         referred = {sha256: kind.name async for sha256, kind in self._referred(subject)}
         named = {sha256: kind for sha256, kind in referred.items() if await self._references.owner(sha256) == subject}
         stored = [

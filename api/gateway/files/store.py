@@ -16,6 +16,7 @@ agree on the holds (`api.gateway.files._journals`).
 from __future__ import annotations
 
 import hashlib
+import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, nullcontext
 
@@ -33,9 +34,18 @@ from comity.api.gateway.files._storage.digest_cache import CHUNK_BYTES, DigestCa
 from comity.api.gateway.files._storage.file_format import MAX_OVERHEAD_BYTES, MAX_STORED_BYTES
 from comity.api.gateway.files._storage.file_format import AttachmentInfo as AttachmentInfo
 from comity.api.gateway.files._storage.folder import DirectoryLocked as DirectoryLocked
-from comity.api.gateway.files._storage.interfaces import BlobStore, Database, DeletionPaused, hash_in
+from comity.api.gateway.files._storage.interfaces import (
+    DATABASE,
+    BlobStore,
+    Database,
+    DeletionPaused,
+    StorageUnavailable,
+    hash_in,
+)
+from comity.api.gateway.files._storage.losses import count_losses
 from comity.api.gateway.files._storage.missing_files import keep_missing, missing_files
 from comity.api.gateway.files._storage.retention import Retention, announce_retention, announced_retentions
+from comity.api.gateway.files._storage.upload_count import UploadCount
 from comity.api.gateway.files.attachment_index import AttachmentIndex, IndexedFile
 from comity.api.gateway.files.signed_records import SignedRecords
 from comity.contracts.declaration.goods_list import parse_goods_list
@@ -52,6 +62,8 @@ FILE_MODE = 0o600
 DIRECTORY_MODE = 0o700
 # Longer than any request to a bucket, so that a write which was given up has arrived or never will.
 _SETTLE_AFTER_S = 600
+# How long a request may spend on completing the index. A larger store is left to the background task.
+_RECONCILE_IN_REQUEST_S = 5
 
 # Entered around the transaction that records a deletion. It raises to prevent the deletion.
 _Guard = Callable[[], AbstractContextManager[object]]
@@ -95,7 +107,9 @@ class AttachmentStore:
         self._signed = [SignedRecords(self.shared or limits.directory / name, name) for name in (HOLDS, ERASURES)]
         holds, erasures = self._signed
         self._journals = Journals(self._index, holds, erasures, self._blobs, shared=self.shared is not None)
-        if self.shared is None:
+        self._uploads = None if self.shared else UploadCount(limits.directory, self._index._database)
+        if self._uploads is not None:
+            self._uploads.check()
             self._recover()
 
     def _recover(self) -> None:
@@ -135,6 +149,9 @@ class AttachmentStore:
     @property
     def damaged(self) -> int:
         return len(self._blobs.quarantined())
+
+    def _count_losses(self) -> int:
+        return count_losses(self._index._database)
 
     def counts(self) -> dict[str, tuple[int, int]]:
         """Return the number of files and their total bytes for each kind."""
@@ -225,7 +242,11 @@ class AttachmentStore:
             if is_new:
                 self._blobs.write(sha256, file_format.encode_stored(entry, data))
                 self._index.keep([_row_of(entry)])
+                if self._uploads is not None:
+                    self._uploads.add()
             self._index.mark_settled(token)
+        if self._uploads is not None:
+            self._uploads.copy()
         return is_new
 
     def _is_new(self, sha256: bytes) -> bool:
@@ -418,6 +439,18 @@ class AttachmentStore:
         is_old = last_s is None or abs(self._clock() - last_s) >= DAY_S
         return is_old or not is_same_database or self._journals.late_holds() is not None
 
+    def _complete_index(self) -> None:
+        """Raise StorageUnavailable while the index may lack files, because an erasure would overlook them.
+
+        That is so from a change of the shared database, which may be a rollback, until the next reconciliation.
+        """
+        if self.shared is None or self._index.reconciled_database() == self._database_id():
+            return
+        until_s = time.monotonic() + _RECONCILE_IN_REQUEST_S
+        for _ in self.reconcile():
+            if time.monotonic() > until_s:
+                raise StorageUnavailable(DATABASE, "it may lack files, and is being compared with the bucket")
+
     def _database_id(self) -> str:
         return "" if self.shared is None else str(database_id(self.shared))
 
@@ -456,7 +489,7 @@ class AttachmentStore:
         if found is None and row is not None:
             self._blobs.check()
             log.error("attachment_gone", attachment=sha256.hex())
-            self._index.forget([sha256])
+            self._index._record_loss(sha256)
         return None if found is None else found[1]
 
 

@@ -6,7 +6,7 @@ import json
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import closing, contextmanager, nullcontext
+from contextlib import AbstractContextManager, closing, contextmanager, nullcontext
 from dataclasses import asdict
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -24,7 +24,9 @@ if TYPE_CHECKING:
     from comity.api.gateway.config import GatewayConfig
     from comity.api.gateway.files._backup import CopyReport
     from comity.api.gateway.files._restore_plan import RestorePlan
+    from comity.api.gateway.files._storage.interfaces import Database
     from comity.api.gateway.files._transfer.shared_state import SharedState
+    from comity.api.gateway.files._transfer.tables import StateTables
 
 _FILE = click.Path(path_type=Path, dir_okay=False)
 _directory_argument = click.argument("directory", type=click.Path(path_type=Path, file_okay=False))
@@ -66,12 +68,36 @@ def _record_success(place: Path | SharedState, what: str, began_s: int) -> None:
     record_backup(place if isinstance(place, Path) else place.database, what, began_s)
 
 
+def _tables(place: Path | SharedState) -> AbstractContextManager[StateTables]:
+    from comity.api.gateway.files._transfer.source_folder import SourceFolder
+
+    return closing(SourceFolder(place, "")) if isinstance(place, Path) else nullcontext(place)
+
+
+def _index_database(place: Path | SharedState) -> AbstractContextManager[Database]:
+    from comity.api.gateway.files._storage.sqlite import SqliteDatabase
+    from comity.api.gateway.files.store import INDEX
+
+    return closing(SqliteDatabase(place / INDEX, "")) if isinstance(place, Path) else nullcontext(place.database)
+
+
+def _losses(place: Path | SharedState) -> list[str]:
+    with _tables(place) as tables:
+        return tables.losses()
+
+
+def _accept_losses(place: Path | SharedState, names: list[str]) -> None:
+    from comity.api.gateway.files._storage.losses import accept_losses
+
+    with _index_database(place) as database:
+        accept_losses(database, names)
+
+
 def _unconfirmed(place: Path | SharedState) -> str | None:
     """Return what the operator must still do before files are deleted again, if anything."""
     from comity.api.gateway.files._journals import describe_pause
-    from comity.api.gateway.files._transfer.source_folder import SourceFolder
 
-    with nullcontext(place) if not isinstance(place, Path) else closing(SourceFolder(place, "")) as tables:
+    with _tables(place) as tables:
         return describe_pause(dict(tables.select("settings", "name, value")))
 
 
@@ -127,9 +153,10 @@ def backup_attachments(directory: Path, config_path: Path, as_json: bool) -> Non
     """Copy new attachments, legal holds and erasures to DIRECTORY, while the gateway runs.
 
     Files that the gateway has erased or expired are removed from the backup. Files that it has lost stay there, and so
-    do those under a legal hold.
+    do those under a legal hold. While deletion is paused, nothing is removed.
     """
     from comity.api.gateway.files._backup import back_up
+    from comity.api.gateway.files._storage import losses
 
     with exit_on_error(), _opened(config_path) as (config, place):
         began_s = int(time.time())
@@ -140,6 +167,7 @@ def backup_attachments(directory: Path, config_path: Path, as_json: bool) -> Non
                 from comity.api.gateway.files._transfer import backup as shared_backup
 
                 report = shared_backup.back_up(place, directory, config.authority, progress)
+        report.unrecoverable = sorted(set(_losses(place)) - set(report.lost))
         _print(report, as_json)
         if report.held:
             detail = f"{len(report.held)} deleted files stay in the backup while a legal hold stands"
@@ -151,6 +179,9 @@ def backup_attachments(directory: Path, config_path: Path, as_json: bool) -> Non
                 f"{report.lost[0]}. {action} comity backup restore",
                 EXIT_FAILED,
             )
+        if report.unrecoverable:
+            detail = losses.describe_losses(report.unrecoverable)
+            stop(f"{detail}, and the backup does not have them. {losses.ADVICE}", EXIT_FAILED)
         _exit_if_damaged(report, source, "Check the disk; the gateway sets such a file aside when it is next read")
         # Without a recorded success, the alert about stale backups reminds the operator.
         if (advice := _unconfirmed(place)) is not None:
@@ -173,8 +204,8 @@ def backup_restore(
     It returns whatever is lacking, except erased files. It shows its plan first, and asks. Without a terminal, it needs
     --yes for any plan that does more to shared storage than put lost files back.
 
-    If holds or erasures since the backup may be lost, nothing expires until you have repeated them. Then run this
-    command again, and answer its last question.
+    If holds since the backup may be lost, nothing is deleted until you have placed them again. Then run this command
+    again, answer its last question, and repeat the erasures since the backup.
     """
     from comity.api.gateway.files import _backup
 
@@ -197,15 +228,29 @@ def backup_restore(
             with progress_bar("folders") as progress:
                 report = _backup.restore(directory, place, progress)
             _print(report, as_json)
+            _index_restored_folder(place)
             _offer_to_resume(place, is_attended)
             _exit_if_damaged(report, directory, "Copy them from the other authority with comity attachment mirror")
             return
         with progress_bar("folders") as progress:
             moved = shared_backup.restore(directory, place, config.authority, progress)
+        if has_consent or is_attended or plan.needs_consent:  # the operator has agreed to give these up
+            _accept_losses(place, plan.lost)
         if missing := shared_backup.describe_missing(place):
             click.echo(f"warning: {missing}", err=True)
         _offer_to_resume(place, is_attended)
         print_move_report(moved, as_json)
+
+
+def _index_restored_folder(folder: Path) -> None:
+    """Do what the gateway's next start would, and report the erasures that the restore has undone."""
+    from comity.api.gateway.config import AttachmentLimits
+    from comity.api.gateway.files.store import AttachmentStore
+
+    AttachmentStore(AttachmentLimits(folder), time.time).close()
+    with _tables(folder) as tables:
+        for subject in tables.incomplete_erasures():
+            click.echo(f"warning: {subject} has files from before its erasure: run comity erase again", err=True)
 
 
 def _has_terminal() -> bool:
@@ -237,7 +282,7 @@ def _finish_drill(directory: Path, plan: RestorePlan, as_json: bool) -> None:
 def _offer_to_resume(place: Path | SharedState, is_attended: bool) -> None:
     if (advice := _unconfirmed(place)) is not None:
         click.echo(f"warning: {advice}", err=True)
-        if is_attended and _agrees("Are all holds and erasures in place, so that files may be deleted again?"):
+        if is_attended and _agrees("Are all holds in place, so that files may be deleted again?"):
             _confirm(place, erase_missing=False)
 
 
@@ -245,14 +290,20 @@ def _offer_to_resume(place: Path | SharedState, is_attended: bool) -> None:
 @_config_option
 @click.option("--keep-missing", is_flag=True, help="Keep the files that a restore found missing. This is the default.")
 @click.option("--erase-missing", is_flag=True, help="Delete those files for ever, except the ones under a legal hold.")
-def backup_confirm(config_path: Path, keep_missing: bool, erase_missing: bool) -> None:
+@click.option("--accept-loss", is_flag=True, help="Only give up the files that have vanished, so that checks pass.")
+def backup_confirm(config_path: Path, keep_missing: bool, erase_missing: bool, accept_loss: bool = False) -> None:
     """Let the gateways delete files again, after a restore or after their database and files have disagreed.
 
     This is the last question of `comity backup restore`, for scripts and for a gateway that keeps running.
     """
     with exit_on_error(), _opened(config_path) as (_, place):
-        if keep_missing and erase_missing:
-            raise Misuse("expected at most one of --keep-missing and --erase-missing")
+        if keep_missing + erase_missing + accept_loss > 1:
+            raise Misuse("expected at most one of --keep-missing and --erase-missing, or --accept-loss alone")
+        if accept_loss:
+            if lost := _losses(place):
+                _accept_losses(place, lost)
+            click.echo("\n".join((*lost, f"gave up {len(lost)} lost files")))
+            return
         if not isinstance(place, Path):
             place.journals.sync()
         if _unconfirmed(place) is None:
@@ -264,12 +315,10 @@ def backup_confirm(config_path: Path, keep_missing: bool, erase_missing: bool) -
 def _confirm(place: Path | SharedState, *, erase_missing: bool) -> None:
     count = 0
     if isinstance(place, Path):
-        from comity.api.gateway.files._journals import end_disagreement
-        from comity.api.gateway.files._storage.sqlite import SqliteDatabase
-        from comity.api.gateway.files.store import INDEX
+        from comity.api.gateway.files._journals import end_pause
 
-        with closing(SqliteDatabase(place / INDEX, "")) as index:
-            end_disagreement(index)
+        with _index_database(place) as index:
+            end_pause(index)
     else:
         from comity.api.gateway.files._transfer.backup import confirm
 

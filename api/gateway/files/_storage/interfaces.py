@@ -19,10 +19,10 @@ class StorageUnavailable(OSError):
 
 
 class DeletionPaused(OSError):
-    """The database and the file store have disagreed."""
+    """The database may lack holds: it was restored, or has disagreed with the file store or a backup."""
 
     def __init__(self) -> None:
-        reason = "the gateway's database and its files have disagreed"
+        reason = "the gateway's database may lack legal holds"
         super().__init__(EBUSY, f"nothing is deleted, because {reason}: ask its operator to run comity doctor")
 
 

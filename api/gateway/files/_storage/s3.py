@@ -15,9 +15,16 @@ from urllib3.exceptions import HTTPError
 
 from comity.api.gateway._shared_storage import BucketSettings
 from comity.api.gateway.files._storage.breaker import CircuitBreaker
+from comity.api.gateway.files._storage.database_id import database_id
 from comity.api.gateway.files._storage.folder import DAMAGED, JOURNAL
 from comity.api.gateway.files._storage.interfaces import BUCKET, BlobPart, Database, hash_in
-from comity.api.gateway.files._storage.settings import BUCKET_PAIRED, IDENTITY, get_setting, set_default
+from comity.api.gateway.files._storage.settings import (
+    BUCKET_PAIRED,
+    IDENTITY,
+    RECONCILED_DATABASE,
+    get_setting,
+    set_default,
+)
 
 IDENTITY_OBJECT = "comity-identity"
 _CONFIG = Config(
@@ -103,6 +110,7 @@ class S3BlobStore:
             if not self._check_pairing():
                 identity = str(get_setting(db, IDENTITY)).encode()
                 self._client.put_object(Bucket=self._bucket, Key=self._prefix + IDENTITY_OBJECT, Body=identity)
+                set_default(db, RECONCILED_DATABASE, str(database_id(self._database)))  # both are empty
             set_default(db, BUCKET_PAIRED, self.place)
         self._is_paired = True
 

@@ -13,10 +13,16 @@ RECONCILED_S = "reconciled_s"
 RECONCILED_DATABASE = "reconciled_database"
 # The time of the backup from which the database was restored, until the operator confirms that later holds are back.
 RESTORED_S = "restored_s"
-# When the database and the file store were found to disagree, until the operator confirms. Nothing is deleted.
+# When the database and the file store were found to disagree, until the operator confirms.
 DISAGREED_S = "disagreed_s"
-# Set from the return of a hold until the index has been compared with all stored files. Nothing is deleted.
+# Set from the return of a hold until the index has been compared with all stored files.
 LATE_HOLDS = "late_holds"
+# There is one pause: while any of these is set, no gateway, command or backup removes a file.
+PAUSES = (RESTORED_S, DISAGREED_S, LATE_HOLDS)
+# With a hash: the file has vanished. Set until it is stored again or deleted, or the operator accepts the loss.
+LOST = "lost"
+# How many uploads a folder's index has recorded.
+UPLOADS = "uploads"
 # With the name of a table: how far the database has read and written that table's journal.
 JOURNAL = "journal"
 

@@ -5,8 +5,8 @@ directions can tell whether the database still has everything since the last run
 
 Guarantees: a file leaves the backup only if the database has recorded its deletion, the bucket no longer has it, and no
 hold stands on its subject or sender. A database that was lost or rolled back changes nothing in the backup. A restore
-follows the rule in `api.gateway.files._journals`. If the database is behind the backup, expiry then stops until the
-operator confirms that no hold is missing.
+follows the rule in `api.gateway.files._journals`. A database that is found behind the backup is paused, and stays so
+after the restore, until the operator confirms that no hold is missing.
 """
 
 from __future__ import annotations
@@ -17,13 +17,13 @@ import time
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, NoReturn
 
 from comity.api.gateway._shared_storage import SharedStorage
 from comity.api.gateway.config import AttachmentLimits
 from comity.api.gateway.files import _backup
 from comity.api.gateway.files._backup import CopyReport, Progress
-from comity.api.gateway.files._journals import DELETIONS, end_disagreement, signed_row
+from comity.api.gateway.files._journals import DELETIONS, end_disagreement, end_pause, pause, signed_row
 from comity.api.gateway.files._opening_log import OpeningLog
 from comity.api.gateway.files._restore_plan import RestorePlan
 from comity.api.gateway.files._signed_rows import (
@@ -42,7 +42,13 @@ from comity.api.gateway.files._storage.missing_files import (
     subjects_of_missing,
 )
 from comity.api.gateway.files._storage.retention import read_announcements, restore_announcements
-from comity.api.gateway.files._storage.settings import BUCKET_PAIRED, DISAGREED_S, IDENTITY, RESTORED_S
+from comity.api.gateway.files._storage.settings import (
+    BUCKET_PAIRED,
+    DISAGREED_S,
+    IDENTITY,
+    RECONCILED_DATABASE,
+    RESTORED_S,
+)
 from comity.api.gateway.files._storage.sqlite import SqliteDatabase
 from comity.api.gateway.files._transfer import records
 from comity.api.gateway.files._transfer.move_in import MoveReport, merge_files, merge_records
@@ -107,10 +113,11 @@ def back_up(shared: SharedState, backup: Path, authority: str, progress: Progres
         manifest = _read_manifest(backup) or _start(shared, backup)
         if shared.setting(_RESTORING):
             raise Misuse("a restore has not finished: run comity backup restore again")
+        if manifest.owner != shared.storage.owner:
+            raise Misuse(f"{backup}: expected a backup of {shared.storage.owner}, got one of {manifest.owner}")
         if not manifest.is_continued_by(shared):
-            raise Misuse(
-                f"the database lacks what {backup} has: it is another one, was started anew or was rolled back. "
-                "Run comity backup restore, or back up to a new folder"
+            _refuse_and_pause(
+                shared, f"the database lacks what {backup} has: it is another one, was started anew or was rolled back"
             )
         shared.blobs.check()
         shared.journals.sync()
@@ -137,6 +144,14 @@ def back_up(shared: SharedState, backup: Path, authority: str, progress: Progres
     return report
 
 
+def _refuse_and_pause(shared: SharedState, reason: str) -> NoReturn:
+    pause(shared.database)
+    raise Misuse(
+        f"{reason}. Nothing is deleted until you run comity backup restore. If this is another storage's backup, run "
+        "comity backup confirm, and back up to a new folder"
+    )
+
+
 def _start(shared: SharedState, backup: Path) -> _Manifest:
     manifest = _Manifest(secrets.token_hex(16), shared.storage.owner, "", 0, 0)
     _write_manifest(backup, manifest)
@@ -150,7 +165,7 @@ def _save_records(shared: SharedState, saved: SourceFolder, authority: str) -> N
     for table in (HOLDS, ERASURES):
         path, rows = database_file(saved.root, table, authority), shared.signed(table)
         if {row.id for row in saved.signed(table)} - {row.id for row in rows}:
-            raise Misuse(f"the database has lost {table} that {saved.root} has: run comity backup restore")
+            _refuse_and_pause(shared, f"the database has lost {table} that {saved.root} has")
         SignedRecords(path).close()
         with closing(SqliteDatabase(path, "")) as database, database.transaction(table) as db:
             db.execute(f"DELETE FROM {name_in_folder(table)}")
@@ -181,11 +196,15 @@ def _save_files(
     deleted, have = shared.deleted(first_byte), set(saved.hashes(first_byte))
     # Only a read tells: a store may go on listing a deleted key.
     removed = (each for each in have & deleted.keys() if each not in present or shared.blobs.read(each, 0, 1) is None)
-    _backup.remove_unless_held(saved.root, map(bytes.hex, removed), held, report)
+    if have & deleted.keys() and not shared.journals.is_paused():
+        _backup.remove_unless_held(saved.root, map(bytes.hex, removed), held, report)
     for sha256 in sorted(present - have - deleted.keys()):
         if (stored := shared.blobs.read(sha256, 0, MAX_STORED_BYTES + 1)) is not None:
             _backup.save_verified(stored.data, saved.root, sha256.hex(), report)
-    vanished = (have | indexed) - present - deleted.keys()
+    _backup.record_losses(shared.index, indexed - present, lambda each: shared.blobs.read(each, 0, 1) is not None)
+    if any(_is_unknown(shared, each) for each in present - indexed - deleted.keys()):
+        shared.set_setting(RECONCILED_DATABASE, None)  # no erasure relies on the index until it is reconciled
+    vanished = have - present - deleted.keys()
     report.lost += sorted(each.hex() for each in vanished if not shared.blobs.is_quarantined(each))
 
     deletions = sorted(deleted.items() - saved.deleted(first_byte).items())
@@ -198,6 +217,11 @@ def _save_files(
         db.executemany("INSERT INTO deleted VALUES (?, ?) ON CONFLICT (sha256) DO NOTHING", deletions)
         db.executemany("DELETE FROM pending_deletions WHERE sha256 = ?", [row[:1] for row in deletions])
         db.executemany("DELETE FROM about WHERE sha256 = ?", [(each,) for each in gone])
+
+
+def _is_unknown(shared: SharedState, sha256: bytes) -> bool:
+    index = shared.index
+    return not (index.unsettled(sha256) or index.find(sha256) or index.is_deleted(sha256))
 
 
 def _checked_manifest(backup: Path, storage: SharedStorage) -> _Manifest:
@@ -226,16 +250,21 @@ def plan_restore(backup: Path, storage: SharedStorage, authority: str) -> Restor
             has_disagreed=shared.setting(DISAGREED_S) is not None,
             changes_bucket=in_bucket is None and shared.setting(BUCKET_PAIRED) is not None,
         )
-        may_be_held = _may_have_been_held(saved, holds)
+        # A bucket that lacks a hold or a deletion of the backup was rolled back.
+        plan.has_journals &= {row.id for row in saved.signed(HOLDS)} <= {row.id for row in holds}
+        may_be_held, losses = _may_have_been_held(saved, holds), set(map(bytes.fromhex, shared.losses()))
         for first_byte in FIRST_BYTES:
             have, present = set(saved.hashes(first_byte)), set(shared.hashes(first_byte))
             deleted = shared.deleted(first_byte) | {each: erased[each] for each in erased if each[0] == first_byte}
             returned = {each for each in have & deleted.keys() if may_be_held(each, deleted[each])}
-            plan.files += len(have - present - (deleted.keys() - returned))
+            indexed, pending = shared.indexed(first_byte), shared.pending_deletions(first_byte)
+            plan.has_journals &= saved.deleted(first_byte).keys() <= deleted.keys() | pending.keys()
+            plan.files += len(have - (present & indexed) - (deleted.keys() - returned))
             # The backup has kept these for a hold, and only it knows of their deletion.
             returned |= (have & saved.deleted(first_byte).keys()) - deleted.keys() - present
             plan.returned += sorted(each.hex() for each in returned)
-            plan.lost += sorted(each.hex() for each in shared.indexed(first_byte) - present - have - deleted.keys())
+            expected = indexed | {each for each in losses if each[0] == first_byte}
+            plan.lost += sorted(each.hex() for each in expected - present - have - deleted.keys())
     return plan
 
 
@@ -299,8 +328,9 @@ def restore(backup: Path, shared: SharedState, authority: str, progress: Progres
         if is_behind and _has_survived(in_bucket, manifest):
             _record_missing_files(saved, shared)
         merge_files([saved], shared, report, progress)
-        report.missing = _lost_files(shared)
         _resume(shared)
+        # After the index has been completed, so that these include the files that only the bucket had.
+        report.missing, report.incomplete_erasures = shared.losses(), shared.incomplete_erasures()
         with shared.database.transaction():
             shared.set_setting(_RESTORING, None)
             if is_behind:
@@ -330,7 +360,7 @@ def confirm(shared: SharedState, *, erase_missing: bool) -> int:
         missing = missing_files(shared.database) if shared.setting(RESTORED_S) else []
         if not erase_missing:
             keep_missing(shared.database, missing)
-        shared.set_setting(RESTORED_S, None)
+        end_pause(shared.database)
     return len(missing)
 
 
@@ -343,20 +373,12 @@ def describe_missing(shared: SharedState) -> str:
     more = f" and {len(subjects) - _NAMED_SUBJECTS} more" if len(subjects) > _NAMED_SUBJECTS else ""
     return (
         f"{count} files had left the bucket since the backup (of {named}{more}), and are served again. No deletion of "
-        "them is recorded: they were lost, or deleted by release 0.4.0. Repeat any such erasure"
+        "them is recorded: they were lost, or deleted by release 0.4.0. Repeat any such erasure after confirming"
     )
 
 
-def _lost_files(shared: SharedState) -> list[str]:
-    lost: list[str] = []
-    for first_byte in FIRST_BYTES:
-        absent = shared.indexed(first_byte) - set(shared.hashes(first_byte))
-        lost += sorted(each.hex() for each in absent if not shared.index.is_deleted(each))
-    return lost
-
-
 def _resume(shared: SharedState) -> None:
-    """Index the files that the database lacks, so that erasures find them, and then let the gateways delete again."""
+    """Index the files that the database lacks, so that erasures find them, and then end the disagreement."""
     with closing(AttachmentStore(AttachmentLimits(Path(), shared=shared.storage), time.time)) as store:
         for _ in store.reconcile():
             pass

@@ -17,12 +17,10 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from itertools import chain
 
-from comity.api.attachments.erasure import parse_erasure
 from comity.api.gateway.files._backup import Progress
 from comity.api.gateway.files._signed_rows import ERASURES, HOLDS, standing_holds
 from comity.api.gateway.files._storage.file_format import MAX_STORED_BYTES, AttachmentInfo, decode_stored
 from comity.api.gateway.files._storage.interfaces import BUCKET, StorageUnavailable, hash_in
-from comity.api.gateway.files._storage.settings import RESTORED_S
 from comity.api.gateway.files._transfer import records
 from comity.api.gateway.files._transfer.shared_state import SharedState
 from comity.api.gateway.files._transfer.source_folder import SourceFolder
@@ -119,7 +117,7 @@ def merge_files(folders: Sequence[SourceFolder], shared: SharedState, report: Mo
     finally:
         pool.shutdown(cancel_futures=True)
     shared.journals.sync()
-    report.incomplete_erasures = _incomplete_erasures(shared)
+    report.incomplete_erasures = shared.incomplete_erasures()
 
 
 class _FileMerger:
@@ -171,7 +169,7 @@ class _FileMerger:
         shared, index, unsettled = self._shared, self._shared.index, []
         # The locks are taken in a gateway's order: the holds, the files, and then the deletions.
         with shared.database.transaction(HOLDS):
-            may_be_held = shared.holds.open_requests() > 0 or shared.setting(RESTORED_S) is not None
+            may_be_held = shared.holds.open_requests() > 0 or shared.journals.is_paused()
             for sha256 in batch:
                 with index.locked(sha256):  # held until the outer transaction ends
                     pass
@@ -225,18 +223,6 @@ class _FileMerger:
         return entry
 
 
-def _incomplete_erasures(shared: SharedState) -> list[str]:
-    done = (row for row in shared.signed(ERASURES) if row.done and parse_erasure(row.signed).erased is not None)
-    # Photos that a gate or an officer has uploaded are about others, and erasing the sender keeps them.
-    older = """
-        WHERE stored_s < ? AND sha256 NOT IN (SELECT sha256 FROM pending_deletions) AND sha256 IN (
-            SELECT sha256 FROM about WHERE subject = ?
-            UNION SELECT sha256 FROM files WHERE sender = ? AND kind != 'photo'
-        ) LIMIT 1
-    """
-    return sorted({row.subject for row in done if shared.select("files", "1", older, (row.at_s, *[row.subject] * 2))})
-
-
 def is_moved_in(folder: SourceFolder, shared: SharedState) -> bool:
     """Return whether `shared` has a folder's holds and erasures, and the files that a run comes to last."""
     for table in (HOLDS, ERASURES):
@@ -246,7 +232,7 @@ def is_moved_in(folder: SourceFolder, shared: SharedState) -> bool:
         present, deleted = set(folder.hashes(first_byte)), folder.deleted(first_byte).keys()
         if present or deleted:
             gone = shared.deleted(first_byte).keys() | shared.pending_deletions(first_byte).keys()
-            lacking = present - gone - shared.indexed(first_byte)
+            lacking = present - gone - shared.indexed(first_byte) - shared.ever_lost(first_byte)
             return deleted <= gone and not any(_is_intact(folder, each) for each in lacking)
     return True
 

@@ -6,8 +6,10 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from comity.api.attachments.erasure import parse_erasure
 from comity.api.gateway.files._opening_log import LoggedOpening
-from comity.api.gateway.files._signed_rows import SignedRow
+from comity.api.gateway.files._signed_rows import ERASURES, SignedRow
+from comity.api.gateway.files._storage.losses import losses_in
 
 OPENINGS = "openings"
 FIRST_BYTES = range(256)
@@ -30,6 +32,26 @@ class StateTables(ABC):
 
     def indexed(self, first_byte: int) -> set[bytes]:
         return {row[0] for row in self._select_part("files", "sha256", first_byte)}
+
+    def ever_lost(self, first_byte: int) -> set[bytes]:
+        """Return the files that were found lost or damaged at some time, and have not been deleted."""
+        return {row[0] for row in self._select_part("lost_files", "sha256", first_byte)}
+
+    def losses(self) -> list[str]:
+        """Return the vanished files whose loss nobody has accepted."""
+        return losses_in(row[0] for row in self.select("settings", "name"))
+
+    def incomplete_erasures(self) -> list[str]:
+        """Return the erased subjects about which there are files from before the erasure."""
+        done = (row for row in self.signed(ERASURES) if row.done and parse_erasure(row.signed).erased is not None)
+        # Photos that a gate or an officer has uploaded are about others, and erasing the sender keeps them.
+        older = """
+            WHERE stored_s < ? AND sha256 NOT IN (SELECT sha256 FROM pending_deletions) AND sha256 IN (
+                SELECT sha256 FROM about WHERE subject = ?
+                UNION SELECT sha256 FROM files WHERE sender = ? AND kind != 'photo'
+            ) LIMIT 1
+        """
+        return sorted({row.subject for row in done if self.select("files", "1", older, (row.at_s, *[row.subject] * 2))})
 
     def deleted(self, first_byte: int) -> dict[bytes, int]:
         """Return the time at which each file was erased or expired."""

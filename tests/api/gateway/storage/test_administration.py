@@ -9,6 +9,7 @@ import os
 import random
 import time
 from collections import Counter
+from contextlib import asynccontextmanager
 from pathlib import Path
 
 import pytest
@@ -25,6 +26,7 @@ from tests.api.gateway.document_support import DECLARANT, INVOICE, KZ, KZ_OFFICE
 from tests.api.gateway.storage.administration_support import RESET_SEQUENCES, cluster
 from tests.api.gateway.storage.seaweed_support import STORAGE
 from tests.commands import run_command
+from tests.waiting import PATIENCE_S
 
 __all__ = ["cluster", "corridor"]  # fixtures
 GATE = "kz/terminal/gate-1"
@@ -41,6 +43,14 @@ ADMINISTRATION = [
     ("back_up", "lose_a_file"),
     ("drill", "restore"),
 ]
+
+
+async def eventually_listed(side, subject):
+    deadline_s = time.monotonic() + PATIENCE_S
+    while (response := await side.get(KZ_OFFICER, f"/v1/attachments?about={subject}")).status_code == 503:
+        assert time.monotonic() < deadline_s, response.text
+        await asyncio.sleep(0.2)
+    return response
 
 
 class Day:
@@ -74,7 +84,7 @@ class Day:
         response = await side.http.post("/v1/holds", content=statement.raw, headers=headers)
         return statement.id if response.is_success else None
 
-    async def upload(self, subject=None):
+    async def upload(self, subject=None, side=None):
         subject = subject or self.rng.choice(SUBJECTS)
         while True:
             is_photo = subject == GATE
@@ -85,8 +95,18 @@ class Day:
             )
             if hashlib.sha256(data).digest()[0] in FEW_BYTES:
                 break
-        if (await self.put(self.any_side(), subject, data)).is_success:
+        if (await self.put(side or self.any_side(), subject, data)).is_success:
             self.kept[data] = subject
+        return data
+
+    @asynccontextmanager
+    async def upload_is_found_after(self):
+        """An erasure must find a file that is newer than the database."""
+        side, subject = self.sides["one"], SUBJECTS[1]
+        data = await self.upload(subject, side)
+        yield
+        response = await eventually_listed(side, subject)
+        assert data not in self.kept or sha(data) in response.text, "an erasure would overlook a file"
 
     async def hold(self):
         subject = self.rng.choice(SUBJECTS)
@@ -124,7 +144,8 @@ class Day:
         self.last_dump = await asyncio.to_thread(self.cluster.dump)
 
     async def load_dump(self):
-        await asyncio.to_thread(self.cluster.load, self.last_dump)
+        async with self.upload_is_found_after():
+            await asyncio.to_thread(self.cluster.load, self.last_dump)
 
     async def copy_database(self):
         await asyncio.to_thread(lambda: self.cluster.load(self.cluster.dump(), "copy"))
@@ -136,7 +157,8 @@ class Day:
         await asyncio.to_thread(self.cluster.start_standby)
 
     async def promote(self):
-        await asyncio.to_thread(self.cluster.fail_over)
+        async with self.upload_is_found_after():
+            await asyncio.to_thread(self.cluster.fail_over)
 
     async def confirm(self):
         """The operator confirms without looking, and leaves the copy running."""
@@ -151,6 +173,8 @@ class Day:
     async def restore(self):
         result = await self.comity("restore", "saved", "--accept-loss")
         assert result.exit_code == 0, result.output
+        if "backup confirm" in result.output:
+            assert await self.erase(side=self.sides["one"]) != 200, "a file was erased before the confirmation"
         await self.confirm()
 
     async def lose_a_file(self):

@@ -9,7 +9,7 @@ import psycopg
 import pytest
 
 from comity.api.gateway.config import AttachmentLimits
-from comity.api.gateway.files import _backup
+from comity.api.gateway.files import _backup, store
 from comity.api.gateway.files._journals import end_disagreement
 from comity.api.gateway.files._storage import folder
 from comity.api.gateway.files._storage.interfaces import DeletionPaused, StorageUnavailable
@@ -107,6 +107,25 @@ def test_an_old_database_gets_its_holds_lifts_and_erasures_back_and_deletes_noth
     confirm(stale)
     stale.erase(C)
     assert (is_stored(stale, A), is_stored(stale, C)) == (True, False)
+
+
+def test_an_old_database_finds_later_uploads_before_an_erasure_and_a_current_one_lists_no_files(site, monkeypatch):
+    site.open().put(A)
+    old = site.copy()
+    site.open().put(B)
+    with monkeypatch.context() as patch:
+        patch.delattr(store.AttachmentStore, "reconcile")
+        site.open().store._complete_index()
+    stale = site.open(old)
+    stale.put(C)
+    if site.limits.shared is not None:
+        with monkeypatch.context() as patch:
+            patch.setattr(store, "_RECONCILE_IN_REQUEST_S", -1)
+            with pytest.raises(StorageUnavailable, match="may lack files"):
+                stale.store._complete_index()
+        monkeypatch.setattr(store, "_RECONCILE_IN_REQUEST_S", 300)
+    stale.store._complete_index()
+    assert set(stale.store.about(GATE)) == {sha(A), sha(B), sha(C)}
 
 
 @only_folder

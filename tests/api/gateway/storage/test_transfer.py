@@ -17,6 +17,7 @@ from comity.api.attachments.erasure import sign_done, sign_request
 from comity.api.gateway._backup_times import export_backup_times
 from comity.api.gateway.config import AttachmentLimits
 from comity.api.gateway.enrolments import EnrolmentQueue
+from comity.api.gateway.files._storage.interfaces import DeletionPaused
 from comity.api.gateway.files._storage.postgres import _PostgresTransaction
 from comity.api.gateway.files._storage.s3 import S3BlobStore
 from comity.api.gateway.files._transfer import backup, move_in
@@ -342,10 +343,10 @@ def test_the_operator_decides_on_what_left_the_bucket_and_a_held_file_stays(seaw
     assert expected in comity("backup", "restore", "saved", "--accept-loss")
     comity("backup", "attachments", "saved", status=1)
     with gateway() as one:
-        one.erase(D)
         comity("backup", "confirm", "--keep-missing", "--erase-missing", status=2)
         assert one.store.sweep(1000) == 0
         comity("backup", "confirm", choice)
+        one.erase(D)
         one.store.sweep(1000, lambda sha256: is_held and "UCR1" in one.store.subjects(sha256))
         assert one.store.sweep(1000) == 0  # after the lift
     assert (state()["files"], state()["deleted"]) == (kept, {A, B, C, D} - kept)
@@ -513,7 +514,7 @@ def test_a_drill_a_refused_restore_and_doctor_change_nothing(histories, postgres
         lose(setting)
     plan = comity("backup", "restore", "saved", "--drill", "--json")
     assert (plan["changes_bucket"], plan["lost_since_s"] is not None) == (lost == ("prefix",), "schema" in lost)
-    assert plan["files"] == {(): 0, ("prefix",): 1, ("schema",): 0, ("schema", "prefix"): 2}[lost]
+    assert plan["files"] == {(): 0, ("prefix",): 1, ("schema",): 1, ("schema", "prefix"): 2}[lost]
     if lost:
         assert "nothing was changed" in comity("backup", "restore", "saved", status=2)
     if lost == ("prefix",):
@@ -560,6 +561,7 @@ def test_a_restore_returns_what_was_erased_in_ignorance_of_a_hold(seaweed, share
         one.erase(A)
         one.erase(B)
         comity("backup", "attachments", "saved", status=2)
+        assert one.store._journals.is_paused()
         assert "return 2 files" in comity("backup", "restore", "saved", status=2)
         assert "2 files are stored with a pending deletion" in comity("backup", "restore", "saved", "--yes")
         assert one.store.sweep(1000, lambda sha256: sha256 == sha(A)) == 1
@@ -626,3 +628,94 @@ def test_a_folder_has_the_same_drill_and_confirmation():
         comity("backup", "confirm")
         one.erase(A)
     assert faults() == {}
+
+
+@pytest.fixture(params=["folder", "shared"])
+def folder(request, _few_bytes):
+    """The gateway's attachments folder, or None with shared storage."""
+    if request.param == "shared":
+        return None
+    CONFIG.write_text(CONFIG.read_text().partition("[attachments.database]")[0])
+    return CONFIG.with_name("attachments")
+
+
+def lose_everything(folder):
+    if folder:
+        shutil.rmtree(folder)
+    else:
+        lose("schema")
+        lose("prefix")
+
+
+def vanish(data, folder, seaweed, shared):
+    if folder:
+        path_of(folder, data).unlink()
+    else:
+        seaweed.client.delete_object(Bucket=shared.bucket.name, Key=str(path_of(shared.bucket.prefix, data)))
+
+
+def test_until_a_restore_is_confirmed_neither_a_gateway_nor_a_backup_removes_a_file(folder):
+    with gateway() as one:
+        one.put(A, B)
+        comity("backup", "attachments", "saved")
+    lose_everything(folder)
+    comity("backup", "restore", "saved", "--yes")
+    with gateway() as one:
+        with pytest.raises(DeletionPaused):
+            one.erase(A)
+        one.store._index.delete(sha(B), 1000)  # as a gateway of release 0.4.0 would
+        one.store._blobs.purge(sha(B))
+        assert comity("backup", "attachments", "saved", "--json", status=1)["removed"] == 0
+        assert list(faults()) == ["restore"]
+        comity("backup", "confirm")
+        one.erase(A)
+        assert comity("backup", "attachments", "saved", "--json")["removed"] == 2
+
+
+def test_a_backup_that_is_ahead_of_both_stores_pauses_deletion(folder, seaweed, shared):
+    with gateway() as one:
+        one.put(A)
+        one.hold("UCR1")
+        comity("backup", "attachments", "saved")
+        if not folder:
+            roll_back_holds(seaweed, shared, one)
+            one.store._index._rows("DELETE FROM settings WHERE name LIKE ? RETURNING 1", "backup_runs%")
+            one.erase(B)  # so that the bucket has a journal
+    if folder:
+        with closing(sqlite3.connect(folder / "holds")) as holds, holds:
+            holds.execute("DELETE FROM erasures")
+    assert faults() == {}
+    comity("backup", "attachments", "saved", status=2)
+    assert list(faults()) == ["generations"]
+    assert not comity("backup", "restore", "saved", "--drill", "--json")["has_journals"]
+    with gateway() as one, pytest.raises(DeletionPaused):
+        one.erase(A)
+
+
+@pytest.mark.parametrize("is_read_first", [False, True])
+def test_a_loss_stays_reported_until_it_is_accepted_or_made_good(folder, seaweed, shared, is_read_first):
+    with gateway() as one:
+        one.put(A, B)
+        for data in (A, B):
+            vanish(data, folder, seaweed, shared)
+            assert not is_read_first or one.store.get(sha(data)) is None
+        assert "does not have them" in comity("backup", "attachments", "saved", status=1)
+        one.put(B)
+        comity("backup", "confirm")
+        report = comity("backup", "attachments", "saved", "--json", status=1)
+        assert (report["lost"], report["unrecoverable"]) == ([], [sha(A).hex()])
+        assert (list(faults()), one.store._count_losses()) == (["lost files"], 1)
+        assert sha(A).hex() in comity("backup", "confirm", "--accept-loss")
+        comity("backup", "attachments", "saved")
+        assert (faults(), one.store._count_losses()) == ({}, 0)
+
+
+def test_a_restore_reports_the_erasure_that_overlooked_a_file_which_it_adds(folder, seaweed, shared):
+    with gateway() as one:
+        one.put(A, about="UCR1")
+        comity("backup", "attachments", "saved")
+    with gateway(now_s=2000) as one:
+        one.add(one.erasures, one.sign(sign_done, "UCR1", erased=[])[0], done=True)
+        vanish(A, folder, seaweed, shared)
+        one.store.get(sha(A))
+    assert re.search("warning: .*UCR1", comity("backup", "restore", "saved", "--yes"))
