@@ -13,6 +13,7 @@ import httpx
 
 from comity.api.attachments.kinds import PHOTO
 from comity.api.client._sdk import records, statements
+from comity.api.client._sdk.arguments import check_filters, check_positive, check_subject, is_selected
 from comity.api.client._sdk.results import (
     PROVABLE,
     Certificate,
@@ -78,6 +79,9 @@ def connect(
 
     Raises `OSError` if a file cannot be read, and `LedgerError` if it or an argument is invalid.
     """
+    check_positive("timeout_s", timeout_s)
+    if retry is not None:
+        check_positive("retry.attempts", retry.attempts)
     identity = Identity(participant, key, trust, authority)
     url = re.sub(r"(?<=[^/])/console(/.*)?$", "", url)  # people copy the address from the console
     client = Client(url, signer=identity.tokens, retry=retry, verify=verify, transport=transport)
@@ -155,6 +159,8 @@ class Connection:
         Sending it again is safe. Raises `RejectedStatement` if a contract rejects it, and `NotFinal` after `timeout_s`.
         An error has a `receipt` if the statement was recorded.
         """
+        if not isinstance(statement, Statement | bytes):
+            raise Misuse(f"send: expected a signed statement or its bytes, got {type(statement).__name__}")
         signed = parse_statement(statement) if isinstance(statement, bytes) else statement
         if photo is not None and hashlib.sha256(photo).digest() != signed.payload.get("photo_sha256"):
             raise Misuse("photo: expected the file that the statement names, got another one")
@@ -247,16 +253,28 @@ class Connection:
         return certificate
 
     def events(
-        self, *, subject: str = "", kinds: Sequence[str] = (), first: int = 0, until: int | None = None
+        self,
+        *,
+        subject: str | None = None,
+        kinds: Sequence[str] | None = None,
+        first: int = 0,
+        until: int | None = None,
     ) -> Iterator[Event]:
         """Yield the final statements that you may see, from the index `first` on, and verify the proof of each.
 
         `kinds` are such as `escort.incident` or `escort.*`. It reconnects by itself, and ends only before the index
         `until`. Nothing proves that no event was left out.
+
+        The proof covers `index`, `id`, `kind`, `iss`, `sub`, `raw` and `statement`. It does not cover `state`,
+        `states`, `version`, `height` or `block_time_ms`, which are the gateway's word.
         """
         if isinstance(kinds, str):
             raise Misuse(f"kinds: expected a list, such as [{kinds!r}], got text")
-        for event in self.client.events(first=first, subject=subject, kinds=kinds, until=until):
+        kinds = None if kinds is None else list(kinds)
+        check_filters({"subject": subject, "kinds": kinds})
+        for event in self.client.events(first=first, subject=subject or "", kinds=kinds or (), until=until):
+            if kinds and not is_selected(event.kind, kinds):
+                raise UntrueAnswer(f"event {event.id}: expected a kind among {', '.join(kinds)}, got {event.kind}")
             proof = self.client.proof(event.id, wait_s=self._timeout_s)
             index = proven_index(proof, bytes.fromhex(event.id), self._identity.policy)
             if index != event.index:
@@ -265,6 +283,7 @@ class Connection:
             yield event
 
     def _list(self, path: str, name: str, typed: Callable[[dict[str, Any]], T], **filters: object) -> Iterator[T]:
+        check_filters(filters)
         for each in self.client._pages(partial(self.client._driver.listed, path, name, filters)):
             yield typed(each)
 
@@ -296,6 +315,7 @@ class Connection:
 
     def documents(self, *, status: str | None = None, kind: str | None = None) -> Iterator[records.OfficialDocument]:
         """Iterate over the official documents that you may see, most recently changed first."""
+        check_filters({"status": status, "kind": kind})
         filters = {"state": status, "category": kind}
         return self._list("/v1/records/document", "records", _document_in, **filters)
 
@@ -305,6 +325,7 @@ class Connection:
 
     def find(self, identifier: str) -> Iterator[records.FoundRecord]:
         """Iterate over the records that mention a plate, container, seal, number or participant, newest first."""
+        check_filters({"identifier": identifier})
         return self._list("/v1/lookup", "found", records.FoundRecord, q=identifier)
 
     def work(self, *, contract: str | None = None) -> Iterator[records.Work]:
@@ -312,6 +333,7 @@ class Connection:
         return self._list("/v1/work", "work", records.Work, contract=contract)
 
     def _figures(self, name: str, first: Day, last: Day, **filters: object) -> dict[str, Any]:
+        check_filters({"first": first, "last": last, **filters})
         query = {"from": first, "to": last, **filters}
         return self.client._run(self.client._driver.queried(f"/v1/statistics/{name}", query))
 
@@ -357,6 +379,7 @@ class Handle(Generic[T, S]):
     """
 
     def __init__(self, connection: Connection, contract: str, subject: str, offline: Callable[..., S]) -> None:
+        check_subject(subject)
         self.subject = subject
         self.sign = offline(subject, connection._identity.sign)
         self._act: Any = connection.submit

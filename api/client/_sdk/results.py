@@ -51,6 +51,8 @@ class Result(Generic[T]):
         proof: Its tlog-proof, which anybody can verify offline together with `statement.raw`.
         state: The state in which it left its record, or None if the gateway does not know that.
         later: The statements about the record that came after it, and that `record` already shows. Usually none.
+
+    `state` and `later` are the gateway's word.
     """
 
     statement: Statement = field(repr=False)

@@ -3,7 +3,8 @@
 // Guarantees: a call signs at most once, and a call that failed without a verdict is not signed again if it is
 // repeated. Nothing is submitted before the gateway has accepted the token and proven itself against the trust file,
 // and an error after the statement is recorded says so.
-// Results, events and certificates have been verified against the trust file. Records are the gateway's word.
+// Certificates, and the statements of results and events, have been verified against the trust file. Records and
+// states are the gateway's word.
 
 import { fromBase64, hex, sha256, payloadOf as signedPayload } from "../../console/core/bytes.js";
 import { parseCrossing } from "../../verify/checks.js";
@@ -31,7 +32,7 @@ import {
   readStatement,
   type Statement,
 } from "./identity.js";
-import { checked } from "./options.js";
+import { checked, checkSubject, isSelected } from "./options.js";
 import * as payloads from "./payloads.js";
 import type * as records from "./records.js";
 
@@ -56,9 +57,9 @@ export interface Result<T> {
   index: number;
   /** Its tlog-proof, which anybody can verify offline together with `statement.raw`. */
   proof: Uint8Array;
-  /** The state in which it left its record, or null if the gateway does not know that. */
+  /** The gateway's word for the state in which it left its record, or null if the gateway does not know that. */
   state: string | null;
-  /** The statements about the record that came after it, and that `record` already shows. Usually none. */
+  /** The gateway's word for the later statements about the record, which `record` already shows. Usually none. */
   later: records.Event[];
   /** The record as the statement left it, unless there are `later` ones. Throws `NotFound` if you may not read it. */
   readonly record: T;
@@ -87,7 +88,7 @@ export interface Handle<T, Offline> {
   sign: Offline;
   /** Return the present record. */
   get(): Promise<T>;
-  /** Yield the record's statements so far, and then each new one. */
+  /** Yield the record's statements so far, and then each new one. The connection's `events` says what is proven. */
   events(range?: { first?: number; until?: number }): AsyncGenerator<records.Event>;
 }
 
@@ -184,6 +185,7 @@ export class Connection {
   }
 
   private handle<H>(contract: keyof typeof payloads.KINDS, subject: string): H {
+    checkSubject(subject);
     const methods = (act: (kind: string, given: object) => unknown) =>
       Object.fromEntries(
         Object.entries(payloads.KINDS[contract]).map(([name, kind]) => [name, (given = {}) => act(kind, given)]),
@@ -214,7 +216,12 @@ export class Connection {
   /** Send a signed statement and the photo that it names, wait until it is final, and verify its proof. */
   async send<T = Untyped>(signed: Statement | Uint8Array, options: { photo?: Uint8Array } = {}): Promise<Result<T>> {
     const { photo } = checked("send", options);
-    const { statement, payload } = await readStatement(signed instanceof Uint8Array ? signed : signed.raw);
+    const raw = signed instanceof Uint8Array ? signed : signed?.raw;
+    const expected = "send: expected a signed statement or its bytes";
+    if (!(raw instanceof Uint8Array)) throw new TypeError(expected);
+    const { statement, payload } = await readStatement(raw).catch((cause) => {
+      throw new TypeError(`${expected}: ${cause.message}`, { cause });
+    });
     const [named, hash] = [payload.get("photo_sha256"), photo && hex(await sha256(new Uint8Array(photo)))];
     if (photo && (!(named instanceof Uint8Array) || hex(named) !== hash))
       throw new TypeError("photo: expected the file that the statement names");
@@ -349,6 +356,10 @@ export class Connection {
   /**
    * Yield the final statements that you may see, from the index `first` on, and verify the proof of each. `kinds` are
    * such as `escort.incident` or `escort.*`. It reconnects by itself, and ends only before the index `until`.
+   *
+   * The proof covers `index`, `id`, `kind`, `iss`, `sub`, `payload` and `statement`. It does not cover `state`,
+   * `states`, `version`, `height`, `block_time_ms` or `iat_s`. These, and that no event was left out, are the
+   * gateway's word.
    */
   async *events(
     filter: { subject?: string; kinds?: string[]; first?: number; until?: number } = {},
@@ -359,6 +370,8 @@ export class Connection {
         throw new UntrueAnswer(`event ${event.index} is not a statement: ${cause.message}`, { cause });
       });
       const { id, kind, iss, sub } = statement;
+      if (kinds && !isSelected(kind, kinds))
+        throw new UntrueAnswer(`event ${event.index}: expected a kind among ${kinds.join(", ")}, got ${kind}`);
       if ((await this.prove(statement, this.timeout_ms)).index !== event.index || (subject && sub !== subject)) {
         throw new UntrueAnswer(`event ${event.index}: its statement has another index or subject`);
       }
@@ -417,6 +430,7 @@ export class Connection {
 
   /** Iterate over the records that mention a plate, container, seal, number or participant, newest first. */
   find(identifier: string) {
+    checked("find", { identifier });
     return this.http.list<records.FoundRecord>("v1/lookup", "found", { q: identifier }, ({ key }) => key);
   }
 

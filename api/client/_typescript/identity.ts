@@ -61,7 +61,7 @@ function goodsText(account: Goods[] = []): string {
   const totals_g = new Map<string, number>();
   for (const { status, mass_g } of account) totals_g.set(status, (totals_g.get(status) ?? 0) + mass_g);
   const totals = [...totals_g].map(([status, mass_g]) => `${mass_g / 1000} kg ${status.replaceAll("_", " ")}`);
-  return totals.length ? ` Goods: ${totals.join(", ")}.` : "";
+  return totals.length ? `. Goods: ${totals.join(", ")}.` : "";
 }
 
 export async function readStatement(raw: Uint8Array) {
@@ -110,7 +110,7 @@ export async function identityOf(
   authority?: string,
 ): Promise<Identity> {
   const policy = await parseAnyPolicy(bytesOf(trust)).catch((cause) => {
-    throw new TypeError(`trust: expected the contents of a trust file: ${cause.message}`, { cause });
+    throw new TypeError(`trust: expected the contents of a trust file, not its name: ${cause.message}`, { cause });
   });
   if (!("trust" in policy)) throw new TypeError("trust: expected a trust file, got a policy, which names no ledger");
   const file = policy.trust as { authority: string; registers: Array<{ origin: string; network: string }> };

@@ -1,12 +1,16 @@
 // The options of every method. The compiler checks only object literals, and nothing in a JavaScript program, so a
 // misspelt filter would otherwise be ignored and give a plausible, wrong result.
 
+// The gateway would take an empty text or list for no filter.
+const isText = (value: unknown) => typeof value === "string" && value.trim() !== "";
+
 const TYPES = {
-  text: (value: unknown) => typeof value === "string",
+  text: isText,
   "a number": Number.isFinite,
+  "a positive finite number": (value: unknown) => Number.isFinite(value) && (value as number) > 0,
   "true or false": (value: unknown) => typeof value === "boolean",
   true: (value: unknown) => value === true,
-  "an array": Array.isArray,
+  "an array of one or more texts": (value: unknown) => Array.isArray(value) && value.length > 0 && value.every(isText),
   "a value": (value: unknown) => value !== null, // its user checks it
 };
 
@@ -21,24 +25,40 @@ const OPTIONS = {
     key: "a value",
     trust: "a value",
     authority: "text",
-    timeout_s: "a number",
-    attempts: "a number",
+    timeout_s: "a positive finite number",
+    attempts: "a positive finite number",
     fetch: "a value",
   },
   verifyFile: { trust: "a value", statement: "a value" },
   send: { photo: "a value" },
-  events: { subject: "text", kinds: "an array", ...RANGE },
+  events: { subject: "text", kinds: "an array of one or more texts", ...RANGE },
   "a record's events": RANGE,
   movements: { state: "text", carrier: "text", post: "text", under_way: "true" },
   declarations: { status: "text", recognition: "text", declarant: "text", home: "text" },
   documents: { status: "text", kind: "text" },
   participants: { role: "text" },
+  find: { identifier: "text" },
   work: { contract: "text" },
   traffic: DAYS,
   dwellTimes: DAYS,
   trade: MONTHS,
   mirror: MONTHS,
 } satisfies Record<string, Record<string, keyof typeof TYPES>>;
+
+const shown = (value: unknown) =>
+  typeof value === "object" || typeof value === "string" ? JSON.stringify(value) : String(value);
+
+/** Throw a TypeError unless a statement can have this subject. A handle without one would select every record. */
+export function checkSubject(subject: unknown): void {
+  if (typeof subject !== "string" || !/^[!-~]{1,128}$/.test(subject))
+    throw new TypeError(`subject: expected 1 to 128 visible ASCII characters, got ${shown(subject)}`);
+}
+
+/** Return whether `kinds`, read as the gateway reads them, select this kind. */
+export function isSelected(kind: string, kinds: string[]): boolean {
+  const patterns = kinds.flatMap((each) => each.split(",")).map((each) => each.trim());
+  return patterns.some((each) => `${kind}.`.startsWith(`${each.replace(/\.\*$/, "")}.`));
+}
 
 /** Return the options of a call. Throws a TypeError for a name or a type that the method does not take. */
 export function checked<T extends object>(method: keyof typeof OPTIONS, given: T): T {
@@ -50,9 +70,7 @@ export function checked<T extends object>(method: keyof typeof OPTIONS, given: T
     const type = types.get(name);
     if (!type) throw refusal(name);
     if (value !== undefined && !TYPES[type](value))
-      throw new TypeError(
-        `${method}: ${name}: expected ${type}, got ${JSON.stringify(value)}: correct it, or leave it out`,
-      );
+      throw new TypeError(`${method}: ${name}: expected ${type}, got ${shown(value)}: correct it, or leave it out`);
   }
   return given;
 }

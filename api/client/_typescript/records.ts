@@ -954,7 +954,7 @@ export interface Participant {
   notes?: Array<Note>;
 }
 
-/** A final statement. `version` and `state` are those in which it left its record; `statement` is base64. */
+/** A final statement. `version` and `state` are those in which it left its record; `statement` is base64. A proof covers only `index` and `statement`, with what is signed in it. `state`, `states`, `version`, `height` and `block_time_ms` are the gateway's word. */
 export interface Event {
   index: number;
   id: string;

@@ -51,7 +51,8 @@ test("the proof of another statement is refused", async () => {
 });
 
 test("an altered or stale certificate is refused", async () => {
-  const { raw } = await honest.movement(mrn).certificate();
+  const { raw, summary } = await honest.movement(mrn).certificate();
+  assert.doesNotMatch(summary, /[^.] Goods:/);
   const link = { alter: (body) => body.fill("X", body.indexOf("fleet/BKT"), body.indexOf("fleet/BKT") + 1) };
   const officer = await through("/certificate", link, { timeout_s: 0.5 });
   await assert.rejects(officer.movement(mrn).certificate(), UntrueAnswer);
@@ -81,7 +82,40 @@ test("bad arguments are refused by name", async () => {
   await assert.rejects(honest.movement(mrn).load({ containers: [], shares: [{ mass_g: 1.5 }] }), /shares\[0\]\.mass_g/);
   await assert.rejects(honest.movement(mrn).position({ fix: { at_ms: new Date() } }), /fix\.at_ms/);
   await assert.rejects(connect(url, { ...options, key: "gate.key" }), /key: expected the contents/);
-  await assert.rejects(connect(url, { ...options, trust: "kz-kgd.trust" }), /trust: expected the contents/);
+  await assert.rejects(
+    connect(url, { ...options, trust: "kz-kgd.trust" }),
+    /trust: expected the contents.*not its name/,
+  );
+});
+
+test("a missing value selects nothing", async () => {
+  const offline = await connect(url, { ...options, attempts: 1, fetch: assert.fail });
+  for (const name of ["movement", "declaration", "document", "enrolment", "trip", "proposal"])
+    for (const subject of [undefined, null, "", " ", 7, "a".repeat(129)])
+      assert.throws(() => offline[name](subject), /TypeError: subject: expected/);
+  await assert.rejects(offline.movements({ carrier: "" }).next(), /carrier: expected text/);
+  await assert.rejects(offline.events({ subject: "" }).next(), /subject: expected text/);
+  for (const kinds of [[], [""]]) await assert.rejects(offline.events({ kinds }).next(), /kinds: expected/);
+  assert.throws(() => offline.find(""), /identifier: expected text/);
+  for (const signed of [undefined, "text", { raw: "text" }, new Uint8Array(3)])
+    await assert.rejects(offline.send(signed), /TypeError: send: expected a signed statement/);
+  for (const name of ["timeout_s", "attempts"])
+    for (const value of [0, -1, Number.NaN, Infinity, "5"])
+      await assert.rejects(connect(url, { ...options, [name]: value }), new RegExp(`${name}: expected a positive`));
+});
+
+test("an event of a kind that was not asked for is refused", async () => {
+  const unfiltered = (address, init) => {
+    address.searchParams.delete("kind");
+    return fetch(address, init);
+  };
+  const liedTo = await connect(url, { ...options, fetch: unfiltered });
+  await assert.rejects(liedTo.events({ subject: mrn, kinds: ["escort.accept"] }).next(), /UntrueAnswer: .* kind/);
+  for (const kind of ["escort.plan", "escort.*", "escort"]) {
+    const events = liedTo.events({ subject: mrn, kinds: [kind] });
+    assert.equal((await events.next()).value.kind, "escort.plan");
+    await events.return();
+  }
 });
 
 test("a value that cannot be signed exactly is refused by name", async () => {

@@ -263,6 +263,45 @@ def test_bad_arguments_are_refused_before_anything_is_sent(world):
         connect("", participant=KZ_GATE, key=world.key(KZ_GATE), trust=world.trust(KZ).with_suffix(".policy"))
 
 
+def test_a_missing_value_selects_nothing(world):
+    officer = connected(world, OFFICER, transport=httpx.MockTransport(lambda _: pytest.fail("a request was sent")))
+    for name in ("movement", "declaration", "document", "enrolment", "trip", "proposal"):
+        for subject in (None, "", " ", 7, "a" * 129):
+            with pytest.raises(Misuse, match="subject: expected"):
+                getattr(officer, name)(subject)
+    for method, name, value in (
+        (officer.movements, "carrier", ""),
+        (officer.documents, "status", ""),
+        (officer.find, "identifier", " "),
+        (officer.traffic, "post", ""),
+        (officer.events, "subject", ""),
+        (officer.events, "kinds", []),
+        (officer.events, "kinds", [""]),
+    ):
+        with pytest.raises(Misuse, match=f"{name}: expected a value"):
+            next(method(**{name: value}))
+    with pytest.raises(Misuse, match="expected a signed statement"):
+        officer.send("text")
+    for value in (0, -1, float("nan"), float("inf"), "5", None):
+        with pytest.raises(Misuse, match="timeout_s: expected a positive"):
+            connected(world, OFFICER, timeout_s=value)
+        with pytest.raises(Misuse, match="attempts: expected a positive"):
+            connected(world, OFFICER, retry=Retry(value))
+
+
+def test_an_event_of_a_kind_that_was_not_asked_for_is_refused(world):
+    class Unfiltered(httpx.HTTPTransport):
+        def handle_request(self, request):
+            request.url = request.url.copy_remove_param("kind")
+            return super().handle_request(request)
+
+    officer, ucr = connected(world, OFFICER, transport=Unfiltered()), world.lodged()[0]
+    for kind in ("declaration.lodge", "declaration.*", "declaration"):
+        assert next(officer.events(subject=ucr, kinds=[kind])).kind == "declaration.lodge"
+    with pytest.raises(UntrueAnswer, match=r"expected a kind among declaration\.note"):
+        next(officer.events(subject=ucr, kinds=["declaration.note"]))
+
+
 @pytest.fixture(scope="module")
 def package(tmp_path_factory):
     folder = tmp_path_factory.mktemp("typescript")
