@@ -32,6 +32,7 @@ from comity.api.client.errors import (
     NotFinal,
     NotFound,
     RejectedStatement,
+    Unavailable,
     UntrueAnswer,
     UntrueStatement,
 )
@@ -195,8 +196,10 @@ class Connection:
         except NotAuthenticated as error:
             error.args = (f"{error}; {_TOKEN_ADVICE}",)
             raise
-        except (NotFound, NotFinal):
-            pass  # only a caller whose token was accepted is told that there is no proof
+        except (NotFound, Unavailable) as error:
+            # Only a caller whose token was accepted is told that there is no proof, as before a ledger's first block.
+            if error.code not in ("not_found", "state_not_final"):
+                raise
         self._is_checked = True
 
     def _confirm(self, statement: Statement) -> Result[Any]:

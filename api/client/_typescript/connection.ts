@@ -258,8 +258,8 @@ export class Connection {
       await this.identity.verified("status-proof", proof);
     } catch (error) {
       if (error instanceof ProblemError && error.status === 401) error.message += `; ${TOKEN_ADVICE}`;
-      // Only a caller whose token was accepted is told that there is no proof.
-      if (!(error instanceof NotFound || error instanceof NotFinal)) throw error;
+      // Only a caller whose token was accepted is told that there is no proof, as before a ledger's first block.
+      if (!(error instanceof ProblemError && ["not_found", "state_not_final"].includes(error.code))) throw error;
     }
     this.isChecked = true;
   }

@@ -100,6 +100,18 @@ def test_a_wrong_connection_submits_nothing(world):
     assert link.submitted == []
 
 
+def test_a_statement_is_sent_although_the_ledger_has_no_state_to_prove_yet(world):
+    class NoBlockYet(Link):
+        def handle_request(self, request):
+            if request.url.path.endswith("/status-proof") and not self.submitted:
+                problem = {"type": "urn:comity:problem:state-not-final", "status": 503}
+                return httpx.Response(503, json=problem, headers={"content-type": "application/problem+json"})
+            return super().handle_request(request)
+
+    officer = connected(world, OFFICER, transport=NoBlockYet("nothing", bytes), retry=Retry(attempts=2))
+    assert officer.declaration(world.lodged()[0]).register().record.status == "registered"
+
+
 @pytest.mark.parametrize("alter", [lose, lambda _: b"nonsense"])
 @pytest.mark.parametrize("ending", ["/proof", "/status-proof"])
 def test_an_error_after_the_statement_is_recorded_says_so(world, ending, alter):
