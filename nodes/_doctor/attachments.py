@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
 from comity.api.gateway._backup_times import last_backup_s
@@ -31,6 +31,7 @@ def check_pause(tables: StateTables) -> Iterator[Finding]:
 def check_files(tables: StateTables) -> Iterator[Finding]:
     try:
         lost, subjects = tables.losses(), tables.incomplete_erasures()
+        pending = tables.select("pending_deletions", "sha256", "JOIN files USING (sha256) ORDER BY sha256")
     except OSError as error:
         yield failed("files", "", str(error.strerror), "Run this as the gateway's user, and check the storage.")
         return
@@ -39,6 +40,25 @@ def check_files(tables: StateTables) -> Iterator[Finding]:
     if subjects:
         detail = f"{len(subjects)} erased subjects have files from before their erasure, such as {subjects[0]}"
         yield warning("erasures", "", detail, "Run comity erase for them again.")
+    if pending:
+        detail = f"{len(pending)} erased files are still served, such as {pending[0][0].hex()}"
+        advice = "A running gateway deletes them, unless deletion is paused or a legal hold covers them."
+        yield warning("pending deletions", "", detail, advice)
+
+
+def check_damaged(tables: StateTables, quarantined: Callable[[], Iterable[bytes]]) -> Iterator[Finding]:
+    try:
+        damaged = losses.still_damaged(quarantined(), tables.select)
+    except OSError as error:
+        yield failed("files", "", str(error.strerror), "Run this as the gateway's user, and check the storage.")
+        return
+    if damaged:
+        detail = f"{len(damaged)} files have changed and were moved to damaged/, such as {damaged[0]}"
+        advice = (
+            "Check the disk or the store. Run comity backup restore, or upload them again. If nobody has an intact "
+            "copy, give them up by removing them from damaged/."
+        )
+        yield failed("damaged files", "", detail, advice)
 
 
 def check_backup(place: Path | Database, what: str) -> Finding:

@@ -102,6 +102,7 @@ def _check_storage(limits: AttachmentLimits, authority: str) -> Iterator[Finding
         with closing(SourceFolder(limits.directory, authority)) as folder:
             yield from attachments.check_pause(folder)
             yield from attachments.check_files(folder)
+            yield from attachments.check_damaged(folder, folder.quarantined)
         yield from (attachments.check_backup(limits.directory, what) for what in BACKUPS)
         return
     from comity.nodes._doctor.shared_storage import check_shared_storage  # needs the extra `storage`

@@ -16,13 +16,14 @@ from comity.api.gateway._shared_storage import SharedStorage
 from comity.api.gateway.config import AttachmentLimits
 from comity.api.gateway.files._journals import DELETIONS
 from comity.api.gateway.files._signed_rows import HOLDS
+from comity.api.gateway.files._storage.interfaces import hash_in
 from comity.api.gateway.files._storage.retention import Retention, announced_retentions
 from comity.api.gateway.files._storage.settings import IDENTITY
 from comity.api.gateway.files._transfer.move_in import is_moved_in
 from comity.api.gateway.files._transfer.shared_state import SharedState
 from comity.api.gateway.files._transfer.source_folder import SourceFolder
 from comity.api.gateway.files._transfer.tables import FIRST_BYTES
-from comity.nodes._doctor.attachments import check_backup, check_files, check_pause
+from comity.nodes._doctor.attachments import check_backup, check_damaged, check_files, check_pause
 from comity.nodes._doctor.findings import Finding, failed, ok, warning
 
 _LATEST_DELETIONS = 100
@@ -80,6 +81,7 @@ def _check_bucket(shared: SharedState) -> Iterator[Finding]:
         if not paused:
             yield _check_agreement(shared)
         yield _check_erased(shared)
+        yield from check_damaged(shared, lambda: map(hash_in, shared.blobs.quarantined()))
     except OSError as error:
         advice = (
             "Check [attachments.bucket]. Its key must be able to list and delete versions; turn object lock off. "

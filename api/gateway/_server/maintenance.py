@@ -66,18 +66,27 @@ async def _compare_stores(store: AttachmentStore) -> None:
 
 async def _maintain(gateway: Gateway, store: AttachmentStore, interval_s: float) -> None:
     async with asyncio.TaskGroup() as tasks:
-        tasks.create_task(_expire(gateway, interval_s))
+        tasks.create_task(_expire(gateway, store, interval_s))
         tasks.create_task(_repair(store))
 
 
-async def _expire(gateway: Gateway, interval_s: float) -> None:
+async def _expire(gateway: Gateway, store: AttachmentStore, interval_s: float) -> None:
+    """Sweep at each interval, and as soon as there is a pending deletion that no sweep has decided."""
+    step_s, wait_s = min(interval_s, _COMPARE_INTERVAL_S), 0.0
+    held: set[bytes] = set()
     while True:
         await gateway.pool.finality.beyond(0)  # a final checkpoint provides the agreed time
         try:
-            await gateway.attaching.sweep()
+            due = await in_storage_thread(store._due_deletions)
+            held &= due
+            if due != held or wait_s <= 0:
+                wait_s = interval_s
+                await gateway.attaching.sweep()
+                held = due & await in_storage_thread(store._due_deletions)
         except (OSError, Problem) as error:
             log.error("attachments_not_swept", error=str(error))
-        await asyncio.sleep(interval_s)
+        await asyncio.sleep(step_s)
+        wait_s -= step_s
 
 
 async def _repair(store: AttachmentStore) -> None:

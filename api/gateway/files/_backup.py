@@ -119,6 +119,11 @@ def record_losses(index: AttachmentIndex, hashes: Iterable[bytes], exists: Calla
                 index._record_loss(sha256)
 
 
+def unheld(index: AttachmentIndex, hashes: Iterable[bytes], held: Mapping[str, int]) -> set[bytes]:
+    """Return the files of which neither a subject nor the sender is held."""
+    return {each for each in hashes if held.keys().isdisjoint({*index.subjects(each), index.sender_of(each)})}
+
+
 def _select(path: Path, table: str, sql: str, *parameters: object) -> list[Any]:
     """A database or table that the folder's release did not have is empty."""
     if not _is_database(path):
@@ -216,7 +221,11 @@ def _back_up_prefix(folder: Path, backup: Path, prefix: str, held: Mapping[str, 
     indexed, saved, present = _listed(folder, "files", prefix), _names(backup, prefix), _names(folder, prefix)
     # Read after the listing: the gateway records a deletion before it removes the file.
     deleted = _deleted(folder, prefix)
-    for name in sorted(present - saved - deleted):
+    new = present - saved - deleted
+    if pending := new and new & _pending(folder, prefix):
+        with closing(AttachmentIndex(folder / INDEX)) as index:
+            new -= {each.hex() for each in unheld(index, map(bytes.fromhex, pending), held)}
+    for name in sorted(new):
         _copy_file(folder, backup, name, report)
     if (removed := (saved & deleted) - present) and not _is_paused(folder):
         remove_unless_held(backup, removed, held, report)

@@ -7,7 +7,8 @@ a journal has something that the database lacks, the database is an old one or a
 pause. So they do if the store has lost entries, if a backup is ahead of the database, and after the database has been
 restored. Until an operator confirms, no gateway, command or backup removes a file. A hold that comes back, from a
 journal or from a backup, turns every deletion whose bytes still exist into a pending one, which is carried out only if
-no hold covers the file. A restore returns each file of the backup unless a deletion that stands is recorded for it.
+no hold covers the file, as soon as nothing is paused. Meanwhile a backup copies that file only if its subject or sender
+is held. A restore returns each file of the backup unless a deletion that stands is recorded for it.
 
 A crash leaves either a row that is not copied yet, or an entry whose rows the database has. Neither is a disagreement,
 and the next comparison completes it. Rows from releases without a journal are copied in the same way.

@@ -28,6 +28,8 @@ class RestorePlan:
     changes_bucket: bool = False
     # Files that were deleted although a hold may have covered them. They would return with a pending deletion.
     returned: list[str] = field(default_factory=list)
+    # Files that were deleted, and that the bucket has nevertheless.
+    pending_deletions: list[str] = field(default_factory=list)
     # Files that the database lists, and neither the bucket nor the backup has.
     lost: list[str] = field(default_factory=list)
     # Files of the backup that fail verification. Only a drill looks for them.
@@ -55,8 +57,16 @@ class RestorePlan:
                 f"return {len(self.returned)} files that were deleted although a hold may have covered them, such as "
                 f"{self.returned[0]}. The gateways delete those again that no hold covers"
             )
+        if self.pending_deletions:
+            steps.append(
+                f"have {len(self.pending_deletions)} erased files that the bucket still has deleted, such as "
+                f"{self.pending_deletions[0]}, unless a hold covers them"
+            )
         if self.lost:
-            steps.append(f"give up {len(self.lost)} files that the backup lacks too, such as {self.lost[0]}")
+            steps.append(
+                f"not return {len(self.lost)} files that the backup lacks too, such as {self.lost[0]}. Answering yes, "
+                "or --yes, gives them up"
+            )
         if self.lost_since_s is not None:
             since = f"since the backup of {time_text(self.lost_since_s)}"
             steps.append(

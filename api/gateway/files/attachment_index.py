@@ -9,7 +9,7 @@ A file costs no memory. Calls may come from any thread.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -94,6 +94,9 @@ class AttachmentIndex:
     def _rows(self, sql: str, *parameters: object) -> list[Any]:
         with self._database.transaction() as db:
             return db.execute(sql, parameters).fetchall()
+
+    def _select(self, table: str, columns: str, rest: str = "", parameters: Sequence[object] = ()) -> list[Any]:
+        return self._rows(f"SELECT {columns} FROM {table} {rest}", *parameters)
 
     def locked(self, sha256: bytes) -> AbstractContextManager[object]:
         """Make the calls inside one transaction, during which no gateway changes this file."""

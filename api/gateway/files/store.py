@@ -42,7 +42,7 @@ from comity.api.gateway.files._storage.interfaces import (
     StorageUnavailable,
     hash_in,
 )
-from comity.api.gateway.files._storage.losses import count_losses
+from comity.api.gateway.files._storage.losses import count_losses, still_damaged
 from comity.api.gateway.files._storage.missing_files import keep_missing, missing_files
 from comity.api.gateway.files._storage.retention import Retention, announce_retention, announced_retentions
 from comity.api.gateway.files._storage.upload_count import UploadCount
@@ -148,7 +148,8 @@ class AttachmentStore:
 
     @property
     def damaged(self) -> int:
-        return len(self._blobs.quarantined())
+        """The number of files that were moved to `damaged/`, and have not been stored again."""
+        return len(still_damaged(map(hash_in, self._blobs.quarantined()), self._index._select))
 
     def _count_losses(self) -> int:
         return count_losses(self._index._database)
@@ -409,6 +410,11 @@ class AttachmentStore:
         if deleted:
             log.info("attachments_over", deleted=deleted)
         return deleted
+
+    def _due_deletions(self) -> set[bytes]:
+        """Return the pending deletions that a sweep would carry out now, unless a hold covers them."""
+        rows = self._index._select("pending_deletions", "sha256", "JOIN files USING (sha256)")
+        return set() if not rows or self._journals.is_paused() else {row[0] for row in rows}
 
     def announce_retention(self, gateway: str) -> None:
         """Keep the gateways that share this store from deleting files earlier than this one would."""

@@ -93,6 +93,21 @@ def _accept_losses(place: Path | SharedState, names: list[str]) -> None:
         accept_losses(database, names)
 
 
+def _warn_of_accepted(place: Path | SharedState, names: list[str]) -> None:
+    from comity.api.gateway.files._backup import unheld
+    from comity.api.gateway.files._signed_rows import HOLDS, held_subjects
+    from comity.api.gateway.files.attachment_index import AttachmentIndex
+
+    hashes = set(map(bytes.fromhex, names))
+    with _tables(place) as tables, _index_database(place) as database:
+        held = hashes - unheld(AttachmentIndex(database), hashes, held_subjects(tables.signed(HOLDS)))
+    for sha256 in sorted(held):
+        click.echo(f"warning: {sha256.hex()} is under a legal hold", err=True)
+    click.echo(
+        "warning: if a backup has any of these files, it fails until comity backup restore returns them", err=True
+    )
+
+
 def _unconfirmed(place: Path | SharedState) -> str | None:
     """Return what the operator must still do before files are deleted again, if anything."""
     from comity.api.gateway.files._journals import describe_pause
@@ -302,6 +317,7 @@ def backup_confirm(config_path: Path, keep_missing: bool, erase_missing: bool, a
         if accept_loss:
             if lost := _losses(place):
                 _accept_losses(place, lost)
+                _warn_of_accepted(place, lost)
             click.echo("\n".join((*lost, f"gave up {len(lost)} lost files")))
             return
         if not isinstance(place, Path):

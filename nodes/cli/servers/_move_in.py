@@ -95,7 +95,7 @@ def print_move_report(report: MoveReport, as_json: bool) -> None:
     if report.pending_deletions:
         _warn(
             f"{len(report.pending_deletions)} files are stored with a pending deletion (--json lists them). The "
-            "gateways delete them at their start or within the hour, except while a legal hold covers them or a "
+            "gateways delete them at their start or within seconds, except while a legal hold covers them or a "
             "restore is not confirmed"
         )
     for subject in report.incomplete_erasures:

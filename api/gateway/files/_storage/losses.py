@@ -5,12 +5,14 @@ Whoever notices a loss records it. It is reported until the file is stored again
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
+from typing import Any
 
 from comity.api.gateway.files._storage import settings
 from comity.api.gateway.files._storage.interfaces import Database
 
 _PREFIX = f"{settings.LOST} "
+_HASHES_PER_QUERY = 500
 
 
 def loss_setting(sha256: bytes) -> str:
@@ -30,6 +32,18 @@ def count_losses(database: Database) -> int:
 def accept_losses(database: Database, names: Iterable[str]) -> None:
     with database.transaction() as db:
         db.executemany("DELETE FROM settings WHERE name = ?", [(_PREFIX + name,) for name in names])
+
+
+def still_damaged(quarantined: Iterable[bytes], select: Callable[[str, str, str, list[bytes]], list[Any]]) -> list[str]:
+    """Return the quarantined files that are not indexed again. The damaged copy stays when an intact one returns."""
+    hashes = sorted(filter(None, quarantined))
+    returned: set[bytes] = set()
+    for start in range(0, len(hashes), _HASHES_PER_QUERY):
+        page = hashes[start : start + _HASHES_PER_QUERY]
+        returned.update(
+            row[0] for row in select("files", "sha256", f"WHERE sha256 IN ({','.join('?' * len(page))})", page)
+        )
+    return [each.hex() for each in hashes if each not in returned]
 
 
 def describe_losses(names: list[str]) -> str:

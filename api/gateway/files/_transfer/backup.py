@@ -198,7 +198,8 @@ def _save_files(
     removed = (each for each in have & deleted.keys() if each not in present or shared.blobs.read(each, 0, 1) is None)
     if have & deleted.keys() and not shared.journals.is_paused():
         _backup.remove_unless_held(saved.root, map(bytes.hex, removed), held, report)
-    for sha256 in sorted(present - have - deleted.keys()):
+    new, deferred = present - have - deleted.keys(), shared.pending_deletions(first_byte)
+    for sha256 in sorted(new - _backup.unheld(shared.index, new & deferred.keys(), held)):
         if (stored := shared.blobs.read(sha256, 0, MAX_STORED_BYTES + 1)) is not None:
             _backup.save_verified(stored.data, saved.root, sha256.hex(), report)
     _backup.record_losses(shared.index, indexed - present, lambda each: shared.blobs.read(each, 0, 1) is not None)
@@ -208,7 +209,7 @@ def _save_files(
     report.lost += sorted(each.hex() for each in vanished if not shared.blobs.is_quarantined(each))
 
     deletions = sorted(deleted.items() - saved.deleted(first_byte).items())
-    pending = shared.pending_deletions(first_byte).items() - saved.pending_deletions(first_byte).items()
+    pending = deferred.items() - saved.pending_deletions(first_byte).items()
     links = shared.links(first_byte) - saved.links(first_byte)
     gone = {each for _, each in saved.links(first_byte) if each in deleted} - set(saved.hashes(first_byte))
     with index.transaction() as db:
@@ -263,6 +264,11 @@ def plan_restore(backup: Path, storage: SharedStorage, authority: str) -> Restor
             # The backup has kept these for a hold, and only it knows of their deletion.
             returned |= (have & saved.deleted(first_byte).keys()) - deleted.keys() - present
             plan.returned += sorted(each.hex() for each in returned)
+            lacking = saved.deleted(first_byte).keys() | saved.pending_deletions(first_byte).keys()
+            lacking -= deleted.keys() | pending.keys()
+            plan.deletions += len(lacking)
+            to_delete = (present & (lacking | deleted.keys() | pending.keys())) - returned
+            plan.pending_deletions += sorted(each.hex() for each in to_delete if shared.blobs.read(each, 0, 1))
             expected = indexed | {each for each in losses if each[0] == first_byte}
             plan.lost += sorted(each.hex() for each in expected - present - have - deleted.keys())
     return plan

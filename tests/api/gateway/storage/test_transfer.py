@@ -710,6 +710,71 @@ def test_a_loss_stays_reported_until_it_is_accepted_or_made_good(folder, seaweed
         assert (faults(), one.store._count_losses()) == ({}, 0)
 
 
+def test_a_damaged_file_fails_doctor_and_is_counted_until_it_has_returned(folder):
+    with gateway() as one:
+        one.put(A, B)
+        comity("backup", "attachments", "saved")
+        for data in (A, B):
+            one.store._blobs.write(sha(data), b"damaged")
+            assert one.store.get(sha(data)) is None
+        one.put(B)
+        assert (list(faults()), one.store.damaged) == (["damaged files"], 1)
+        assert sha(A).hex() in faults()["damaged files"]
+    comity("backup", "restore", "saved")
+    with gateway() as one:
+        assert (faults(), one.store.damaged, one.state()["files"]) == ({}, 0, {A, B})
+
+
+def test_a_pending_deletion_is_reported_and_its_file_is_backed_up_only_if_held(folder):
+    with gateway() as one:
+        one.put(A, about="UCR1")
+        one.put(B, about="UCR2")
+        one.put(C, by="kz/truck/t-1")
+        one.hold("UCR1")
+        one.hold("kz/truck/t-1")
+        for data in (A, B, C):
+            one.store._index.defer_deletion(sha(data), 1000)
+    comity("backup", "attachments", "saved")
+    assert [path_of("saved", data).exists() for data in (A, B, C)] == [True, False, True]
+    found = {each.check: each for each in doctor._check_storage(load_gateway_config(CONFIG).attachments, OWN)}
+    assert (found["pending deletions"].verdict, found["pending deletions"].detail[:8]) == ("warning", "3 erased")
+
+
+@quick
+def test_an_erasure_that_only_the_backup_knows_is_planned_and_is_due_once_confirmed():
+    with gateway() as one:
+        one.put(A, B)
+        one.erase(A)
+        comity("backup", "attachments", "saved")
+    lose_everything(None)
+    comity("backup", "restore", "saved", "--yes")
+    with gateway() as one:  # both stores as they were before the erasure
+        with one.store.shared.transaction() as db:
+            for table in ("deletions", "deleted"):
+                db.execute(f"DELETE FROM {table}")
+            db.execute("DELETE FROM settings WHERE name LIKE ?", ("backup_runs%",))
+        one.put(A)
+        plan = comity("backup", "restore", "saved", "--drill", "--json")
+        assert (plan["deletions"], plan["pending_deletions"]) == (1, [sha(A).hex()])
+        comity("backup", "restore", "saved", "--yes")
+        assert one.store._due_deletions() == set()
+        comity("backup", "confirm")
+        assert one.store._due_deletions() == {sha(A)}
+        comity("backup", "attachments", "saved")
+    assert not path_of("saved", A).exists()
+
+
+def test_giving_up_a_held_file_says_so(folder, seaweed, shared):
+    with gateway() as one:
+        one.put(A, about="UCR1")
+        one.put(B)
+        one.hold("UCR1")
+        for data in (A, B):
+            vanish(data, folder, seaweed, shared)
+            one.store.get(sha(data))
+    assert re.findall(r"(\w+) is under a legal hold", comity("backup", "confirm", "--accept-loss")) == [sha(A).hex()]
+
+
 def test_a_restore_reports_the_erasure_that_overlooked_a_file_which_it_adds(folder, seaweed, shared):
     with gateway() as one:
         one.put(A, about="UCR1")

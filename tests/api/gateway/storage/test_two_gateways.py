@@ -17,7 +17,7 @@ from comity.api.attachments.kinds import PHOTO
 from comity.api.client.async_http import AsyncClient
 from comity.api.gateway._server import maintenance, serve
 from comity.api.gateway.config import CopySettings, CopySource
-from comity.api.gateway.files import copying, erasures, legal_holds, service
+from comity.api.gateway.files import _journals, copying, erasures, legal_holds, service
 from comity.api.gateway.files._storage import leases, threads
 from comity.api.gateway.files._storage.retention import announced_retentions
 from comity.api.gateway.files._transfer.move_in import move_in
@@ -464,6 +464,27 @@ async def test_a_read_only_database_is_down_and_the_gateway_returns_to_the_prima
         await asyncio.to_thread(cluster.primary.start)
         await eventually(lambda: say(one, signed(one, sign_hold, GATE)))
         await eventually(lambda: storage_up(one), lambda up: up["database"])
+
+
+async def test_pending_deletions_are_carried_out_as_soon_as_the_pause_ends(corridor, shared, monkeypatch):
+    monkeypatch.setattr(maintenance, "_COMPARE_INTERVAL_S", 0.05)
+    monkeypatch.setattr(service, "_cosigned_at_s", lambda _: int(time.time()))  # the fake ledger has no cosigners
+    sweeps, sweep = [], service.AttachmentService.sweep
+
+    async def counted(self):
+        sweeps.append(await sweep(self))
+
+    monkeypatch.setattr(service.AttachmentService, "sweep", counted)
+    async with sharing(corridor, shared, 1) as one:
+        store, erased = one.gateway.attaching.store, bytes.fromhex(sha(PICTURE))
+        await one.put(GATE, PHOTO, PICTURE)
+        await corridor.lodge(one)
+        await until(lambda: sweeps)
+        _journals.pause(store.shared)
+        store._index.defer_deletion(erased, 1000)
+        _journals.end_pause(store.shared)
+        await until(lambda: len(sweeps) > 1)
+        assert (sweeps, store.is_deleted(erased)) == ([0, 1], True)
 
 
 async def test_an_idle_gateway_notices_an_old_dump_and_protects_a_file_that_the_dump_lacks(
