@@ -216,8 +216,10 @@ def test_a_refusal_names_its_field_and_the_form_comes_back_filled_in(computers, 
     go(page, address("sign", "escort.resume", trip.mrn))
     expect(page.locator("#sides")).to_contain_text("Вскрыта")
     expect(page.locator("[name='seals.0.container']")).to_have_value(seal["container"])
-    page.fill("[name='seals.0.id']", f"HS{corridor.serial():07}")
-    page.check("[data-name='seals.0.class'][value=H]")
+    expect(page.locator("[data-add=containers]")).to_have_count(0)  # an amendment restates those
+    go(page, address("sign", "escort.amend", trip.mrn))
+    expect(page.locator("[name=truck]")).to_be_visible()
+    give_reason(page, "data_error")
     page.click("#decision summary")
     page.click("[data-add=containers]")
     page.fill("[name='containers.0']", "CSQU3054384")  # the check digit is wrong
