@@ -237,8 +237,12 @@ def _offer_everything(route: Route) -> None:
     view = route.fetch().json()
     contract = CONTRACTS[max(key for key in CONTRACTS if key[0] == view["contract"])]
     view["possible"] = [
-        {"kind": f"{view['contract']}.{event}", "json_schema": payload_schema(contract, event)}
-        for event in contract.schemas
+        {
+            "kind": f"{view['contract']}.{event}",
+            "json_schema": payload_schema(contract, event),
+            "superseded_by": [{"kind": each.kind, "payload": dict(each.values)} for each in schema.superseded_by],
+        }
+        for event, schema in contract.schemas.items()
     ]
     route.fulfill(json=view)
 

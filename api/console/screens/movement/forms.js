@@ -186,7 +186,7 @@ function computerNotice({ form, schema: { properties }, record }) {
 const possibleEndings = ({ view }) =>
   view.possible
     .filter(({ refused }) => !refused)
-    .flatMap(({ superseded_by }) => superseded_by)
+    .flatMap(({ superseded_by }) => superseded_by ?? [])
     .filter(({ kind }) => kind === "escort.end")
     .map(({ payload }) => payload.result);
 
