@@ -110,5 +110,9 @@ ROWS: dict[str, EventMapping] = {
         OBJECT, OBSERVE, "inspecting", "in_progress", NOWHERE, "the second signature has the ruled result and time"
     ),
     "note": EventMapping(OBJECT, OBSERVE, "other", "in_progress"),
+    "end": EventMapping(
+        OBJECT, OBSERVE, "void_shipping", "unavailable", NOWHERE, "each result has the row of its special case"
+    ),
+    "free_documents": EventMapping(OBJECT, OBSERVE, "other", "returned"),
 }
 OTHER = EventMapping(OBJECT, OBSERVE, "other", "in_progress")
