@@ -65,6 +65,11 @@ def connected(world, who, how=connect, url=None, **options):
     return how(url or world.urls[side], participant=who, **options)
 
 
+def problem_response(status, name):
+    problem = {"type": f"urn:comity:problem:{name}", "status": status}
+    return httpx.Response(status, json=problem, headers={"content-type": "application/problem+json"})
+
+
 def lose(_):
     raise httpx.ReadError("the answer was lost")
 
@@ -104,8 +109,7 @@ def test_a_statement_is_sent_although_the_ledger_has_no_state_to_prove_yet(world
     class NoBlockYet(Link):
         def handle_request(self, request):
             if request.url.path.endswith("/status-proof") and not self.submitted:
-                problem = {"type": "urn:comity:problem:state-not-final", "status": 503}
-                return httpx.Response(503, json=problem, headers={"content-type": "application/problem+json"})
+                return problem_response(503, "state-not-final")
             return super().handle_request(request)
 
     officer = connected(world, OFFICER, transport=NoBlockYet("nothing", bytes), retry=Retry(attempts=2))
@@ -153,8 +157,9 @@ def test_a_request_to_a_silent_gateway_is_limited_by_the_timeout(world):
 def test_a_statement_is_final_even_if_its_signer_may_not_read_the_record(world):
     class Hiding(httpx.HTTPTransport):
         def handle_request(self, request):
-            is_hidden = request.url.path.endswith("/status-proof")
-            return httpx.Response(404) if is_hidden else super().handle_request(request)
+            if request.url.path.endswith("/status-proof"):
+                return problem_response(404, "not-found")
+            return super().handle_request(request)
 
     officer = connected(world, OFFICER, transport=Hiding())
     result = officer.declaration(world.lodged()[0]).register()
