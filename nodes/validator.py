@@ -101,6 +101,7 @@ class Validator(ValidatorComponents):
             (self.applying.keep_index(), "log index"),
             (self.applying.keep_lists(self.stores.state_lists), "state lists"),
             (self.applying.list_deferred_records(self.stores.state_lists), "waiting records"),
+            (self.applying.summarise_dwell_times(), "dwell times"),
         ):
             self._spawn(run, name)
         self._log.info("started", size=self.chain.size, height=self.chain.height, applied=self.chain.applied)

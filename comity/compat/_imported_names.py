@@ -380,6 +380,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "nodes.intake.pending": {
         "LineAdmission": "nodes.intake._backlog:LinkAdmission",
     },
+    "nodes.intake.service": {
+        "longest_first": "nodes.execution.dwell_index:longest_first",
+    },
     "nodes.ordering.raft_ordering": {
         "LineAdapter": "nodes.ordering._link_adapter:LinkAdapter",
     },

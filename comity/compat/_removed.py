@@ -6,6 +6,8 @@ import signal
 from typing import Any
 
 STOP_SIGNALS = (signal.SIGTERM, signal.SIGINT)
+LARGE_BLOCK_RECORDS = 8
+RECENT_READ_BLOCKS = 1000
 LATER: set[tuple[str, int]] = set()
 
 _EXAMPLE_EVENTS = {

@@ -1803,8 +1803,10 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "look": "check_statement",
     },
     "nodes.execution.state_lists": {
-        "ASKED_LATELY_BLOCKS": "RECENT_READ_BLOCKS",
+        "ASKED_LATELY_BLOCKS": "compat._removed:RECENT_READ_BLOCKS",
+        "LARGE_BLOCK_RECORDS": "compat._removed:LARGE_BLOCK_RECORDS",
         "Listed": "ListedRecord",
+        "RECENT_READ_BLOCKS": "compat._removed:RECENT_READ_BLOCKS",
         "REMEMBERED_MAX_DECLARANTS": "DECLARANT_CACHE_SIZE",
         "REMEMBERED_MAX_RECORDS": "RECORD_CACHE_SIZE",
         "RecordsWait": "RecordsDeferred",

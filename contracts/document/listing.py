@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from comity.contracts.declaration.record import Declaration, load_declaration
+from comity.contracts.declaration.views import declaration_pending
 from comity.contracts.document._recall import sides_to_tell
 from comity.contracts.escort.record import Movement, load_movement
 from comity.contracts.escort.reservations import NOT_STARTED, UNDER_WAY, reservation_status
@@ -81,6 +82,9 @@ def _alerts_of_movement(record: Movement, working: WorkingSet) -> Iterator[Task]
 
 
 def _declaration_priority(record: Declaration, working: WorkingSet) -> str:
+    # No goods wait for `clear`. Such declarations accumulate wherever it is not sent, so they must depend on nothing.
+    if all(each["event"] == "clear" for each in declaration_pending(record)):
+        return ""
     return _TRUSTED if trusted_status(working, record.declarant, (record.home, record.partner), record.since_ms) else ""
 
 

@@ -20,9 +20,9 @@ from comity.ledger.errors import LedgerError
 from comity.ledger.store.interface import StoreUnavailable
 from comity.nodes.clock import Clock
 from comity.nodes.execution.executor import CATCHING_UP_BLOCKS, BlockProcessor, ExecutedBlock, ExecutionHalted
-from comity.nodes.execution.log_index import DerivedIndex, LogIndex, build_index
+from comity.nodes.execution.log_index import PAUSE_S, DerivedIndex, LogIndex, build_index
 from comity.nodes.execution.signature_checks import SignatureChecker
-from comity.nodes.execution.state_lists import StateLists
+from comity.nodes.execution.state_lists import SLICE_RECORDS, WAITING_MAX_RECORDS, StateLists
 from comity.nodes.finality.cosigning import ConflictingSignature, SignedCheckpoint
 from comity.nodes.ordering.raft_ordering import RaftOrdering
 
@@ -30,6 +30,12 @@ EXECUTE_SLICE_S = 0.03
 # A block that is expected to take less than this is executed on the event loop.
 QUICK_S = 0.01
 DISK_RETRY_S = 0.5
+# Without a reader, this many deferred keys are listed in each interval: several times what a busy post changes.
+_UNREAD_RECORDS = 16
+_UNREAD_INTERVAL_S = 1.0
+# After listing, readers wait this many times as long as it took, up to that interval. Blocks keep the processor.
+_REST_FACTOR = 4
+_SUMMARY_INTERVAL_S = 60.0
 
 
 class ApplyLoop:
@@ -159,22 +165,56 @@ class ApplyLoop:
         await self._keep_up(lists, "state lists")
 
     async def list_deferred_records(self, lists: StateLists) -> None:
-        """Add deferred records to the state lists on request, between blocks. After a disk error they stay deferred.
+        """List deferred keys between blocks: all of them on request, and otherwise a few each second.
 
         This is a task of its own: a request's task is cancelled when its client disconnects, which would leave the
         thread running without the lock.
         """
         loop = asyncio.get_running_loop()
         while True:
-            await self._listing_requested.wait()
-            with contextlib.suppress(StoreUnavailable):
-                more = True
-                while more:
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(_UNREAD_INTERVAL_S):
+                    await self._listing_requested.wait()
+            if self._listing_requested.is_set() or lists.waiting:
+                began_s = loop.time()
+                try:
+                    await self._list_slices(lists)
+                except StoreUnavailable:  # the keys stay deferred
+                    self._wake_readers()
+                await asyncio.sleep(min(_REST_FACTOR * (loop.time() - began_s), _UNREAD_INTERVAL_S))
+
+    async def _list_slices(self, lists: StateLists) -> None:
+        """List one slice, and more while a reader waits or too many keys are deferred."""
+        most = SLICE_RECORDS if self._listing_requested.is_set() else _UNREAD_RECORDS
+        while True:
+            before = lists.waiting
+            async with self.executing:
+                # Also twice what the blocks have deferred meanwhile, or busy blocks would outrun the listing.
+                most += 2 * (lists.waiting - before)
+                if not await asyncio.get_running_loop().run_in_executor(self._thread, lists.list_waiting, most):
+                    # Before the lock is released, so that the readers run before the next block.
+                    self._wake_readers()
+                    return
+            if not self._listing_requested.is_set() and lists.waiting <= WAITING_MAX_RECORDS:
+                return
+            most = SLICE_RECORDS
+
+    def _wake_readers(self) -> None:
+        self._listing_requested.clear()
+        self._listed.set()
+        self._listed = asyncio.Event()
+
+    async def summarise_dwell_times(self) -> None:
+        """Summarise the dwell times of finished hours, between blocks."""
+        more = False
+        while True:
+            await asyncio.sleep(PAUSE_S if more else _SUMMARY_INTERVAL_S)
+            more = False
+            if self._log_index.complete and not self.is_catching_up():
+                with contextlib.suppress(StoreUnavailable):
                     async with self.executing:
-                        more = await loop.run_in_executor(self._thread, lists.list_waiting)
-            self._listing_requested.clear()
-            self._listed.set()
-            self._listed = asyncio.Event()
+                        summarise = self._log_index.dwell_times.summarise
+                        more = await asyncio.get_running_loop().run_in_executor(self._thread, summarise)
 
     async def list_waiting(self) -> None:
         """Ask `list_deferred_records` to list the deferred records, and wait until it has tried."""

@@ -6,6 +6,9 @@ the log.
     index/p/ MRN                                                  -> progress of the passage
     index/c/ MRN                                                  -> what is counted of a movement, from `escort` 4
     index/d/ post NUL end of the interval in ms, entry, number    -> interval, side, duration in ms[, @MRN]
+    index/h/ post NUL start of an hour in ms                      -> the last entry that changed the hour's intervals
+    index/u/ start of an hour in ms, post                         -> nothing: the hour has changed since its summary
+    index/f/ post NUL start of an hour in ms                      -> the summary, see `nodes.execution._dwell_times`
 
 The entry in a key is the one that completed the interval, so filtering by entry gives the figures as of any log size.
 If the decision that completed an interval is reverted, the row stays and a second row cancels it. Its key has the
@@ -34,6 +37,10 @@ from comity.ledger.store.interface import Store
 PASSAGE = b"index/p/"
 COUNTED = b"index/c/"
 INTERVAL = b"index/d/"
+_CHANGED = b"index/h/"
+_UNSUMMARISED = b"index/u/"
+_SUMMARY = b"index/f/"
+_HOUR_MS = 3_600_000
 _TIME_AND_ENTRY_BYTES = 16
 
 
@@ -73,7 +80,7 @@ def dwell_writes(
         for number, (each, of_entry) in enumerate(rows):
             place = each.ended_ms.to_bytes(8, "big") + index.to_bytes(8, "big") + bytes((number,))
             row = f"{each.interval} {each.side} {each.took_ms}{of_entry}"
-            writes[INTERVAL + each.post.encode() + b"\x00" + place] = row.encode()
+            writes.update(_interval_writes(each, index, place, row))
     return writes
 
 
@@ -105,8 +112,18 @@ def timeline_dwell_writes(
         for number, (each, of_entry) in enumerate(rows):
             place = each.ended_ms.to_bytes(8, "big") + index.to_bytes(8, "big") + number.to_bytes(2, "big")
             row = f"{each.interval} {each.side} {each.took_ms}{of_entry}@{each.mrn}"
-            writes[INTERVAL + each.post.encode() + b"\x00" + place] = row.encode()
+            writes.update(_interval_writes(each, index, place, row))
     return writes | {COUNTED + mrn.encode(): tally.encode() for mrn, tally in changed.items()}
+
+
+def _interval_writes(measured: Measurement, entry: int, place: bytes, row: str) -> dict[bytes, bytes]:
+    """Return an interval's row, and the rows that outdate the summary of its hour."""
+    post, hour = measured.post.encode(), (measured.ended_ms - measured.ended_ms % _HOUR_MS).to_bytes(8, "big")
+    return {
+        INTERVAL + post + b"\x00" + place: row.encode(),
+        _CHANGED + post + b"\x00" + hour: entry.to_bytes(8, "big"),
+        _UNSUMMARISED + hour + post: b"",
+    }
 
 
 def completed_intervals(writes: Mapping[bytes, bytes | None]) -> Iterator[tuple[str, str, int]]:
@@ -128,8 +145,14 @@ def passages_in(store: Store, post: str, span: DwellRange, most: int) -> Iterato
 
     An empty `post` means all posts. Raises TooManyIntervals if there are more than `most`.
     """
-    start = day_start_ms(span.first_day, span.utc_offset_min).to_bytes(8, "big")
-    stop = day_start_ms(span.last_day + 1, span.utc_offset_min).to_bytes(8, "big")
+    start_ms, stop_ms = (day_start_ms(day, span.utc_offset_min) for day in (span.first_day, span.last_day + 1))
+    return _passages_between(store, post, start_ms, stop_ms, span.size, most)
+
+
+def _passages_between(
+    store: Store, post: str, start_ms: int, stop_ms: int, size: int, most: int
+) -> Iterator[tuple[Measurement, int]]:
+    start, stop = start_ms.to_bytes(8, "big"), stop_ms.to_bytes(8, "big")
     count = 0
     for name in [post.encode()] if post else list(_posts(store)):
         prefix = INTERVAL + name + b"\x00"
@@ -139,7 +162,7 @@ def passages_in(store: Store, post: str, span: DwellRange, most: int) -> Iterato
         for key, value in store.iterate(prefix + start, prefix + stop):
             place = key[len(prefix) :]
             entry = int.from_bytes(place[8:_TIME_AND_ENTRY_BYTES], "big")
-            if entry >= span.size:
+            if entry >= size:
                 continue
             count += 1
             if count > most:

@@ -12,7 +12,7 @@ Only the executing thread may call `additions` and `catch_up`. Any thread may ca
     index/m/ kind NUL identifier NUL first entry of the subject, record key   -> the last entry that mentions it
     index/m/ `batch` NUL hash NUL entry that names it, record key             -> the same entry
     index/s/ fragment NUL kind NUL identifier NUL                -> nothing, see `contracts.queries.search`
-    index/p/, index/d/                                           -> dwell times, see `nodes.execution.dwell_index`
+    index/p/, index/d/, index/h/, index/u/, index/f/             -> dwell times, see `nodes.execution.dwell_index`
 """
 
 from __future__ import annotations
@@ -36,11 +36,12 @@ from comity.ledger.errors import LedgerError, Malformed, UnknownDurableState
 from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Store, StoreUnavailable, flush
 from comity.ledger.tlog.entry import parse_entry
+from comity.nodes.execution._dwell_times import DwellTimes
 from comity.nodes.execution._statement_results import read_results
 from comity.nodes.execution.dwell_index import DwellRange, dwell_writes, passages_in, timeline_dwell_writes
 
 # Increase this when the rows under the keys above change: an index of another version is rebuilt.
-VERSION = 7
+VERSION = 8
 PREFIX = b"index/"
 AT = b"index/at"
 MENTION = b"index/m/"
@@ -82,6 +83,7 @@ class LogIndex:
     def __init__(self, store: Store, chain: Chain) -> None:
         self._store = store
         self._chain = chain
+        self.dwell_times = DwellTimes(store, chain, MEASURED_MAX)
         # Cache of the first entry of active subjects: a look-up in the chain costs as much as executing a statement.
         self._first_entries: dict[str, int] = {}
         # Texts whose fragments are known to be stored: a crossing mentions the same ones many times.
@@ -101,6 +103,12 @@ class LogIndex:
     @property
     def complete(self) -> bool:
         return self._covered == self._chain.size
+
+    @property
+    def is_rebuilding(self) -> bool:
+        """Whether the index lacks more than the newest block, which `added` records a moment after it is written."""
+        last = self._chain.last_block
+        return self.covered < (1 if last is None else last.first)
 
     # --- writing -----------------------------------------------------------------------------------------------------
 

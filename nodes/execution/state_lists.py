@@ -5,12 +5,9 @@ hashed (docs/design.md#lists-of-records).
 
 Guarantees:
 - The time to read a page does not depend on the total number of records.
-- The write that changes a record also updates its rows, or marks the record as deferred. No page is returned while a
-  record is deferred.
+- A block only marks the keys that it changes as deferred. They are listed between blocks, a slice at a time, with the
+  records that depend on them. No page is returned while a key is deferred.
 - Lists that are missing, incomplete or of another version are rebuilt between blocks, and cannot be read until then.
-
-Records are deferred only while blocks are large and nobody has read the lists recently. A crossing changes its rows
-many times, and without readers only the last change matters.
 
 Only the executing thread may call `additions`, `catch_up` and `list_waiting`. Any thread may call the rest.
 
@@ -18,7 +15,7 @@ Only the executing thread may call `additions`, `catch_up` and `list_waiting`. A
     listed/r/ list NUL facet NUL ... order, record key     -> nothing
     listed/k/ record key                                   -> the rows of this record
     listed/d/ state key NUL record key                     -> nothing: the record's rows depend on this key
-    listed/w/ record key                                   -> nothing: marks a deferred record, whose rows are stale
+    listed/c/ state key                                    -> nothing: its rows, and those that depend on it, are stale
     listed/s/ record key                                   -> what this record adds to the totals
     listed/t/ kind NUL rest of the group                   -> the sums (`contracts.queries._figures.totals`)
 """
@@ -56,25 +53,24 @@ from comity.nodes.execution.log_index import IndexIncomplete
 from comity.nodes.execution.record_index import RecordIndex
 
 # Increase this when `contracts.queries.lists` or the keys above change: all lists are then rebuilt.
-VERSION = 10
+VERSION = 11
 PREFIX = b"listed/"
 AT = PREFIX + b"at"
 ROW = PREFIX + b"r/"
 ROWS_OF = PREFIX + b"k/"
 DEPENDENCY = PREFIX + b"d/"
-WAITING = PREFIX + b"w/"
+# Earlier releases use `w/`, and would fail on a key there that is not a listed record.
+WAITING = PREFIX + b"c/"
 SHARES_OF = PREFIX + b"s/"
 TRADE = PREFIX + b"t/"
 DECLARED = "declaration/"
 _MOVEMENT = "escort/"
 LISTED_PREFIXES = tuple(sorted(f"{name}/" for name in LISTINGS))
 SLICE_RECORDS = 200
-# A block that changes this many listed records is large. A small block also lists this many deferred records.
-LARGE_BLOCK_RECORDS = 8
-# Limits deferred records, because the first reader waits until all of them are listed.
+# Limits deferred keys, because the first reader waits until all of them are listed.
 WAITING_MAX_RECORDS = 4096
-# No record is deferred for this many blocks after a read: a minute or two on a busy network.
-RECENT_READ_BLOCKS = 1000
+# For each record that a rebuild lists, it counts this many, so that it soon knows how far it has to go.
+_COUNTED_PER_LISTED = 100
 PAGE_MAX_LISTED = 500
 COUNT_MAX = 10_000
 _PAGE_MAX_TOTALS = 1_000
@@ -94,7 +90,7 @@ class ListedRecord:
 
 
 class RecordsDeferred(IndexIncomplete):
-    """Some records are deferred and not listed yet. Call `list_waiting`, then retry."""
+    """Some changes are deferred and not listed yet. Call `list_waiting`, then retry."""
 
 
 class StateLists:
@@ -110,24 +106,21 @@ class StateLists:
         self._done = 0
         # For the write in progress: the totals of `carried` that it changes, by declaration.
         self._carried: dict[str, set[bytes]] = {}
-        # Deferred records, least recently changed first: the others are likely to change again.
-        self._waiting = OrderedDict.fromkeys(
-            key[len(WAITING) :].decode() for key, _ in store.iterate(WAITING, WAITING + b"\xff")
+        # The deferred keys, each with the last of its dependents that is listed again. The least recently changed come
+        # first: the others are likely to change again.
+        self._waiting = OrderedDict(
+            (key[len(WAITING) :].decode(), "") for key, _ in store.iterate(WAITING, WAITING + b"\xff")
         )
-        # The records whose rows depend on each state key. Only records that wait for somebody have dependencies.
-        self._dependents: dict[str, set[str]] = {}
-        self._new_dependencies: dict[bytes, bool] = {}
-        for row, _ in store.iterate(DEPENDENCY, DEPENDENCY + b"\xff"):
-            self._set_dependency(row, True)
-        # For the write in progress: the records that it defers, and those that it lists.
+        # The first segments of the keys that some record's rows depend on. Any other key affects only its own rows.
+        self._tracked_families = set(_families_with_dependents(store))
+        # The keys that the block in progress defers.
         self._deferring: Sequence[str] = ()
-        self._listed: Sequence[str] = ()
-        self._blocks = 0
-        self._eager_until_block = 0
         stored = store.get(AT)
         size, after = (-1, "") if stored is None else _decode_at(stored)
         # If blocks were executed without updating the lists, any record may have changed.
         self._after = after if chain.initialised and size == chain.size else ""
+        # How many records the rebuild has to list, and the last one counted; None once all are counted.
+        self._to_list, self._counted_to = 0, self._after
 
     @property
     def covered(self) -> int:
@@ -138,87 +131,90 @@ class StateLists:
     def complete(self) -> bool:
         return self._after is None
 
+    @property
+    def to_cover(self) -> int | None:
+        """How many records the current rebuild has to list, once they are counted."""
+        return max(self._to_list, self._done) if self._counted_to is None else None
+
+    @property
+    def waiting(self) -> int:
+        """How many keys are deferred."""
+        return len(self._waiting)
+
     # --- writing -----------------------------------------------------------------------------------------------------
 
     def additions(self, changes: Mapping[str, bytes | None], size: int) -> dict[bytes, bytes | None]:
         """Return the writes to store with the next block, which extends the log to `size`."""
-        self._begin()
-        self._blocks += 1
-        writes: dict[bytes, bytes | None] = {AT: _encode_at(size, self._after)}
-        affected = {key for read in changes.keys() & self._dependents.keys() for key in self._dependents[read]}
-        for key in affected:
-            self._rows.pop(key, None)
-        keys = [key for key in changes if key.startswith(LISTED_PREFIXES)] + sorted(affected - changes.keys())
-        unchanged = (key for key in self._waiting if key not in changes and key not in affected)
-        if len(keys) < LARGE_BLOCK_RECORDS or self._blocks <= self._eager_until_block:
-            self._list(writes, [*keys, *islice(unchanged, LARGE_BLOCK_RECORDS)], changes)
-            return writes
-        self._deferring = keys
-        noted = {WAITING + key.encode(): b"" for key in keys if key not in self._waiting}
-        too_many = len(self._waiting) + len(noted) - WAITING_MAX_RECORDS
-        self._list(writes, list(islice(unchanged, max(0, too_many))), changes)
-        return writes | noted
-
-    def list_waiting(self) -> bool:
-        """List some deferred records, and return whether more remain. Raises StoreUnavailable, UnknownDurableState."""
-        self._begin()
-        if self._waiting:
-            writes: dict[bytes, bytes | None] = {}
-            self._list(writes, list(islice(self._waiting, SLICE_RECORDS)), {})
-            # Synced: the rows of later blocks depend on these.
-            self._store.write(writes, sync=True)
-            self.added()
-        return bool(self._waiting)
-
-    def _begin(self) -> None:
-        """Reset the state of the write in progress, which a failed write may have left behind."""
-        self._changed, self._deferring, self._listed = {}, (), ()
-        self._new_dependencies, self._carried = {}, {}
-
-    def _set_dependency(self, row: bytes, exists: bool) -> None:
-        read, _, key = row[len(DEPENDENCY) :].decode().rpartition("\x00")
-        dependents = self._dependents.setdefault(read, set())
-        if exists:
-            dependents.add(key)
-        else:
-            dependents.discard(key)
-        if not dependents:
-            del self._dependents[read]
-
-    def _list(
-        self, writes: dict[bytes, bytes | None], keys: Sequence[str], changes: Mapping[str, bytes | None]
-    ) -> None:
-        self._listed = keys
-        self._put_all(writes, keys, changes)
-        writes.update({WAITING + key.encode(): None for key in keys if key in self._waiting})
-
-    def _put_all(
-        self, writes: dict[bytes, bytes | None], keys: Sequence[str], changes: Mapping[str, bytes | None]
-    ) -> None:
-        """List each record once. Declarations come last, because their posts follow from the movements."""
-        for key in keys:
-            if not key.startswith(DECLARED):
-                self._put(writes, key, changes)
-        for key in dict.fromkeys([*(key for key in keys if key.startswith(DECLARED)), *self._carried]):
-            self._put(writes, key, changes)
+        self._deferring = [
+            key for key in changes if key.startswith(LISTED_PREFIXES) or _family(key) in self._tracked_families
+        ]
+        marks = {WAITING + key.encode(): b"" for key in self._deferring if key not in self._waiting}
+        return {AT: _encode_at(size, self._after), **marks}
 
     def added(self) -> None:
         """Record that the block has been written with its additions."""
         for key in self._deferring:
-            self._waiting[key] = None
+            self._waiting[key] = ""
             self._waiting.move_to_end(key)
-        for key in self._listed:
-            self._waiting.pop(key, None)
-        for row, exists in self._new_dependencies.items():
-            self._set_dependency(row, exists)
+        self._deferring = ()
+
+    def list_waiting(self, most: int | None = None) -> bool:
+        """List a slice of the deferred keys and their dependents, and return whether more remain.
+
+        Raises StoreUnavailable, UnknownDurableState.
+        """
+        self._deferring = ()  # a failed write of a block may have left them behind
+        room = most or SLICE_RECORDS
+        records: dict[str, None] = {}
+        finished: list[str] = []
+        unfinished: dict[str, str] = {}
+        for key, after in self._waiting.items():
+            dependents = list(islice(self._dependents(key, after), room))
+            for each in dependents:
+                self._rows.pop(each, None)
+                records[each] = None
+            room -= len(dependents)
+            if not room:
+                unfinished[key] = dependents[-1]
+                break
+            if key.startswith(LISTED_PREFIXES):
+                records[key] = None
+            finished.append(key)
+            room -= 1
+            if not room:
+                break
+        if records or finished:
+            self._list(list(records), {WAITING + key.encode(): None for key in finished})
+        self._waiting.update(unfinished)
+        for key in finished:
+            del self._waiting[key]
+        return bool(self._waiting)
+
+    def _dependents(self, key: str, after: str) -> Iterator[str]:
+        """Yield the records whose rows depend on a key, in order, starting after `after`."""
+        if _family(key) in self._tracked_families:
+            prefix = DEPENDENCY + key.encode() + _NUL
+            for row, _ in self._store.iterate(prefix + after.encode() + _NUL, prefix + b"\xff"):
+                yield row[len(prefix) :].decode()
+
+    def _list(self, keys: Sequence[str], writes: dict[bytes, bytes | None]) -> None:
+        """List each record once, and store the rows together with `writes`."""
+        self._changed, self._carried = {}, {}
+        for key in keys:
+            if not key.startswith(DECLARED):
+                self._put(writes, key)
+        # Declarations come last, because their posts follow from the movements.
+        for key in dict.fromkeys([*(key for key in keys if key.startswith(DECLARED)), *self._carried]):
+            self._put(writes, key)
+        # Synced: later writes are differences from these rows, and could otherwise outlive them.
+        self._store.write(writes, sync=True)
         if len(self._rows) + len(self._changed) > RECORD_CACHE_SIZE:
             self._rows.clear()
         self._rows.update(self._changed)
-        self._begin()
 
-    def _put(self, writes: dict[bytes, bytes | None], key: str, changes: Mapping[str, bytes | None]) -> None:
+    def _put(self, writes: dict[bytes, bytes | None], key: str) -> None:
         """Replace a record's old rows and totals with its current ones."""
-        raw = changes[key] if key in changes else self._chain.state.get(key)
+        raw = self._chain.state.get(key)
         record = None if raw is None else cached_record(raw) or read_record(key.partition("/")[0], raw)[1]
         decides = None if key.startswith(DECLARED) else row_inputs(record)
         known = self._rows.get(key)
@@ -228,18 +224,16 @@ class StateLists:
         if key.startswith((DECLARED, _MOVEMENT)):
             self._add_up(writes, key, totals.totals_of(record, posts))
         before = known[1] if known is not None else self._stored_rows(key)
-        state = TrackedState(lambda read: changes[read] if read in changes else self._chain.state.get(read))
-        rows = rows_of(record, lambda ucr: self._declarant(ucr, changes), WorkingSet(state), posts)
+        state = TrackedState(self._chain.state.get)
+        rows = rows_of(record, self._declarant, WorkingSet(state), posts)
+        self._tracked_families.update(map(_family, state.read))
         dependencies = [DEPENDENCY + f"{read}\x00{key}".encode() for read in state.read]
         after = tuple(sorted([_row_key(row, key) for row in rows] + dependencies))
         self._changed[key] = (decides, after)
         if after == before:
             return
         for row in set(before).symmetric_difference(after):
-            exists = row in after
-            writes[row] = b"" if exists else None
-            if row.startswith(DEPENDENCY):
-                self._new_dependencies[row] = exists
+            writes[row] = b"" if row in after else None
         writes[ROWS_OF + key.encode()] = cbor.encode(after) if after else None
 
     def _add_up(self, writes: dict[bytes, bytes | None], key: str, added: Iterable[Total]) -> None:
@@ -275,13 +269,12 @@ class StateLists:
         stored = self._store.get(ROWS_OF + key.encode())
         return () if stored is None else tuple(cast(Any, cbor.decode(stored, max_bytes=MAX_ROWS_BYTES)))
 
-    def _declarant(self, ucr: str, changes: Mapping[str, bytes | None]) -> str | None:
+    def _declarant(self, ucr: str) -> str | None:
         """Return who lodged a declaration. That never changes, so it is cached."""
         known = self._declarants.get(ucr)
         if known is not None:
             return known
-        key = f"declaration/{ucr}"
-        raw = changes.get(key) or self._chain.state.get(key)
+        raw = self._chain.state.get(f"declaration/{ucr}")
         if raw is None:
             return None
         declaration: Any = cached_record(raw) or read_record("declaration", raw)[1]
@@ -294,19 +287,19 @@ class StateLists:
         """List the next slice, and return whether more remains. Raises StoreUnavailable, UnknownDurableState."""
         if self._after is None:
             return False
-        self._begin()
-        writes: dict[bytes, bytes | None] = {}
-        names = chained.from_iterable(self._records.keys(each, self._after) for each in LISTED_PREFIXES)
-        keys = list(islice(names, SLICE_RECORDS))
-        self._put_all(writes, keys, {})
-        last = keys[-1] if len(keys) == SLICE_RECORDS else None
-        writes[AT] = _encode_at(self._chain.size, last)
-        # Synced: otherwise a later block could persist the rebuild position while these rows are lost.
-        self._store.write(writes, sync=True)
-        self.added()
+        if self._counted_to is not None:
+            counted, self._counted_to = self._names(self._counted_to, _COUNTED_PER_LISTED * SLICE_RECORDS)
+            self._to_list += len(counted)
+        keys, last = self._names(self._after, SLICE_RECORDS)
+        self._list(keys, {AT: _encode_at(self._chain.size, last)})
         self._done += len(keys)
         self._after = last
         return last is not None
+
+    def _names(self, after: str, most: int) -> tuple[list[str], str | None]:
+        """Return the next listed records, and where to continue; None at the end."""
+        keys = list(islice(chained.from_iterable(self._records.keys(each, after) for each in LISTED_PREFIXES), most))
+        return keys, keys[-1] if len(keys) == most else None
 
     # --- reading -----------------------------------------------------------------------------------------------------
 
@@ -370,8 +363,7 @@ class StateLists:
             first = shared + b"\x01"
 
     def _begin_read(self) -> None:
-        """Note a read, which stops records from being deferred for a while. Raises IndexIncomplete."""
-        self._eager_until_block = self._blocks + RECENT_READ_BLOCKS
+        """Raise IndexIncomplete unless the lists match the state."""
         if not self.complete:
             raise IndexIncomplete(self.covered, self._chain.size)
         # Check in this order: the executing thread moves records from the first to the second.
@@ -405,6 +397,20 @@ class StateLists:
             start, stop = (group, group + after) if newest_first else (group + after + _NUL, stop)
         for key, _ in self._store.iterate(start, stop, reverse=newest_first):
             yield key[len(group) :]
+
+
+def _family(key: str) -> str:
+    return key.partition("/")[0]
+
+
+def _families_with_dependents(store: Store) -> Iterator[str]:
+    """Yield the families of the keys that have dependents, skipping from one family to the next."""
+    start = DEPENDENCY
+    while (found := next(store.iterate(start, DEPENDENCY + b"\xff"), None)) is not None:
+        key = found[0][len(DEPENDENCY) :].partition(_NUL)[0]
+        family, slash, _ = key.partition(b"/")
+        yield family.decode()
+        start = DEPENDENCY + family + (slash or _NUL) + b"\xff"
 
 
 def _group_key(group: Sequence[str]) -> bytes:

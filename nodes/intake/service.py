@@ -25,7 +25,7 @@ from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.statement import parse_statement
 from comity.ledger.tlog.entry import BlockRecord
 from comity.nodes.config import ValidatorConfig
-from comity.nodes.execution.dwell_index import DwellRange, TooManyIntervals, complete_blocks, longest_first
+from comity.nodes.execution.dwell_index import DwellRange, TooManyIntervals, complete_blocks
 from comity.nodes.execution.log_index import PAGE_MAX_FOUND, IndexIncomplete, LogIndex, LookupMatch
 from comity.nodes.execution.record_index import RecordIndex
 from comity.nodes.execution.state_lists import PAGE_MAX_LISTED, RecordsDeferred, StateLists
@@ -41,6 +41,8 @@ PAGE_MAX_BYTES = 4 * 1024 * 1024
 ID_BYTES = 32
 MAX_IDENTIFIER_CHARS = 128
 MAX_POSITION_BYTES = 512
+# Less than a gateway waits, so that it learns the reason and asks a colleague.
+_LISTING_TIMEOUT_S = 4.0
 
 T = TypeVar("T")
 
@@ -344,11 +346,16 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
 
     async def _from_lists(self, read: Callable[[], T], context: Any) -> T:
         """Call `read` on up-to-date lists, listing deferred records first if necessary. Raises IndexIncomplete."""
-        try:
-            return await self._read_consistently(read, context)
-        except RecordsDeferred:
-            await self._list_waiting()
-            return await self._read_consistently(read, context)
+        deadline_s = asyncio.get_running_loop().time() + _LISTING_TIMEOUT_S
+        while True:
+            try:
+                return await self._read_consistently(read, context)
+            except RecordsDeferred as deferred:
+                try:
+                    async with asyncio.timeout_at(deadline_s):
+                        await self._list_waiting()
+                except TimeoutError:
+                    raise deferred from None
 
     def _listed(self, request: validator_pb2.ListedQuery) -> validator_pb2.ListedReply:
         size, facets = self._chain.size, [tuple(each.values) for each in request.facets]
@@ -416,7 +423,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         )
 
         def count() -> list[dwell.DwellStatistic]:
-            return dwell.figures(self._log_index.measured(request.post, *span), span.utc_offset_min)
+            return self._log_index.dwell_times.figures(request.post, span)
 
         try:
             found = await self._count_in_thread(count, context)
@@ -441,15 +448,17 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         await self._admit(context)
         span, final_size = await self._span(request.within, context)
 
-        def counted() -> list[tuple[dwell.Measurement, int]]:
-            return longest_first(self._log_index.passages(request.within.post, span), request.interval, request.side)
+        ranks = range(request.skip, request.skip + min(request.limit or PAGE_MAX, PAGE_MAX))
+
+        def counted() -> tuple[int, list[tuple[dwell.Measurement, int]]]:
+            return self._log_index.dwell_times.longest(request.within.post, span, request.interval, request.side, ranks)
 
         try:
-            found = await self._count_in_thread(counted, context)
+            count, found = await self._count_in_thread(counted, context)
         except IndexIncomplete as error:
             return validator_pb2.PassagesReply(complete=False, covered=error.covered, size=error.size)
         reply = validator_pb2.PassagesReply(
-            count=len(found),
+            count=count,
             first_day=span.first_day,
             last_day=span.last_day,
             size=span.size,
@@ -457,7 +466,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             covered=span.size,
             final_size=final_size,
         )
-        for each, entry in found[request.skip : request.skip + min(request.limit or PAGE_MAX, PAGE_MAX)]:
+        for each, entry in found:
             statement = parse_statement(self._chain.entry(entry))
             reply.passages.append(
                 validator_pb2.PassageFound(
@@ -490,10 +499,9 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         return DwellRange(first_day, last_day, size, offset_min), final_size
 
     async def _count_in_thread(self, count: Callable[[], T], context: Any) -> T:
-        """Run `count` in a thread. Raises IndexIncomplete.
-
-        A month at a busy post takes a second, and the event loop has to send heartbeats.
-        """
+        """Run `count` in a thread, because the event loop has to send heartbeats. Raises IndexIncomplete."""
+        if not self._log_index.complete:
+            raise IndexIncomplete(self._log_index.covered, self._chain.size)
         try:
             return await asyncio.get_running_loop().run_in_executor(self._reading, count)
         except TooManyIntervals as error:

@@ -92,6 +92,8 @@ GAUGES = {
     "catch_up_entries_expected": "Total entries in the snapshot",
     "catch_up_records": "State records of the snapshot that have been received",
     "catch_up_fraction": "Fraction of the snapshot that has been received, from 0 to 1",
+    "index_fraction": "Fraction of the entries that the look-up index covers; below 1 while it is rebuilt",
+    "lists_fraction": "Fraction of the records that the lists cover; below 1 while they are rebuilt",
     "snapshots_refused": "Snapshots that were refused as invalid",
     "snapshot_unconfirmed": "1 while no other validator of this authority has confirmed the position of its snapshot",
     "snapshots_being_sent": "Validators that are being sent a snapshot",
@@ -102,6 +104,10 @@ GAUGES = {
     "participants_ending_within_30_days": "Participants whose last key expires within 30 days, or has expired",
     "participants_ending_within_90_days": "Participants whose last key expires within 90 days, or has expired",
 }
+
+
+def _progress(done: int, total: int | None, unit: str) -> str:
+    return f"{done:,} of {total:,} {unit} ({100 * done // total} %)" if total else f"{done:,} {unit} so far"
 
 
 def _disk_space(folder: Path) -> tuple[float, float]:
@@ -189,11 +195,21 @@ class StatusReport:
         """
         ready, _, state = self._readiness()
         near = self._sources.expiry.nearing()
-        ahead = [str(each) for each in self._sources.expiry.releases_needed()]
+        ahead = self._rebuilding() + [str(each) for each in self._sources.expiry.releases_needed()]
         ahead += self._sources.keys_in_force.to_do() + self._sources.keys_to_do()
         if near:
             ahead.append(warning(near, self._sources.clock.now_ms()))
         return ready, "; ".join([state, *ahead])
+
+    def _rebuilding(self) -> list[str]:
+        """Describe the progress of each index that is being rebuilt."""
+        stores, found = self._sources.stores, []
+        index, lists = stores.log_index, stores.state_lists
+        if index.is_rebuilding:
+            found.append(f"rebuilding the look-up index: {_progress(index.covered, stores.chain.size, 'entries')}")
+        if not lists.complete:
+            found.append(f"rebuilding the lists: {_progress(lists.covered, lists.to_cover, 'records')}")
+        return found
 
     def _readiness(self) -> tuple[bool, str, str]:
         """Return whether the validator is ready, its state code (the gateway's `StateCode`), and a description."""
@@ -275,8 +291,13 @@ class StatusReport:
         return True, "ready", "ready"
 
     def for_operators(self) -> tuple[bool, str]:
-        """Return `readiness`, extended with each unreachable validator and the reason."""
+        """Return `readiness`, extended with each unreachable validator and the reason.
+
+        A validator that rebuilds an index takes statements, but cannot yet stand in for its colleagues. So it is ready
+        for its gateways, and not for an operator who is about to stop the next one.
+        """
         ready, state = self.readiness()
+        ready = ready and not self._rebuilding()
         unreachable = self._sources.transport.unreachable()
         return ready, "; ".join([state, *(f"{name}: {why}" for name, why in sorted(unreachable.items()))])
 
@@ -436,6 +457,7 @@ class StatusReport:
         catch_up = sources.snapshots.catch_up
         progress = catch_up.progress()
         counted = sources.expiry.counted()
+        index, lists = sources.stores.log_index, sources.stores.state_lists
         free_bytes, size_bytes = _disk_space(sources.config.data)
         return {
             "raft_term": sources.ordering.term,
@@ -481,6 +503,8 @@ class StatusReport:
             "catch_up_entries_expected": progress.entries_of if progress else 0,
             "catch_up_records": progress.records if progress else 0,
             "catch_up_fraction": progress.fraction if progress else 0.0,
+            "index_fraction": index.covered / max(1, sources.chain.size) if index.is_rebuilding else 1.0,
+            "lists_fraction": 1.0 if lists.complete else lists.covered / lists.to_cover if lists.to_cover else 0.0,
             "snapshots_refused": catch_up.refused,
             "snapshot_unconfirmed": sources.snapshots.corroboration.place is not None,
             "snapshots_being_sent": sources.snapshots.server.sessions,

@@ -26,7 +26,7 @@ from comity.contracts.queries.lists import ALL, DECLARATIONS, DUE, MOVEMENTS, PA
 from comity.ledger.chain.chain import Chain
 from comity.nodes.environment import Environment
 from comity.nodes.execution.record_index import RecordIndex
-from comity.nodes.execution.state_lists import StateLists
+from comity.nodes.execution.state_lists import RecordsDeferred, StateLists
 from comity.nodes.ordering.blocks import encode_block
 from comity.nodes.provisioning.rehearsal_network import init_network
 from tests.api.people import declaration, movement
@@ -103,8 +103,13 @@ def measure(records: int, folder: Path) -> dict[str, float]:
 
 def _page_of(lists: StateLists, chain: Chain, which: str, facets: tuple[tuple[str, ...], ...]) -> None:
     """What a validator and its gateway do for a page."""
-    views = []
-    for each in lists.page(which, facets, limit=PAGE)[0]:
+    views, page = [], None
+    while page is None:
+        try:
+            page = lists.page(which, facets, limit=PAGE)[0]
+        except RecordsDeferred:
+            time.sleep(0.002)
+    for each in page:
         kind, record = read_record(each.key.partition("/")[0], chain.state.get(each.key) or b"")
         views.append(kind.view(record))
     json.dumps(views, separators=(",", ":"), ensure_ascii=False)
@@ -136,6 +141,8 @@ def measure_beside(records: int, statements_a_second: int, folder: Path) -> dict
             blocks.append(encode_block(proposer, began_ms + len(blocks) * BLOCK_TIME_MS, raws[:count]))
             del raws[:count]
             own.execute(blocks[-1:])
+            while own.lists.list_waiting():
+                pass
             at_s += BLOCK_TIME_MS / 1000
             over.wait(max(0.0, at_s - time.monotonic()))
 

@@ -11,7 +11,6 @@ from comity.contracts.queries.dwell import DAY_MS, date_text, day_of
 from comity.nodes.execution import state_lists
 from comity.nodes.exit_status import EXIT_USAGE
 from tests.api.tables.log_support import built, rows
-from tests.benchmarks import overview
 from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED
 from tests.contracts.escort.v4.post_support import (
@@ -29,6 +28,7 @@ from tests.contracts.escort.v4.post_support import (
     bolt,
 )
 from tests.contracts.escort.v5.border_support import shares
+from tests.figures import overview_support as overview
 from tests.figures.day_support import query_tables
 from tests.figures.ledger_support import (
     BAKETU,

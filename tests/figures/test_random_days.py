@@ -111,6 +111,8 @@ _FATES = ("crossed", "destroyed")
 
 
 def check_rebuilt_lists(post):
+    while post.lists.list_waiting():
+        pass
     live = dict(post.store.iterate(PREFIX, PREFIX + b"\xff"))
     post.store.write(dict.fromkeys(live))
     rebuilt = StateLists(post.store, post.chain, post.records)

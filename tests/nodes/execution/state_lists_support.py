@@ -28,6 +28,8 @@ class Book(RealLedger):
 
     def __init__(self, contracts: Mapping[str, int] | None = None) -> None:
         self.listing = True
+        # Whether what a block defers is listed straight after it.
+        self.is_prompt = True
         self.store: Store | None = None
         super().__init__(contracts=contracts)
 
@@ -61,6 +63,8 @@ class Book(RealLedger):
         self.chain.append_block(self.chain.applied + 1, self.time_ms, "kz-kgd-1", accepted, changes, extra)
         if self.listing:
             self.lists.added()
+            while self.is_prompt and self.lists.list_waiting():
+                pass
 
     def whole(self) -> StateLists:
         while self.lists.catch_up() or self.lists.list_waiting():

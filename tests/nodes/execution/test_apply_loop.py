@@ -12,7 +12,7 @@ import pytest
 
 from comity.ledger.store.interface import StoreUnavailable
 from comity.nodes.execution.apply_loop import ApplyLoop
-from tests.waiting import PATIENCE_S
+from tests.waiting import PATIENCE_S, until
 
 
 async def test_disk_trouble_clears_when_a_delayed_signature_is_written() -> None:
@@ -79,7 +79,7 @@ async def test_waiting_blocks_have_priority_over_an_index_unless_halted(what, ha
 async def test_no_block_is_executed_during_listing_even_if_the_requester_disconnects() -> None:
     begun, go_on, slices = threading.Event(), threading.Event(), iter([True, False])
 
-    def list_waiting():
+    def list_waiting(most):
         begun.set()
         go_on.wait(PATIENCE_S)
         more = next(slices, None)
@@ -90,7 +90,9 @@ async def test_no_block_is_executed_during_listing_even_if_the_requester_disconn
     unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "halted", "hand_over"))
     with ThreadPoolExecutor(1) as thread:
         applying = ApplyLoop(None, None, None, None, thread=thread, **unused)
-        listing = asyncio.create_task(applying.list_deferred_records(SimpleNamespace(list_waiting=list_waiting)))
+        listing = asyncio.create_task(
+            applying.list_deferred_records(SimpleNamespace(list_waiting=list_waiting, waiting=0))
+        )
         impatient, patient = (asyncio.create_task(applying.list_waiting()) for _ in range(2))
         await asyncio.to_thread(begun.wait, 30)
         impatient.cancel()
@@ -103,3 +105,44 @@ async def test_no_block_is_executed_during_listing_even_if_the_requester_disconn
         await asyncio.wait_for(applying.list_waiting(), PATIENCE_S)
         assert not listing.done()
         listing.cancel()
+
+
+class BusyLists:
+    """Lists whose deferred keys a task adds to, a thousand with each block."""
+
+    def __init__(self):
+        self.waiting = 0
+
+    def list_waiting(self, most):
+        self.waiting = max(0, self.waiting - most)
+        return bool(self.waiting)
+
+    async def execute_blocks(self, applying):
+        while True:
+            async with applying.executing:
+                self.waiting += 1000
+                await asyncio.sleep(0)
+
+
+async def test_a_reader_finds_nothing_deferred_although_blocks_never_pause() -> None:
+    unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "halted", "hand_over"))
+    with ThreadPoolExecutor(1) as thread:
+        applying, lists = ApplyLoop(None, None, None, None, thread=thread, **unused), BusyLists()
+        lists.waiting = 5000
+        tasks = [*map(asyncio.create_task, (applying.list_deferred_records(lists), lists.execute_blocks(applying)))]
+        async with asyncio.timeout(PATIENCE_S):
+            await applying.list_waiting()
+        assert lists.waiting == 0
+        for task in tasks:
+            task.cancel()
+
+
+async def test_without_a_reader_everything_is_listed_in_the_end(monkeypatch) -> None:
+    monkeypatch.setattr("comity.nodes.execution.apply_loop._UNREAD_INTERVAL_S", 0.001)
+    unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "halted", "hand_over"))
+    with ThreadPoolExecutor(1) as thread:
+        applying, lists = ApplyLoop(None, None, None, None, thread=thread, **unused), BusyLists()
+        lists.waiting = 5000
+        task = asyncio.create_task(applying.list_deferred_records(lists))
+        await until(lambda: not lists.waiting, what="the listing")
+        task.cancel()

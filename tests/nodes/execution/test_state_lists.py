@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from comity.contracts.catalogue import read_record
+from comity.contracts.catalogue import default_versions, read_record
 from comity.contracts.queries.lists import (
     ALL,
     DECLARATIONS,
@@ -177,13 +177,12 @@ def test_a_gate_finds_a_movement_as_soon_as_it_has_reported_something_of_it(even
     assert row_inputs(after) != row_inputs(before), "or the lists would keep the rows of before"
 
 
-def crossing_with_records_waiting(monkeypatch: pytest.MonkeyPatch, most: int = 99) -> tuple[Book, Book]:
+def crossing_with_records_waiting() -> tuple[Book, Book]:
     """Two ledgers of the same blocks: one has listed each record at once, the other has let all wait."""
     books = Book(), Book()
-    for book, large in zip(books, (99, 1), strict=True):
-        monkeypatch.setattr(state_lists, "LARGE_BLOCK_RECORDS", large)
-        monkeypatch.setattr(state_lists, "WAITING_MAX_RECORDS", most)
+    for book, is_prompt in zip(books, (True, False), strict=True):
         book.whole()
+        book.is_prompt = is_prompt
         book.send(*map(lodging, range(900, 905)), *DECLARED, *CROSSED)
     return books
 
@@ -196,7 +195,7 @@ def waiting(book: Book) -> list[str]:
 def test_no_page_is_returned_while_records_are_deferred_and_the_result_is_the_same_afterwards(
     monkeypatch: pytest.MonkeyPatch, restarted: bool
 ) -> None:
-    at_once, late = crossing_with_records_waiting(monkeypatch)
+    at_once, late = crossing_with_records_waiting()
     monkeypatch.setattr(state_lists, "SLICE_RECORDS", 2)
     assert (waiting(at_once), len(waiting(late))) == ([], 7)
     more = True
@@ -213,10 +212,9 @@ def test_no_page_is_returned_while_records_are_deferred_and_the_result_is_the_sa
     assert listed(late.lists, MOVEMENTS, ((ALL,), ())) == [f"escort/{c.MRN}"]
 
 
-def test_with_too_many_deferred_records_the_least_recently_changed_are_listed(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    at_once, late = crossing_with_records_waiting(monkeypatch, most=3)
+def test_the_least_recently_changed_records_are_listed_first() -> None:
+    at_once, late = crossing_with_records_waiting()
+    late.lists.list_waiting(4)
     assert sorted(waiting(late)) == sorted(
         [f"declaration/{c.make_ucr(904)}", f"declaration/{c.UCR}", f"escort/{c.MRN}"]
     )
@@ -224,27 +222,66 @@ def test_with_too_many_deferred_records_the_least_recently_changed_are_listed(
     assert late.rows() == at_once.rows()
 
 
-def test_no_record_is_deferred_after_a_read_and_small_blocks_list_deferred_ones(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    monkeypatch.setattr(state_lists, "LARGE_BLOCK_RECORDS", 2)
-    monkeypatch.setattr(state_lists, "RECENT_READ_BLOCKS", 2)
-    book, numbers = Book(), iter(range(700, 800))
-    book.whole().count(DUE, ((),), 1)
-    counts = []
-    for statements in (2, 2, 3, 1, 1):
-        book.block([book.sign(*lodging(next(numbers))) for _ in range(statements)])
-        counts.append(len(waiting(book)))
-    assert counts == [0, 0, 3, 1, 0]
-    facets: Facets = ((ALL,), (), (), (), ())
-    assert listed(book.lists, DECLARATIONS, facets) == book.expected(DECLARATIONS, facets)
+def trust_the_declarant(book: Book, number: int) -> None:
+    terms = {"number": str(number), "partner": "cn-gacc", "holders": [DECLARED[0][1]]}
+    book.send(("document.issue", "kz-kgd/system", f"aeo/KZ/{number}", terms))
+    book.send(("document.recognise", "cn-gacc/system", f"aeo/KZ/{number}", {}))
+
+
+@pytest.mark.parametrize("restart_after", [0, 2])
+def test_a_change_with_many_dependents_costs_a_block_nothing_and_is_listed_in_slices(monkeypatch, restart_after):
+    book = Book(default_versions())
+    book.whole()
+    book.send(*map(lodging, range(900, 920)))
+    before, listed_records = book.rows(), []
+    monkeypatch.setattr(state_lists, "rows_of", lambda *given: listed_records.append(given) or rows_of(*given))
+    book.reopen()
+    book.is_prompt = False
+    trust_the_declarant(book, 17)
+    assert listed_records == []
+    for step in range(1, 100):
+        listed_records.clear()
+        more = book.lists.list_waiting(3)
+        assert len(listed_records) <= 3
+        if not more:
+            break
+        if step == restart_after:
+            book.reopen()
+    assert not more
+    work = {key for key in book.rows() if key.startswith(b"listed/r/work")}
+    assert len(work - before.keys()) >= 20, "every declaration has moved ahead in the queue"
+    kept = book.rows()
+    book.store.write(dict.fromkeys([*kept, state_lists.AT]))
+    book.reopen()
+    book.whole()
+    assert book.rows() == kept
+
+
+def test_a_declaration_whose_goods_have_left_depends_on_no_other_record():
+    book = Book(default_versions())
+    book.whole()
+    book.send(*DECLARED, *CROSSED)
+    assert f"declaration/{c.UCR}" in listed(book.lists, WORK, ((), (), ()))
+    assert [key for key in book.rows() if key.startswith(state_lists.DEPENDENCY) and b"\0declaration/" in key] == []
+
+
+def test_a_rebuild_counts_its_records_ahead(monkeypatch):
+    monkeypatch.setattr(state_lists, "SLICE_RECORDS", 2)
+    monkeypatch.setattr(state_lists, "_COUNTED_PER_LISTED", 5)
+    book = Book()
+    book.send(*map(lodging, range(900, 920)))
+    records = sum(key.startswith(state_lists.LISTED_PREFIXES) for key, _ in book.chain.state.items())
+    totals = []
+    while book.lists.catch_up():
+        totals.append(book.lists.to_cover)
+    assert (totals[0], set(totals[records // 10 :]), book.lists.covered) == (None, {records}, records)
 
 
 def test_no_stale_page_is_returned_between_a_block_write_and_the_memory_update(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(state_lists, "LARGE_BLOCK_RECORDS", 1)
     book = Book()
+    book.is_prompt = False
     monkeypatch.setattr(book.whole(), "added", lambda: None)
     book.send(lodging(700))
     with pytest.raises(RecordsDeferred):
@@ -252,7 +289,7 @@ def test_no_stale_page_is_returned_between_a_block_write_and_the_memory_update(
 
 
 def test_records_stay_deferred_if_writing_their_rows_fails(monkeypatch: pytest.MonkeyPatch) -> None:
-    at_once, late = crossing_with_records_waiting(monkeypatch)
+    at_once, late = crossing_with_records_waiting()
     synced = []
 
     def full(batch: object, sync: bool = True) -> None:
