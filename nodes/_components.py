@@ -204,6 +204,8 @@ class ValidatorComponents(ABC):
             policies=self.participation.policies_of_snapshots,
             party_of=self.participation.party_of,
             halt=self.halt,
+            cosign=lambda checkpoint: self.attesting._cosign_summaries(checkpoint),
+            was_repaired=self.promises.floor > 0,
         )
         # Assigned here and not passed: subclasses of `Environment` build transports from a fixed set of arguments.
         self.transport.cut_off = self.offences.why
@@ -304,6 +306,7 @@ class ValidatorComponents(ABC):
                 versions=self.versions,
                 offences=self.offences,
                 ledger_size=lambda: self.chain.size,
+                lacks_entries=lambda: self.chain._gap is not None or self.snapshots.catch_up.wanted,
                 reachable=self.reachable,
                 missing_authorities=self.missing_authorities,
                 apply_membership=self._apply_membership,

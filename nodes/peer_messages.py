@@ -112,7 +112,7 @@ class PeerMessageRouter:
             query = envelope.cosignature_query
             handlers.peer_clocks.heard(peer, query.time_ms)
             handlers.on_leader_side(peer, query.leader_side)
-            handlers.changes.heard(peer, query.executed_size)
+            handlers.changes.heard(peer, query.executed_size, lacks_entries=query.lacks_entries)
             handlers.changes.tell(peer, query.membership)
             for size, root, known in handlers.finality.answer(query.final_size, query.executed_size, query.final_root):
                 handlers.transport.send(peer, wire.to_cosignatures(size, root, known))
@@ -150,5 +150,6 @@ class PeerMessageRouter:
             membership=handlers.roster.committed.number,
             time_ms=handlers.clock.now_ms(),
             leader_side=handlers.leader_side(),
+            lacks_entries=handlers.changes.lacks_entries(),
         )
         handlers.transport.broadcast(peer_pb2.Envelope(cosignature_query=query))

@@ -94,6 +94,8 @@ class Validator(ValidatorComponents):
             (self._catch_up(), "catching up"),
             (self._settle(), "settling"),
             (self.snapshots.corroborate(), "corroborating"),
+            (self.snapshots.keep_summaries(), "summaries"),
+            (self.snapshots.fetch_old_entries(), "old entries"),
             (self.scrub.run(), "scrub"),
             (self.proposals.propose_blocks(), "proposing"),
             (self.proposals.run_housekeeping(), "housekeeping"),

@@ -10,6 +10,8 @@ grow with the length of the log. No entry is ever deleted.
 One thread appends while any thread may read. A reader of the immutable `head` sees the entries and tree at a block
 boundary. A reader of `state` may already see the records of a block that is being written; `growths` reveals this.
 
+A ledger from a snapshot may lack old entries for a while. Any read that needs one then raises `OldEntriesMissing`.
+
 This module does not validate statements (`contracts` does, and supplies the changes), order them, or sign.
 
 Every block ends with its block record, so the log's last entry is always a block record or the genesis record.
@@ -17,10 +19,14 @@ Every block ends with its block record, so the log's last entry is always a bloc
 
 from __future__ import annotations
 
+from bisect import bisect_left
+from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from comity.ledger import cbor
+from comity.ledger.chain._gap import Gap, OldEntriesMissing
+from comity.ledger.chain._summary import height_after, read_summary
 from comity.ledger.chain.store_keys import (
     BLOCK_AT,
     BLOCK_BY_HEIGHT,
@@ -35,6 +41,7 @@ from comity.ledger.chain.store_keys import (
     chunk_key,
     cti_key,
     encode_head,
+    missing_id_key,
     numbered_key,
     read_number,
     subject_key,
@@ -61,6 +68,7 @@ from comity.ledger.tlog.tiles import ENTRIES, encode_entry_bundle, parse_tile_pa
 
 MAX_SUBJECT_PAGE = 1000
 MAX_HEAD_BYTES = 256
+_WANTED_BUNDLES = 16
 _TILE_BYTES = TILE_WIDTH * HASH_BYTES
 
 Extra = Mapping[bytes, bytes] | Callable[[Checkpoint], Mapping[bytes, bytes | None]]
@@ -112,6 +120,10 @@ class Chain:
         # A sequence lock, odd while a block is being written: the store may then be ahead of `head`. A concurrent
         # reader must retry unless the value is even and the same before and after its read.
         self.growths = 0
+        # It shrinks after the entries are written, so a reader must take it before it reads the store.
+        self._gap: Gap | None = None
+        # The missing bundles that readers have asked for most recently. They are fetched first.
+        self._wanted: deque[int] = deque(maxlen=_WANTED_BUNDLES)
 
     # --- opening -----------------------------------------------------------------------------------------------------
 
@@ -149,6 +161,7 @@ class Chain:
             raise _contradiction("the record of where the ledger ends has no size")
         if not isinstance(root, bytes) or not isinstance(state_root, bytes):
             raise _contradiction("the record of where the ledger ends has no roots")
+        self._gap = Gap.read(self._store)
         tails, self._chunks = self._read_tails(size)
 
         def read_tile(level: int, index: int, width: int) -> bytes:
@@ -423,6 +436,9 @@ class Chain:
         """Iterate over the raw entries ``low`` <= index < ``high``, reading them one at a time."""
         if not 0 <= low <= high <= self.size:
             raise Misuse(f"no such entries: expected within 0 to {self.size}, got {low} to {high}")
+        if (gap := self._gap) is not None and gap.overlaps(low, high):
+            for bundle in range(low // TILE_WIDTH, -(-high // TILE_WIDTH)):
+                self._require(bundle)
         return self._entries(low, high)
 
     def _entries(self, low: int, high: int) -> Iterator[bytes]:
@@ -437,7 +453,14 @@ class Chain:
 
     def find(self, statement_id: bytes) -> int | None:
         """Return the entry index of the statement with this id, or None."""
-        return self._find(STATEMENT + statement_id)
+        gap, missing = self._gap, None
+        if gap is not None:
+            start, stop = missing_id_key(statement_id, 0), missing_id_key(statement_id, self.size)
+            missing = next(self._store.iterate(start, stop), None)
+        index = self._find(STATEMENT + statement_id)
+        if index is None and gap is not None and missing is not None:
+            raise self._missing(gap, read_number(missing[0]) // TILE_WIDTH)
+        return index
 
     def find_cti(self, iss: str, cti: bytes) -> int | None:
         """Return the entry index of this issuer's statement with this ``cti``, or None."""
@@ -452,16 +475,26 @@ class Chain:
         """Return the record of the block that entry ``index`` (a statement or the record itself) is in."""
         if not 1 <= index < self.size:
             raise Misuse(f"no such entry in a block: expected 1 to {self.size - 1}, got {index}")
+        gap = self._gap
         found = next(self._store.iterate(block_at_key(index), BLOCK_AT + b"\xff" * 9), None)
-        if found is None:
+        record = None if found is None else self._record(read_number(found[0]))
+        if record is not None and record.first <= index:
+            return record
+        if gap is None:
             raise _contradiction(f"entry {index} is in no block")
-        return self._record(read_number(found[0]))
+        for bundle in range(index // TILE_WIDTH, gap.stop):
+            self._require(bundle)
+        raise OldEntriesMissing(gap)  # its bundle has arrived meanwhile
 
     def block(self, height: int) -> BlockRecord:
         """Return the record of the block at ``height``, from 1 up."""
         if not 1 <= height <= self.height:
             raise Misuse(f"no such block: expected 1 to {self.height}, got {height}")
+        gap = self._gap
         index = self._find(numbered_key(BLOCK_BY_HEIGHT, height))
+        if index is None and gap is not None:
+            bundle = bisect_left(range(gap.stop), height, key=lambda at: height_after(read_summary(self._store, at)))
+            raise self._missing(gap, bundle)
         if index is None:
             raise _contradiction(f"block {height} is missing")
         return self._record(index)
@@ -475,11 +508,14 @@ class Chain:
         """Return the first ``limit`` indexes above ``after`` of statements about ``sub``."""
         if not 1 <= limit <= MAX_SUBJECT_PAGE:
             raise Misuse(f"limit is out of range: expected 1 to {MAX_SUBJECT_PAGE}, got {limit}")
+        gap = self._gap
         found: list[int] = []
         for key, _ in self._store.iterate(*subject_range(sub, after + 1)):
             found.append(read_number(key))
             if len(found) == limit:
                 break
+        if gap is not None and gap.overlaps(after + 1, found[-1] if len(found) == limit else self.size):
+            raise OldEntriesMissing(gap)
         return found
 
     # --- tiles and proofs --------------------------------------------------------------------------------------------
@@ -506,6 +542,8 @@ class Chain:
     def root_at(self, size: int) -> bytes:
         """Return the Merkle root that the log had when it had ``size`` entries."""
         head = self.head
+        if size == 1 and self._gap is not None:
+            return leaf_hash(self._stored_entry(0))
         return head.root if size == head.size else root_from_tiles(size, self._reader(size))
 
     def _reader(self, size: int) -> Callable[[int, int, int], bytes]:
@@ -549,7 +587,21 @@ class Chain:
         found = self._store.get(key)
         return None if found is None else int.from_bytes(found, "big")
 
+    def _has_bundle(self, bundle: int) -> bool:
+        gap = self._gap
+        return gap is None or not gap.start <= bundle < gap.stop or self._store.get(tile_key(0, bundle)) is not None
+
+    def _require(self, bundle: int) -> None:
+        if (gap := self._gap) is not None and not self._has_bundle(bundle):
+            raise self._missing(gap, bundle)
+
+    def _missing(self, gap: Gap, bundle: int) -> OldEntriesMissing:
+        self._wanted.append(bundle)
+        return OldEntriesMissing(gap)
+
     def _stored_entry(self, index: int) -> bytes:
+        if index:
+            self._require(index // TILE_WIDTH)
         raw = self._store.get(numbered_key(ENTRY, index))
         if raw is None:
             raise _contradiction(f"entry {index} is missing")
@@ -565,6 +617,8 @@ class Chain:
         return record
 
     def _full_tile(self, level: int, index: int) -> bytes:
+        if level == 0:
+            self._require(index)
         hashes = self._store.get(tile_key(level, index))
         if hashes is None or len(hashes) != _TILE_BYTES:
             raise _contradiction(f"tile {index} of level {level} is missing or truncated")

@@ -15,7 +15,8 @@ final statement is parsed: its hash shows that these are the bytes that both aut
 
 Guarantees: a changed, missing, extra or moved record is detected before anything is used, because the store is not a
 ledger until `finish` has written its head. The indexes of statements, `cti`, subjects and blocks are computed here,
-never taken from the sender. After an interruption, a new builder on the same store resumes after the last full bundle,
+never taken on the sender's word; `ledger.chain._old_entries` may have put cosigned summaries in the place of the first
+bundles. After an interruption, a new builder on the same store resumes after the last full bundle,
 with any newer snapshot; the state transfer restarts. Memory use is 32 bytes per 256 entries, plus the state's open
 pages.
 
@@ -40,6 +41,7 @@ from comity.ledger.chain.store_keys import (
     BLOCK_BY_HEIGHT,
     CHUNK,
     ENTRY,
+    GAP,
     HEAD,
     NOTE,
     STATE,
@@ -110,6 +112,11 @@ class BuildProgress:
     height: int
     first: int
     previous: bytes
+
+    @classmethod
+    def _after_gap(cls, bundles: int) -> BuildProgress:
+        """Return the resume point after bundles that are missing. Only the tree vouches for the next block record."""
+        return cls(bundles, 0, 0, b"")
 
     def encode(self) -> bytes:
         return cbor.encode(
@@ -243,7 +250,8 @@ class SnapshotBuilder:
         final = self._verified(descriptor.note)
         if final.origin != self._genesis.origin:
             raise Untrue("snapshot_of_another_log", f"expected {self._genesis.origin}, got {final.origin[:255]!r}")
-        if final.size < descriptor.size and not beyond:
+        # A log with a gap cannot be re-executed.
+        if final.size < descriptor.size and (not beyond or self._store.get(GAP) is not None):
             raise Untrue(
                 "snapshot_not_final", f"expected a final checkpoint of {descriptor.size} or more, got {final.size}"
             )
@@ -312,7 +320,9 @@ class SnapshotBuilder:
         found, expected = (_root_of_256(leaves), self.bundle_hash(index)) if full else (tile, descriptor.tail)
         if found != expected:
             raise Untrue("snapshot_bundle_differs", f"bundle {index} of the log does not match the final checkpoint")
-        after, writes, of_statements = self._take_entries(index * TILE_WIDTH, entries, leaves)
+        after, writes, of_statements = _index_entries(
+            self._at, entries, leaves, self._genesis_raw, beyond_final=self.beyond_final
+        )
         for each in of_statements:
             writes.update(self._statement_writes(index, each) if full and each else each)
         if full:
@@ -331,51 +341,6 @@ class SnapshotBuilder:
     def _statement_writes(self, bundle: int, records: dict[bytes, bytes]) -> Mapping[bytes, bytes]:
         """Return the writes for a full bundle's statements, or for one of their indexes. Subclasses may pack them."""
         return records
-
-    def _take_entries(
-        self, first: int, entries: Sequence[bytes], leaves: Sequence[bytes]
-    ) -> tuple[BuildProgress, dict[bytes, bytes], Sequence[dict[bytes, bytes]]]:
-        """Return the new progress and the writes for verified entries, as `Chain.append_block` would make them.
-
-        The statements and their indexes by id, `cti` and subject are returned separately from the other writes.
-        """
-        writes: dict[bytes, bytes] = {}
-        statements: dict[bytes, bytes] = {}
-        by_id: dict[bytes, bytes] = {}
-        by_cti: dict[bytes, bytes] = {}
-        by_subject: dict[bytes, bytes] = {}
-        height, block_first, previous = self._at.height, self._at.first, self._at.previous
-        beyond_final = self.beyond_final
-        for index, (raw, leaf) in enumerate(zip(entries, leaves, strict=True), first):
-            number = index.to_bytes(8, "big")
-            if index and raw.startswith(STATEMENT_START):
-                if beyond_final:
-                    parse_statement(raw)
-                _, _, _, iss, sub, _, cti = parse_statement_header(raw)
-                statements[ENTRY + number] = raw
-                by_id[STATEMENT + leaf] = number
-                by_cti[cti_key(iss, cti)] = number
-                by_subject[subject_key(sub, index)] = b""
-                continue
-            writes[ENTRY + number] = raw
-            if index == 0:
-                if raw != self._genesis_raw:
-                    raise Untrue("snapshot_of_another_log", "the log begins with another genesis record")
-                continue
-            entry = parse_entry(raw)
-            if not isinstance(entry, BlockRecord):
-                raise Untrue("snapshot_not_a_log", f"entry {index} is a second genesis record")
-            expected = (height + 1, block_first, index - block_first, previous)
-            if (entry.height, entry.first, entry.count, entry.previous) != expected:
-                raise Untrue("snapshot_not_a_log", f"entry {index} is not the record of the block that it ends")
-            height, block_first, previous = entry.height, index + 1, leaf
-            writes[numbered_key(BLOCK_BY_HEIGHT, entry.height)] = number
-            writes[block_at_key(index)] = b""
-        return (
-            BuildProgress(self._at.bundles, height, block_first, previous),
-            writes,
-            (statements, by_id, by_cti, by_subject),
-        )
 
     def _end_entries(self, block_first: int, last: bytes) -> None:
         """Check that the complete log ends with the height and state root that the descriptor claims."""
@@ -488,6 +453,51 @@ class SnapshotBuilder:
                 else:
                     writes[chunk_key(level, index, 0)] = tile
             level, hashes = level + 1, b"".join(above)
+
+
+def _index_entries(
+    at: BuildProgress, entries: Sequence[bytes], leaves: Sequence[bytes], genesis: bytes, *, beyond_final: bool = False
+) -> tuple[BuildProgress, dict[bytes, bytes], Sequence[dict[bytes, bytes]]]:
+    """Return the new progress and the writes for the next verified bundle, as `Chain.append_block` would make them.
+
+    The statements and their indexes by id, `cti` and subject are returned separately from the other writes.
+    """
+    writes: dict[bytes, bytes] = {}
+    statements: dict[bytes, bytes] = {}
+    by_id: dict[bytes, bytes] = {}
+    by_cti: dict[bytes, bytes] = {}
+    by_subject: dict[bytes, bytes] = {}
+    height, block_first, previous = at.height, at.first, at.previous
+    for index, (raw, leaf) in enumerate(zip(entries, leaves, strict=True), at.bundles * TILE_WIDTH):
+        number = index.to_bytes(8, "big")
+        if index and raw.startswith(STATEMENT_START):
+            if beyond_final:
+                parse_statement(raw)
+            _, _, _, iss, sub, _, cti = parse_statement_header(raw)
+            statements[ENTRY + number] = raw
+            by_id[STATEMENT + leaf] = number
+            by_cti[cti_key(iss, cti)] = number
+            by_subject[subject_key(sub, index)] = b""
+            continue
+        writes[ENTRY + number] = raw
+        if index == 0:
+            if raw != genesis:
+                raise Untrue("snapshot_of_another_log", "the log begins with another genesis record")
+            continue
+        entry = parse_entry(raw)
+        if not isinstance(entry, BlockRecord):
+            raise Untrue("snapshot_not_a_log", f"entry {index} is a second genesis record")
+        expected = (height + 1, block_first, index - block_first, previous)
+        if previous and (entry.height, entry.first, entry.count, entry.previous) != expected:
+            raise Untrue("snapshot_not_a_log", f"entry {index} is not the record of the block that it ends")
+        height, block_first, previous = entry.height, index + 1, leaf
+        writes[numbered_key(BLOCK_BY_HEIGHT, entry.height)] = number
+        writes[block_at_key(index)] = b""
+    return (
+        BuildProgress(at.bundles, height, block_first, previous),
+        writes,
+        (statements, by_id, by_cti, by_subject),
+    )
 
 
 def _root_of_256(row: Sequence[bytes]) -> bytes:

@@ -25,6 +25,12 @@ NOTE = b"\x01n"  # + size -> note of a final checkpoint
 STATE = b"\x02"  # prefix of the state map
 # Present, instead of `HEAD`, while an increment is being merged (`ledger.chain.increment_builder`).
 MERGE_MARKER = b"\x01o"
+SUMMARY = b"\x01u"  # + bundle index -> its summary (`ledger.chain._summary`)
+SUMMARY_NOTE = b"\x01v"  # -> the newest digest of the summaries that both authorities cosigned
+# Only while old entries are missing (`ledger.chain._gap`):
+GAP = b"\x01g"  # -> the first missing bundle, and the first one after the gap
+MISSING_ID = b"\x01m"  # + start of the id of a missing statement + its index -> empty
+ID_PREFIX_BYTES = 8
 
 # Readable names begin above this.
 FIRST_FOREIGN_KEY = b"\x10"
@@ -45,6 +51,10 @@ def block_at_key(record_index: int) -> bytes:
 
 def cti_key(iss: str, cti: bytes) -> bytes:
     return CTI + cti + iss.encode()
+
+
+def missing_id_key(statement_id: bytes, index: int) -> bytes:
+    return MISSING_ID + statement_id[:ID_PREFIX_BYTES] + index.to_bytes(8, "big")
 
 
 def subject_key(sub: str, index: int) -> bytes:

@@ -26,6 +26,7 @@ from comity.contracts.governance._idle_blocks import IDLE_BLOCK_INTERVAL_MS, nee
 from comity.contracts.governance.authority_keys import INVALIDATION_KEY, AuthorityKeys, read_authority_keys
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.releases import ReleaseNeeded
+from comity.ledger.chain._gap import OldEntriesMissing
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, UnknownDurableState, WriteFailed
 from comity.ledger.keys.token import KeyUnavailable
@@ -80,7 +81,14 @@ class UnparsableStatement:
     error: Malformed
 
 
-Result = Accepted | Rejected | UnparsableStatement
+@dataclass(frozen=True, slots=True)
+class _OldRepeat:
+    """The result for a repeat of a statement that we have not fetched yet. As on any validator, it changes nothing."""
+
+    detail: str
+
+
+Result = Accepted | Rejected | UnparsableStatement | _OldRepeat
 # A block's accepted statements, and the result of every statement (see `_execute_statement`).
 _BlockResults: TypeAlias = tuple[list[Statement], list[tuple[bytes, Result | int]]]
 
@@ -403,11 +411,7 @@ class BlockProcessor:
             return 2 * position + 1
         # Every statement in the log has its `cti` indexed, so if that is unused, the id need not be looked up.
         if cti in used_ctis:
-            known = self._chain.find(statement_id)
-            if known is None:
-                return Rejected(Outcome.CTI_REUSED, None)
-            record = self._chain.block_of(known)
-            return Accepted(known, record.height, record.time_ms, True)
+            return self._repeated(statement_id)
         if len(accepted) >= most:
             return Rejected(Outcome.STATE_LIMIT_REACHED, "its block would write too much at once: send it again")
         outcome = execution.execute(statement, self._checks.check)
@@ -417,6 +421,17 @@ class BlockProcessor:
         used_ctis.add(cti)
         accepted.append(statement)
         return 2 * position
+
+    def _repeated(self, statement_id: bytes) -> Result:
+        """Return the result of a statement whose `cti` is used: by itself, or by another statement."""
+        try:
+            known = self._chain.find(statement_id)
+            if known is None:
+                return Rejected(Outcome.CTI_REUSED, None)
+            record = self._chain.block_of(known)
+        except OldEntriesMissing as error:
+            return _OldRepeat(str(error))
+        return Accepted(known, record.height, record.time_ms, True)
 
     def _shall_sign(self, height: int, time_ms: int, behind: int) -> bool:
         if not self._may_cosign() or self.key_trouble is not None:

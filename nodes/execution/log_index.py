@@ -31,6 +31,7 @@ from comity.contracts.queries._timelines import keeps_timelines
 from comity.contracts.queries.dwell import Measurement
 from comity.contracts.queries.mentions import BATCH, Mention, search_terms
 from comity.ledger import cbor
+from comity.ledger.chain._gap import OldEntriesMissing
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError, Malformed, UnknownDurableState
 from comity.ledger.statement import Statement
@@ -155,6 +156,8 @@ class LogIndex:
         self._becoming_searchable = set()
         if at >= chain.size:
             return False
+        if (gap := chain._gap) is not None:
+            raise OldEntriesMissing(gap)
         # Index complete blocks: a statement's time is in the block record that follows it.
         record = chain.block_of(at)
         writes: dict[bytes, bytes | None] = {}
@@ -380,6 +383,8 @@ async def build_index(
         try:
             async with executing:
                 await in_thread(index.catch_up)
+        except OldEntriesMissing:
+            await asyncio.sleep(RETRY_S)
         except StoreUnavailable as error:
             log.warning("log_index_put_off", reason=str(error))
             await asyncio.sleep(RETRY_S)

@@ -36,14 +36,16 @@ from comity.contracts.proofs.crossing_pass import (
     sign_pass,
 )
 from comity.contracts.proofs.pass_facts import pass_facts
+from comity.ledger.chain._gap import OldEntriesMissing
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.keys.token import KeyUnavailable, TokenSigner
 from comity.ledger.tlog.attestation import kid_of
 from comity.ledger.tlog.checkpoint import Checkpoint
+from comity.ledger.tlog.cosignature import cosign
 from comity.ledger.tlog.entry import BlockRecord, parse_entry
 from comity.ledger.tlog.membership import Member
-from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey
+from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSignature, NoteSigner, VerifierKey
 from comity.ledger.tlog.policy import Policy
 from comity.ledger.tlog.receipt import Receipt, receipt_message, sign_receipt
 from comity.nodes.clock import Clock
@@ -138,6 +140,13 @@ class AttestationService:
         TimeoutError.
         """
         return await self._ask(name, peer_pb2.AttestationQuery(key_history=text))
+
+    async def _cosign_summaries(self, checkpoint: Checkpoint) -> NoteSignature | None:
+        """Cosign the digest of our summaries (`ledger.chain._summary`). Return None if we cannot sign now."""
+        try:
+            return await self._run_signer(partial(cosign, self._signing_key(), self._name, checkpoint, 0))
+        except (AttestationRefused, KeyUnavailable):
+            return None
 
     # --- receipts ----------------------------------------------------------------------------------------------------
 
@@ -447,7 +456,7 @@ class AttestationService:
             else:
                 raise AttestationRefused("unknown", "this release does not support the requested kind of attestation")
             self._answer(peer, query.number, signature=signature)
-        except KeyUnavailable as error:
+        except (KeyUnavailable, OldEntriesMissing) as error:
             self._answer(peer, query.number, refused="signs_nothing", detail=str(error)[:MAX_DETAIL_CHARS])
         except (AttestationRefused, FinalStateUnavailable, Malformed) as error:
             code = "not_final" if isinstance(error, FinalStateUnavailable) else error.code

@@ -23,6 +23,7 @@ from dataclasses import dataclass, field
 
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError, Malformed, Untrue
+from comity.ledger.merkle import TILE_WIDTH
 from comity.ledger.store.interface import Store
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body
 from comity.ledger.tlog.cosignature import SubtreeCosigner, verify_cosignature
@@ -292,7 +293,9 @@ class ExtraCosignatureCollector:
         """
         newest, final = self.newest, self._chain.latest_final
         size = 0 if newest is None else newest[0]
-        first = max(size, 1)  # the genesis record is in no block
+        gap = self._chain._gap
+        # The genesis record is in no block, and the time of a missing block is not known.
+        first = max(size, 1 if gap is None else gap.stop * TILE_WIDTH)
         waits = final is not None and first < final[0]
         lag_ms = max(0, now_ms - self._chain.block_of(first).time_ms) if waits else 0
         return ExtraCosignatureHealth(size, lag_ms, tuple(self.cosigners.values()))

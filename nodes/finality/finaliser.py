@@ -12,6 +12,7 @@ from collections.abc import Callable, Sequence
 
 import structlog
 
+from comity.ledger.chain._gap import OldEntriesMissing
 from comity.ledger.chain.chain import Chain
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.tlog.note import NoteSignature
@@ -50,7 +51,10 @@ class Finaliser:
     def receive(self, peer: str, size: int, root: bytes, lines: Sequence[NoteSignature]) -> None:
         """Process a peer's cosignatures, and halt if a quorum has signed a different root."""
         refused = self._finality.refused
-        divergence = self._finality.receive(peer, size, root, lines, self._chain.root_at)
+        try:
+            divergence = self._finality.receive(peer, size, root, lines, self._chain.root_at)
+        except OldEntriesMissing:
+            return  # that size became final long ago, and we cannot compare its root yet
         if self._finality.refused > refused:
             # An honest peer verifies a line before forwarding it.
             self._on_refused(peer, "invalid cosignatures")

@@ -30,6 +30,7 @@ from comity.nodes.execution.log_index import PAGE_MAX_FOUND, IndexIncomplete, Lo
 from comity.nodes.execution.record_index import RecordIndex
 from comity.nodes.execution.state_lists import PAGE_MAX_LISTED, RecordsDeferred, StateLists
 from comity.nodes.finality.proof_service import ProofService, refuse_unless_key, refuse_unless_mrn
+from comity.nodes.intake._old_entries import unavailable_without_old_entries
 from comity.nodes.intake.submissions import SubmissionHandler
 from comity.nodes.ordering.read_index import ReadBarrier, ReadNotConfirmed, read_consistently
 from comity.nodes.transport.certificates import PeerAuthenticationFailed, PeerDirectory
@@ -96,6 +97,7 @@ class LedgerChangeNotifier:
         self.next_change = asyncio.Event()
 
 
+@unavailable_without_old_entries
 class ValidatorService(validator_pb2_grpc.ValidatorServicer):
     """Implements the gRPC service for gateways. `directory` authenticates this authority's gateways."""
 

@@ -22,10 +22,11 @@ import structlog
 from comity.api.proto import validator_pb2
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.registry.record import participant_key
+from comity.ledger.chain._gap import OldEntriesMissing
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed
 from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement
-from comity.nodes.execution.executor import Accepted, Rejected
+from comity.nodes.execution.executor import Accepted, Rejected, _OldRepeat
 from comity.nodes.execution.signature_checks import CheckedStatement, SignatureChecker
 from comity.nodes.intake._binding import BindingCheck
 from comity.nodes.intake.budgets import Budgets
@@ -193,6 +194,9 @@ class SubmissionHandler:
         """Refuse a checked statement or propose it for the Raft log. An internal error becomes a temporary refusal."""
         try:
             self._refuse_or_propose(tag, checked, replies, looked)
+        except OldEntriesMissing as error:
+            self._checks.forget([checked.raw])
+            replies.put(to_result(tag, _OldRepeat(str(error))))
         except Exception:
             self._failed(tag, replies)
 

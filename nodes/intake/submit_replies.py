@@ -7,7 +7,7 @@ import collections
 
 from comity.api.proto import validator_pb2
 from comity.ledger.errors import Malformed
-from comity.nodes.execution.executor import Accepted, Rejected, UnparsableStatement
+from comity.nodes.execution.executor import Accepted, Rejected, UnparsableStatement, _OldRepeat
 from comity.nodes.intake.pending import TemporaryRefusal
 
 REPLY_MAX_RESULTS = 1024
@@ -48,6 +48,8 @@ def to_result(tag: int, result: object) -> validator_pb2.Result:
         detail = (result.detail or "")[:DETAIL_MAX_CHARS]
         rejected = validator_pb2.Rejected(code=int(result.outcome), name=result.outcome.fact, detail=detail)
         return validator_pb2.Result(tag=tag, rejected=rejected)
+    if isinstance(result, _OldRepeat):
+        result = TemporaryRefusal(False, f"the statement seems to repeat an old one, and {result.detail}", 1000)
     if isinstance(result, TemporaryRefusal):
         refused = validator_pb2.Refused(
             reason=REASON.OVERLOADED if result.overloaded else REASON.UNAVAILABLE,

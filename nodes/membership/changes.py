@@ -99,6 +99,8 @@ class ChangeDependencies:
     missing_authorities: Callable[[], tuple[str, ...]]
     # Passes the current membership on to finality, snapshots and ordering.
     apply_membership: Callable[[], None]
+    # Returns whether this validator is still fetching a snapshot or old entries.
+    lacks_entries: Callable[[], bool] = bool
 
 
 class MembershipCoordinator:
@@ -131,6 +133,7 @@ class MembershipCoordinator:
         self._leaving: dict[str, PeerEntry] = {}
         # The executed ledger size that each peer last reported.
         self._sizes: dict[str, int] = {}
+        self._lacks_entries: dict[str, bool] = {}
         self._log = structlog.get_logger().bind(part="membership")
 
     # --- applying the membership --------------------------------------------------------------------------------------
@@ -228,6 +231,25 @@ class MembershipCoordinator:
         before.after_new(change, self._participation.of_authorities())
         if self._signers is not None:
             self._signers.verify(before, note)
+        self._check_removals(before, change)
+
+    def _check_removals(self, before: MembershipRegister, change: MembershipChange) -> None:
+        """Raise Untrue if a running validator would leave while all its colleagues are still fetching entries."""
+        leaving = {step.name for step in change.steps if step.verb is StepAction.REMOVE}
+        if not leaving:
+            return
+        lacks = {**self._lacks_entries, self._node.name: self.lacks_entries()}
+        for name in sorted(leaving & self._node.reachable() & before.members.keys()):
+            party = before.members[name].party
+            staying = [
+                each.name for each in before.members.values() if each.party == party and each.name not in leaving
+            ]
+            if staying and not lacks.get(name) and all(map(lacks.get, staying)):
+                raise Untrue(
+                    "not_caught_up",
+                    f"{name} is the last validator of {party} with all entries: wait until {' or '.join(staying)} has "
+                    f"fetched them, or stop {name} and keep its data",
+                )
 
     async def _check_promotions(self, change: MembershipChange) -> ChangeResult | None:
         """Refuse to promote a validator that lacks the key history: those who could pass it on may be leaving."""
@@ -398,8 +420,12 @@ class MembershipCoordinator:
 
     # --- status -------------------------------------------------------------------------------------------------------
 
-    def heard(self, peer: str, executed_size: int) -> None:
-        """Record the executed ledger size that a peer has reported."""
+    def lacks_entries(self) -> bool:
+        return self._node.lacks_entries()
+
+    def heard(self, peer: str, executed_size: int, *, lacks_entries: bool = False) -> None:
+        """Record the executed ledger size that a peer has reported, and whether it is still fetching entries."""
+        self._lacks_entries[peer] = lacks_entries
         self._sizes[peer] = executed_size
 
     def report(self) -> validator_pb2.Membership:

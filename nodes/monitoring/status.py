@@ -94,6 +94,7 @@ GAUGES = {
     "catch_up_fraction": "Fraction of the snapshot that has been received, from 0 to 1",
     "index_fraction": "Fraction of the entries that the look-up index covers; below 1 while it is rebuilt",
     "lists_fraction": "Fraction of the records that the lists cover; below 1 while they are rebuilt",
+    "old_entries_missing": "Entries that a new validator has yet to fetch while it already cosigns",
     "snapshots_refused": "Snapshots that were refused as invalid",
     "snapshot_unconfirmed": "1 while no other validator of this authority has confirmed the position of its snapshot",
     "snapshots_being_sent": "Validators that are being sent a snapshot",
@@ -197,6 +198,7 @@ class StatusReport:
         near = self._sources.expiry.nearing()
         ahead = self._rebuilding() + [str(each) for each in self._sources.expiry.releases_needed()]
         ahead += self._sources.keys_in_force.to_do() + self._sources.keys_to_do()
+        ahead += self._sources.snapshots.backfill.to_do()
         if near:
             ahead.append(warning(near, self._sources.clock.now_ms()))
         return ready, "; ".join([state, *ahead])
@@ -505,7 +507,8 @@ class StatusReport:
             "catch_up_fraction": progress.fraction if progress else 0.0,
             "index_fraction": index.covered / max(1, sources.chain.size) if index.is_rebuilding else 1.0,
             "lists_fraction": 1.0 if lists.complete else lists.covered / lists.to_cover if lists.to_cover else 0.0,
-            "snapshots_refused": catch_up.refused,
+            "old_entries_missing": gap.missing_entries if (gap := sources.chain._gap) else 0,
+            "snapshots_refused": catch_up.refused + sources.snapshots.backfill.refused,
             "snapshot_unconfirmed": sources.snapshots.corroboration.place is not None,
             "snapshots_being_sent": sources.snapshots.server.sessions,
             "log_lines_dropped": dropped_lines(),

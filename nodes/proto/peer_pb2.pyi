@@ -194,20 +194,22 @@ class SignatureLine(_message.Message):
     def __init__(self, name: _Optional[str] = ..., key_id: _Optional[bytes] = ..., signature: _Optional[bytes] = ...) -> None: ...
 
 class CosignatureQuery(_message.Message):
-    __slots__ = ("final_size", "executed_size", "final_root", "membership", "time_ms", "leader_side")
+    __slots__ = ("final_size", "executed_size", "final_root", "membership", "time_ms", "leader_side", "lacks_entries")
     FINAL_SIZE_FIELD_NUMBER: _ClassVar[int]
     EXECUTED_SIZE_FIELD_NUMBER: _ClassVar[int]
     FINAL_ROOT_FIELD_NUMBER: _ClassVar[int]
     MEMBERSHIP_FIELD_NUMBER: _ClassVar[int]
     TIME_MS_FIELD_NUMBER: _ClassVar[int]
     LEADER_SIDE_FIELD_NUMBER: _ClassVar[int]
+    LACKS_ENTRIES_FIELD_NUMBER: _ClassVar[int]
     final_size: int
     executed_size: int
     final_root: bytes
     membership: int
     time_ms: int
     leader_side: str
-    def __init__(self, final_size: _Optional[int] = ..., executed_size: _Optional[int] = ..., final_root: _Optional[bytes] = ..., membership: _Optional[int] = ..., time_ms: _Optional[int] = ..., leader_side: _Optional[str] = ...) -> None: ...
+    lacks_entries: bool
+    def __init__(self, final_size: _Optional[int] = ..., executed_size: _Optional[int] = ..., final_root: _Optional[bytes] = ..., membership: _Optional[int] = ..., time_ms: _Optional[int] = ..., leader_side: _Optional[str] = ..., lacks_entries: _Optional[bool] = ...) -> None: ...
 
 class MembershipNotes(_message.Message):
     __slots__ = ("notes",)
@@ -288,21 +290,41 @@ class FetchReply(_message.Message):
     def __init__(self, number: _Optional[int] = ..., sequence: _Optional[int] = ..., piece: _Optional[_Union[FetchPiece, _Mapping]] = ..., failure: _Optional[str] = ...) -> None: ...
 
 class FetchRequest(_message.Message):
-    __slots__ = ("network", "hashes_from", "bundles_from", "position", "state_parts")
+    __slots__ = ("network", "hashes_from", "bundles_from", "position", "state_parts", "summaries", "bundles_until", "prefers_final")
     NETWORK_FIELD_NUMBER: _ClassVar[int]
     HASHES_FROM_FIELD_NUMBER: _ClassVar[int]
     BUNDLES_FROM_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
     STATE_PARTS_FIELD_NUMBER: _ClassVar[int]
+    SUMMARIES_FIELD_NUMBER: _ClassVar[int]
+    BUNDLES_UNTIL_FIELD_NUMBER: _ClassVar[int]
+    PREFERS_FINAL_FIELD_NUMBER: _ClassVar[int]
     network: bytes
     hashes_from: int
     bundles_from: int
     position: PositionQuery
     state_parts: bytes
-    def __init__(self, network: _Optional[bytes] = ..., hashes_from: _Optional[int] = ..., bundles_from: _Optional[int] = ..., position: _Optional[_Union[PositionQuery, _Mapping]] = ..., state_parts: _Optional[bytes] = ...) -> None: ...
+    summaries: SummaryQuery
+    bundles_until: int
+    prefers_final: bool
+    def __init__(self, network: _Optional[bytes] = ..., hashes_from: _Optional[int] = ..., bundles_from: _Optional[int] = ..., position: _Optional[_Union[PositionQuery, _Mapping]] = ..., state_parts: _Optional[bytes] = ..., summaries: _Optional[_Union[SummaryQuery, _Mapping]] = ..., bundles_until: _Optional[int] = ..., prefers_final: _Optional[bool] = ...) -> None: ...
+
+class SummaryQuery(_message.Message):
+    __slots__ = ("below", "sign")
+    BELOW_FIELD_NUMBER: _ClassVar[int]
+    SIGN_FIELD_NUMBER: _ClassVar[int]
+    below: int
+    sign: int
+    def __init__(self, below: _Optional[int] = ..., sign: _Optional[int] = ...) -> None: ...
+
+class Summaries(_message.Message):
+    __slots__ = ("summaries",)
+    SUMMARIES_FIELD_NUMBER: _ClassVar[int]
+    summaries: _containers.RepeatedScalarFieldContainer[bytes]
+    def __init__(self, summaries: _Optional[_Iterable[bytes]] = ...) -> None: ...
 
 class FetchPiece(_message.Message):
-    __slots__ = ("beginning", "hashes", "bundle", "state", "end", "position", "differing_parts")
+    __slots__ = ("beginning", "hashes", "bundle", "state", "end", "position", "differing_parts", "summary_note", "summaries")
     BEGINNING_FIELD_NUMBER: _ClassVar[int]
     HASHES_FIELD_NUMBER: _ClassVar[int]
     BUNDLE_FIELD_NUMBER: _ClassVar[int]
@@ -310,6 +332,8 @@ class FetchPiece(_message.Message):
     END_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
     DIFFERING_PARTS_FIELD_NUMBER: _ClassVar[int]
+    SUMMARY_NOTE_FIELD_NUMBER: _ClassVar[int]
+    SUMMARIES_FIELD_NUMBER: _ClassVar[int]
     beginning: FetchBeginning
     hashes: bytes
     bundle: BundlePiece
@@ -317,7 +341,9 @@ class FetchPiece(_message.Message):
     end: FetchEnd
     position: Position
     differing_parts: bytes
-    def __init__(self, beginning: _Optional[_Union[FetchBeginning, _Mapping]] = ..., hashes: _Optional[bytes] = ..., bundle: _Optional[_Union[BundlePiece, _Mapping]] = ..., state: _Optional[bytes] = ..., end: _Optional[_Union[FetchEnd, _Mapping]] = ..., position: _Optional[_Union[Position, _Mapping]] = ..., differing_parts: _Optional[bytes] = ...) -> None: ...
+    summary_note: bytes
+    summaries: Summaries
+    def __init__(self, beginning: _Optional[_Union[FetchBeginning, _Mapping]] = ..., hashes: _Optional[bytes] = ..., bundle: _Optional[_Union[BundlePiece, _Mapping]] = ..., state: _Optional[bytes] = ..., end: _Optional[_Union[FetchEnd, _Mapping]] = ..., position: _Optional[_Union[Position, _Mapping]] = ..., differing_parts: _Optional[bytes] = ..., summary_note: _Optional[bytes] = ..., summaries: _Optional[_Union[Summaries, _Mapping]] = ...) -> None: ...
 
 class FetchBeginning(_message.Message):
     __slots__ = ("descriptor", "order_term", "membership", "ledger_bytes")

@@ -8,6 +8,9 @@ that has executed at least half of the Raft log builds only an increment to its 
 continues to vote and to store the Raft log. The old ledger is untouched until the new one is complete. Then the process
 exits, the new ledger or the increment is installed (`nodes.storage.install_snapshot`), and the validator restarts.
 
+A new validator first asks for summaries in the place of the old entries (`nodes.statesync._summary_fetch`), and fetches
+those after the restart (`nodes.statesync._backfill`).
+
 Guarantees: verified pieces survive a lost connection, a dead sender or a restart. Only entries beyond the final
 checkpoint, which no cosignature covers, are discarded if a peer has different ones. Entries that the current ledger has
 are copied from it, and verified too. An invalid snapshot is logged, and another validator is tried. The sender's
@@ -34,7 +37,7 @@ from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.increment_builder import IncrementBuilder, open_increment
 from comity.ledger.chain.snapshot import SnapshotDescriptor
 from comity.ledger.chain.snapshot_builder import STAGING_PREFIX, STATE_BEGUN, SnapshotBuilder
-from comity.ledger.chain.store_keys import HEAD
+from comity.ledger.chain.store_keys import GAP, HEAD
 from comity.ledger.errors import LedgerError, Malformed, Misuse, UnknownDurableState, Untrue
 from comity.ledger.merkle import INCONSISTENT, TILE_WIDTH
 from comity.ledger.store.interface import Store, StoreUnavailable, flush
@@ -44,6 +47,7 @@ from comity.ledger.tlog.policy import Policy
 from comity.ledger.tlog.tiles import entries_path, tile_path
 from comity.nodes.data_files import DataFiles
 from comity.nodes.proto import peer_pb2
+from comity.nodes.statesync._summary_fetch import SummaryDownload
 from comity.nodes.statesync.disk_space import MIB, InsufficientDiskSpace, check_free_space, expected_bytes, folder_bytes
 from comity.nodes.statesync.positions import PositionQuorum
 from comity.nodes.storage.install_snapshot import (
@@ -125,6 +129,7 @@ class SnapshotFetcher:
         execute_again: Callable[[Chain], None] | None = None,
         own_store: Store | None = None,
         make_increment: Callable[[Store], SnapshotBuilder] | None = None,
+        summaries: SummaryDownload | None = None,
     ) -> None:
         """Set up the download; nothing is fetched until `need` is called.
 
@@ -132,8 +137,9 @@ class SnapshotFetcher:
         own policies apply. `recovering` returns whether nothing can become final until we have a snapshot; entries
         beyond the newest final checkpoint are then accepted if `execute_again` does not raise. `own_store` is the store
         of ``own``, and `make_increment` creates the builder for increments to it; without both, only full snapshots are
-        fetched.
+        fetched. With `summaries`, the old entries are left out if possible.
         """
+        self._summaries = summaries
         self._own_store = own_store
         self._make_increment = make_increment
         self._refused_increments = 0
@@ -194,7 +200,7 @@ class SnapshotFetcher:
             self._wanted.set()
 
     def __str__(self) -> str:
-        progress = self.progress()
+        progress = self.progress() or (self._summaries and self._summaries.progress)
         return str(progress) if progress is not None else f"a snapshot: {self.trouble or 'looking for a peer'}"
 
     def progress(self) -> FetchProgress | None:
@@ -231,7 +237,7 @@ class SnapshotFetcher:
                 await self.close()
                 continue
             no_room = False
-            for peer in self._candidates():
+            for peer in self._candidates() if await self._take_summaries() else ():
                 try:
                     await self._try_peer(peer)
                     break
@@ -256,6 +262,21 @@ class SnapshotFetcher:
                     self.disk_trouble = None
                 await asyncio.sleep(DISK_RETRY_S if no_room else RETRY_S)
 
+    async def _take_summaries(self) -> bool:
+        """Fetch summaries into an empty staging store, if any peer has them. Return whether a snapshot may follow."""
+        summaries = self._summaries
+        if summaries is None or self._own.size > 1:
+            return True
+        if summaries.is_futile:
+            self._log.warning("summaries_given_up", reason=self.trouble)
+            self._summaries, self._target = None, LEDGER
+            await self._discard()
+        elif self._builder is None or not self._builder.bundles:
+            await self.close()
+            self.trouble = await summaries.run(self._folder / LEDGER, self._candidates()) or self.trouble
+            return summaries.progress is None
+        return True
+
     # --- one peer ----------------------------------------------------------------------------------------------------
 
     def _candidates(self) -> list[str]:
@@ -278,6 +299,7 @@ class SnapshotFetcher:
         self._target = LEDGER
         if (
             self._own.initialised
+            and self._can_extend_own()
             and self._own.applied * 2 >= self._needed
             and self._refused_increments < MAX_REFUSED_INCREMENTS
         ):
@@ -296,6 +318,8 @@ class SnapshotFetcher:
                 self._files.remove_folder(path)
                 continue
             try:
+                if store.get(GAP) is not None and (self._summaries is None or self._own.size > 1):
+                    raise Misuse("a snapshot without old entries cannot be compared with this ledger")
                 return store, self._make_builder(store)
             except (Malformed, Misuse) as error:
                 store.close()
@@ -303,6 +327,11 @@ class SnapshotFetcher:
                     raise UnknownDurableState(f"{path}: {error}") from error
                 self._files.remove_folder(path)
         raise UnknownDurableState(f"{path}: cannot create the staging store")
+
+    def _can_extend_own(self) -> bool:
+        """Return whether an increment needs none of our missing entries: in a recovery, all may be re-executed."""
+        gap = self._own._gap
+        return gap is None or (gap.stop < self._own.size // TILE_WIDTH and not self._recovering())
 
     def _open_increment(self) -> tuple[Store, SnapshotBuilder] | None:
         """Open the staging store for an increment to the current ledger, or return None if that is not possible."""
@@ -366,6 +395,9 @@ class SnapshotFetcher:
             await self._download_from(peer)
         except (Malformed, Untrue, PeerFailed) as error:
             other_log = TOO_FAR in str(error) if isinstance(error, PeerFailed) else error.code == INCONSISTENT
+            is_unusable = other_log or (isinstance(error, Untrue) and not self._transferring)
+            if self._summaries is not None and is_unusable and await self._has(GAP):
+                self._summaries.failed()
             if not other_log or not await self._has(UNVOUCHED):
                 raise
             # Otherwise a peer that forged the end of the log and left would make us refuse all honest peers forever.
@@ -376,8 +408,9 @@ class SnapshotFetcher:
     async def _download_from(self, peer: str) -> None:
         self._transferring = False
         builder = await self._open()
-        own_bundles = self._own.size // TILE_WIDTH if self._own.initialised else 0
+        own_bundles = self._own.size // TILE_WIDTH if self._own._gap is None else 0
         request = peer_pb2.FetchRequest(hashes_from=builder.bundles, bundles_from=max(builder.bundles, own_bundles))
+        request.prefers_final = self._summaries is not None and await self._has(GAP)
         if isinstance(builder, IncrementBuilder):
             request.state_parts = await self._in_thread(builder.state_parts)
         pieces = self._fetch(peer, request)

@@ -52,6 +52,10 @@ class PinnedSnapshot:
             self._next = SnapshotSource(self._store)
         return self._pinned_index
 
+    @property
+    def _has_final(self) -> bool:
+        return self._final is not None
+
     def take(self) -> SnapshotSource | None:
         """Borrow the newest final snapshot. Return None if there is none or it is already borrowed."""
         taken, self._final = self._final, None

@@ -6,6 +6,9 @@ per peer and one per party, so one authority cannot use up the other's share. A 
 pauses for as long as the read took, so that new statements are not delayed. A receiver that stops reading loses its
 session.
 
+A new validator may take summaries in the place of old entries, and ask for those entries later. Such streams have no
+session, but the same pauses, and each peer has one at a time. A validator refuses requests for entries that it lacks.
+
 It also answers queries about which Raft log position belongs to which block, from what was executed here. The ledger
 does not prove this, so the receiver asks several validators.
 
@@ -15,17 +18,23 @@ The receiver is checked only for its TLS-authenticated name and its network.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Callable, Iterator
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Iterator
 from concurrent.futures import Executor
-from contextlib import ExitStack
+from contextlib import ExitStack, aclosing
 from hashlib import sha256
 
 import structlog
 
+from comity.ledger.chain._summary import count_summaries, read_summary
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.snapshot import SnapshotDescriptor, SnapshotSource
+from comity.ledger.chain.store_keys import SUMMARY_NOTE
+from comity.ledger.merkle import TILE_WIDTH
 from comity.ledger.state.statepages import are_part_hashes
 from comity.ledger.store.interface import Store
+from comity.ledger.tlog.checkpoint import parse_checkpoint
+from comity.ledger.tlog.note import parse_note
+from comity.ledger.tlog.tiles import entries_path
 from comity.nodes.proto import peer_pb2
 from comity.nodes.statesync.pinned_snapshot import PinnedSnapshot
 from comity.nodes.transport.fetching import TOO_FAR, FetchRefused
@@ -34,6 +43,7 @@ from comity.nodes.transport.fetching import TOO_FAR, FetchRefused
 MAX_SESSIONS = 3
 # Bundles are split into pieces of this size, so that a large one does not delay other messages.
 BUNDLE_PIECE_BYTES = 256 * 1024
+_SUMMARIES_IN_PIECE = 16
 # Bytes read per call to the worker thread. Under load, a thread switch takes longer than reading one bundle.
 READ_BATCH_BYTES = 512 * 1024
 # The pause after each read, as a multiple of its duration.
@@ -62,6 +72,7 @@ class SnapshotServer:
         recovering: Callable[[], bool] = lambda: False,
         held: PinnedSnapshot | None = None,
         ledger_bytes: Callable[[], int] = lambda: 0,
+        sign_summaries: Callable[[int], Awaitable[bytes]] | None = None,
     ) -> None:
         """`party_of` returns a peer's party. `recovering` returns whether finality is stalled until a peer gets a
         snapshot.
@@ -70,6 +81,8 @@ class SnapshotServer:
         or 0 if it is unknown.
         """
         self._ledger_bytes = ledger_bytes
+        self._sign_summaries = sign_summaries
+        self._streams: dict[str, object] = {}
         self._held = held or PinnedSnapshot(store, chain)
         self._recovering = recovering
         self._party_of = party_of
@@ -89,9 +102,61 @@ class SnapshotServer:
         """Return the response stream for a request. The iterator may raise FetchRefused."""
         if request.network != self._network:
             return _refuse("another network: genesis records differ")
+        if request.HasField("summaries"):
+            return self._summaries(peer, request.summaries)
         if request.HasField("position"):
             return self._answer(request.position)
+        if (gap := self._chain._gap) is not None and gap.overlaps(
+            request.bundles_from * TILE_WIDTH, request.bundles_until * TILE_WIDTH or self._chain.size
+        ):
+            return _refuse(f"it is itself {gap}")
+        if request.bundles_until:
+            return self._old_bundles(peer, range(request.bundles_from, request.bundles_until))
         return self._session(peer, request)
+
+    # --- summaries and old entries -----------------------------------------------------------------------------------
+
+    async def _summaries(self, peer: str, query: peer_pb2.SummaryQuery) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
+        if query.sign and self._sign_summaries is not None:
+            yield peer_pb2.FetchPiece(summary_note=await self._sign_summaries(query.sign))
+            return
+        below = query.below
+        if not below and (note := self._store.get(SUMMARY_NOTE)) is not None:
+            below = parse_checkpoint(parse_note(note).text).size // TILE_WIDTH
+            yield peer_pb2.FetchPiece(summary_note=note)
+        if not 0 < below <= count_summaries(self._store):
+            raise FetchRefused("it does not have these summaries, or no cosigned ones")
+        async with aclosing(self._stream(peer, _summary_pieces(self._store, below))) as pieces:
+            async for piece in pieces:
+                yield piece
+
+    def _old_bundles(self, peer: str, bundles: range) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
+        if bundles.stop * TILE_WIDTH > self._chain.size:
+            return _refuse(f"expected bundles up to {self._chain.size // TILE_WIDTH}, got {bundles.stop}")
+        return self._stream(peer, _bundle_pieces(self._chain.tile(entries_path(index)) for index in bundles))
+
+    def _stream(self, peer: str, pieces: Iterator[peer_pb2.FetchPiece]) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
+        mine = self._streams[peer] = object()
+        return self._paced(pieces, lambda: self._streams[peer] is mine)
+
+    async def _paced(
+        self, pieces: Iterator[peer_pb2.FetchPiece], is_current: Callable[[], bool]
+    ) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
+        """Read pieces in the worker thread, with pauses, until a newer stream of the same peer takes over."""
+        loop = asyncio.get_running_loop()
+        while is_current():
+            began_s = loop.time()
+            batch = await loop.run_in_executor(self._executor, _read_some, pieces)
+            if not batch:
+                return
+            read_s = loop.time()
+            for piece in batch:
+                if not is_current():
+                    raise FetchRefused(_SUPERSEDED)
+                yield piece
+            # Time spent waiting for the receiver counts towards the pause.
+            await asyncio.sleep(max(0.0, read_s + (read_s - began_s) * REST_FACTOR - loop.time()))
+        raise FetchRefused(_SUPERSEDED)
 
     # --- position queries --------------------------------------------------------------------------------------------
 
@@ -140,7 +205,11 @@ class SnapshotServer:
         try:
             source = await loop.run_in_executor(self._executor, SnapshotSource, self._store)
             held.callback(source.close)
-            descriptor = await self._await_descriptor(source, peer, mine)
+            # Nothing becomes final during a recovery, and the receiver can execute the rest from the Raft log.
+            takes_older = request.prefers_final and self._recovering() and self._held._has_final
+            descriptor = (
+                source.describe(self._chain) if takes_older else await self._await_descriptor(source, peer, mine)
+            )
             if descriptor is None:
                 source, descriptor = self._newest_final(source.size, held)
             if not request.hashes_from <= request.bundles_from <= descriptor.bundles:
@@ -159,21 +228,12 @@ class SnapshotServer:
                     ledger_bytes=await loop.run_in_executor(self._executor, self._ledger_bytes),
                 )
             )
-            pieces = _pieces(source, request)
-            while self._sessions.get(peer) is mine:
-                began_s = loop.time()
-                batch = await loop.run_in_executor(self._executor, _read_some, pieces)
-                if not batch:
-                    self._log.info("snapshot_sent", peer=peer, size=descriptor.size)
-                    return
-                read_s = loop.time()
-                for piece in batch:
-                    if self._sessions.get(peer) is not mine:
-                        raise FetchRefused(_SUPERSEDED)
+            async with aclosing(
+                self._paced(_pieces(source, request), lambda: self._sessions.get(peer) is mine)
+            ) as pieces:
+                async for piece in pieces:
                     yield piece
-                # Time spent waiting for the receiver counts towards the pause.
-                await asyncio.sleep(max(0.0, read_s + (read_s - began_s) * REST_FACTOR - loop.time()))
-            raise FetchRefused(_SUPERSEDED)
+            self._log.info("snapshot_sent", peer=peer, size=descriptor.size)
         finally:
             if self._sessions.get(peer) is mine:
                 del self._sessions[peer]
@@ -213,19 +273,29 @@ def _read_some(pieces: Iterator[peer_pb2.FetchPiece]) -> list[peer_pb2.FetchPiec
     batch, size = [], 0
     for piece in pieces:
         batch.append(piece)
-        size += len(piece.hashes) + len(piece.bundle.data) + len(piece.state)
+        size += len(piece.hashes) + len(piece.bundle.data) + len(piece.state) + sum(map(len, piece.summaries.summaries))
         if size >= READ_BATCH_BYTES:
             break
     return batch
 
 
-def _pieces(source: SnapshotSource, request: peer_pb2.FetchRequest) -> Iterator[peer_pb2.FetchPiece]:
-    for hashes in source.hashes(request.hashes_from):
-        yield peer_pb2.FetchPiece(hashes=hashes)
-    for bundle in source.bundles(request.bundles_from):
+def _summary_pieces(store: Store, below: int) -> Iterator[peer_pb2.FetchPiece]:
+    for stop in range(below, 0, -_SUMMARIES_IN_PIECE):
+        bundles = reversed(range(max(0, stop - _SUMMARIES_IN_PIECE), stop))
+        yield peer_pb2.FetchPiece(summaries=peer_pb2.Summaries(summaries=[read_summary(store, at) for at in bundles]))
+
+
+def _bundle_pieces(bundles: Iterable[bytes]) -> Iterator[peer_pb2.FetchPiece]:
+    for bundle in bundles:
         for at in range(0, len(bundle), BUNDLE_PIECE_BYTES):
             end = at + BUNDLE_PIECE_BYTES
             yield peer_pb2.FetchPiece(bundle=peer_pb2.BundlePiece(data=bundle[at:end], more=end < len(bundle)))
+
+
+def _pieces(source: SnapshotSource, request: peer_pb2.FetchRequest) -> Iterator[peer_pb2.FetchPiece]:
+    for hashes in source.hashes(request.hashes_from):
+        yield peer_pb2.FetchPiece(hashes=hashes)
+    yield from _bundle_pieces(source.bundles(request.bundles_from))
     parts = None
     if request.state_parts:
         parts = source.differing(request.state_parts)

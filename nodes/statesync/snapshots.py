@@ -9,7 +9,7 @@ Guarantees: a block is deleted from the Raft log only after the ledger has persi
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Callable, Mapping, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping, Sequence
 
 from comity.consensus.messages import Snapshot, SnapshotMetadata
 from comity.consensus.quorum import Membership
@@ -23,7 +23,9 @@ from comity.ledger.chain.store_keys import STATE
 from comity.ledger.errors import Untrue
 from comity.ledger.state.statemap import StateMap
 from comity.ledger.store.interface import MemoryStore, Store
+from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.entry import Genesis
+from comity.ledger.tlog.note import NoteSignature
 from comity.ledger.tlog.policy import Policy
 from comity.nodes.config import ValidatorConfig
 from comity.nodes.environment import Environment
@@ -33,6 +35,9 @@ from comity.nodes.membership.roster import configuration_of
 from comity.nodes.ordering.log_retention import LogRetention
 from comity.nodes.ordering.raft_store import membership_change_count, membership_from_bytes
 from comity.nodes.proto import peer_pb2
+from comity.nodes.statesync._backfill import Backfill
+from comity.nodes.statesync._summary_fetch import SummaryDownload
+from comity.nodes.statesync._summary_keeper import SummaryKeeper
 from comity.nodes.statesync.confirm_position import PositionConfirmer
 from comity.nodes.statesync.disk_space import folder_bytes
 from comity.nodes.statesync.fetch import SnapshotFetcher
@@ -83,10 +88,14 @@ class SnapshotService:
         policies: Callable[[], Sequence[Policy]],
         party_of: Callable[[str], str],
         halt: Callable[[str], None],
+        cosign: Callable[[Checkpoint], Awaitable[NoteSignature | None]] | None = None,
+        was_repaired: bool = False,
     ) -> None:
         """`policies` returns the policies of the known memberships; a snapshot's checkpoint must be final under one.
 
         `party_of` returns a peer's party. `halt` is called if our own snapshot's position turns out to be false.
+        `cosign` signs the digest of the summaries. A repaired ledger takes its old entries first, because it must check
+        what it has signed.
         """
         self.corroboration = PositionConfirmer(
             stores.ledger,
@@ -108,6 +117,26 @@ class SnapshotService:
         stores.order.snapshot_provider = self._log_base_snapshot
         refresh_entries = min(REFRESH_ENTRIES, tuning.order_tail_entries)
         self._held = PinnedSnapshot(stores.ledger, stores.chain, refresh_entries=refresh_entries)
+        self._summaries = SummaryKeeper(
+            stores.ledger,
+            stores.chain,
+            executor,
+            recent_entries=tuning.order_tail_entries,
+            fetch=fetch,
+            peers=peers,
+            policy=lambda: policies()[0],
+            cosign=cosign,
+        )
+        self.backfill = Backfill(
+            stores.ledger,
+            stores.chain,
+            executor,
+            fetch=fetch,
+            # Colleagues first, to spare the link between the authorities.
+            peers=lambda: sorted(peers(), key=lambda peer: party_of(peer) != config.authority),
+            is_paused=lambda: self.catch_up.wanted,
+        )
+        summaries = SummaryDownload(identity.genesis, environment.open_staging, fetch, policies, executor)
         self.server = SnapshotServer(
             stores.ledger,
             stores.chain,
@@ -118,8 +147,9 @@ class SnapshotService:
             recovering=lambda: stores.roster.recovering,
             held=self._held,
             ledger_bytes=lambda: folder_bytes(environment.files, config.data / LEDGER),
+            sign_summaries=self._summaries.sign,
         )
-        self.catch_up = SnapshotFetcher(
+        self.catch_up: SnapshotFetcher = SnapshotFetcher(
             config.data,
             open_store=environment.open_staging,
             make_builder=self._make_builder,
@@ -138,6 +168,7 @@ class SnapshotService:
             # A ledger restored from an archive does not record the Raft log positions of its blocks.
             own_store=stores.ledger if stores.ledger.get(RESTORED) is None else None,
             make_increment=lambda store: self._make_builder(store, IncrementBuilder),
+            summaries=None if was_repaired else summaries,
         )
 
     def _execute_again(self, chain: Chain) -> None:
@@ -211,6 +242,14 @@ class SnapshotService:
     async def corroborate(self) -> None:
         """Confirm this ledger's snapshot position with our own authority if that is still open, then wait forever."""
         await self.corroboration.run()
+        await asyncio.Event().wait()
+
+    async def keep_summaries(self) -> None:
+        await self._summaries.run()
+
+    async def fetch_old_entries(self) -> None:
+        """Fetch the entries that this ledger's snapshot left out, if any, then wait forever."""
+        await self.backfill.run()
         await asyncio.Event().wait()
 
     async def close(self) -> None:

@@ -216,6 +216,8 @@ def _carry_over(data: Path, new: Store, open_store: Callable[[Path], Store]) -> 
     old = open_store(data / LEDGER)
     try:
         present, coming = Chain.open(old), Chain.open(new)
+        if coming._gap is not None and present.size > 1:
+            return False  # it has advanced, and what it has signed could not be checked without the old entries
         if present.initialised and not _extends(data, present, coming):
             return False
         batch: dict[bytes, bytes | None] = {}

@@ -19,6 +19,7 @@ _NUMBERED = {
     store_keys.BLOCK_BY_HEIGHT: "index of block",
     store_keys.BLOCK_AT: "index of the block record at entry",
     store_keys.NOTE: "final checkpoint of size",
+    store_keys.SUMMARY: "summary of bundle",
 }
 _NAMED = {
     store_keys.STATEMENT: "index of the statement with id",

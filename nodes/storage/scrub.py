@@ -4,7 +4,7 @@
 gaps or decreasing terms; the hash of every entry, every tile and the root; every statement's position in each index;
 every block record; the root in every final checkpoint; and the state, from its values up to the root in the last block
 record. They are generators of `ScrubStep`, so the caller controls their speed. `UnknownDurableState` names the damaged
-record.
+record. While a ledger lacks old entries, its log and indexes are verified only by their checksums.
 
 `Scrubber` runs them inside a validator at a limited rate, on a view of the store, so that execution continues. Each
 pass first flushes the write-ahead log to a table, because those records would otherwise be read from memory. A fault
@@ -64,11 +64,15 @@ def walk_ledger(store: Store) -> Iterator[ScrubStep]:
     if not chain.initialised:
         return
     try:
-        yield from _entries(store, chain)
-        yield from _indexes(store, chain)
-        yield from _notes(store, chain)
+        if chain._gap is None:
+            yield from _entries(store, chain)
+            yield from _indexes(store, chain)
+            yield from _notes(store, chain)
+            yield from _checksums(store, store_keys.SUMMARY, store_keys.STATE, "summaries")
+        else:
+            yield from _checksums(store, store_keys.HEAD[:1], store_keys.STATE, "a log that still lacks old entries")
         yield from _state(store, chain)
-        yield from _local_records(store)
+        yield from _checksums(store, store_keys.FIRST_FOREIGN_KEY, _LAST * 64, "the node's own records")
     except UnknownDurableState:
         raise
     except LedgerError as error:
@@ -194,15 +198,15 @@ def _state(store: Store, chain: Chain) -> Iterator[ScrubStep]:
     yield from _count(store, store_keys.STATE + b"p", "pages of the state", pages)
 
 
-def _local_records(store: Store) -> Iterator[ScrubStep]:
-    """Read the node's local records, which can be verified only by their checksums."""
+def _checksums(store: Store, start: bytes, stop: bytes, what: str) -> Iterator[ScrubStep]:
+    """Read records that are verified only by their checksums."""
     size = 0
-    for number, (key, value) in enumerate(store.iterate(store_keys.FIRST_FOREIGN_KEY, _LAST * 64)):
+    for number, (key, value) in enumerate(store.iterate(start, stop)):
         size += len(key) + len(value)
         if number % _STEP_RECORDS == 0:
-            yield ScrubStep(size, "the node's own records")
+            yield ScrubStep(size, what)
             size = 0
-    yield ScrubStep(size, "the node's own records")
+    yield ScrubStep(size, what)
 
 
 class Scrubber:

@@ -33,6 +33,7 @@ from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signa
 from comity.ledger.tlog.note import Note, NoteSigner, format_note
 from comity.ledger.tlog.tiles import parse_tile_path, tile_path
 from comity.nodes.execution.record_index import LISTED
+from comity.nodes.intake._old_entries import unavailable_without_old_entries
 from comity.nodes.intake.service import MAX_KEYS
 from tests.waiting import until
 
@@ -137,6 +138,7 @@ def pass_at(size: int) -> bytes:
     return forged(replace(started().facts(), size=max(size, 1))).encode()
 
 
+@unavailable_without_old_entries
 class FakeValidator(service.ValidatorServicer):
     """One fake validator. Its flags inject failures."""
 

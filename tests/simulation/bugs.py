@@ -19,9 +19,10 @@ from comity.consensus.messages import Entry, EntryType, HardState, Message, Mess
 from comity.consensus.quorum import Configuration, Membership
 from comity.consensus.raft import Raft
 from comity.consensus.reads import ReadIndexQueue
+from comity.ledger.chain._old_entries import SummaryReceiver
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.snapshot_builder import SnapshotBuilder
-from comity.ledger.chain.store_keys import STATE
+from comity.ledger.chain.store_keys import STATE, STATEMENT
 from comity.ledger.store.checksummed import ChecksummedStore, with_checksum
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.store.overlay import OverlayStore
@@ -596,6 +597,29 @@ def half_a_batch_is_a_batch() -> list[Patch]:
         self._inner.write(dict(records), sync=sync)
 
     return [(ChecksummedStore, "write", wrong)]
+
+
+@_bug(
+    10,
+    "one ledger",
+    "nothing twice",
+    "nobody gives up without cause",
+    season="newcomers",
+    liar="false_history",
+    shape=PAIR,
+    trouble_us=6 * S,
+)
+def believes_the_summaries() -> list[Patch]:
+    """Summaries of old entries are not verified."""
+
+    return [(SummaryReceiver, "_verify", lambda *_: None)]
+
+
+@_bug(10, "reads never go back", "reads agree", season="newcomers", shape=PAIR, trouble_us=6 * S)
+def takes_missing_for_unknown() -> list[Patch]:
+    """A statement that is not fetched yet counts as unknown."""
+
+    return [(Chain, "find", lambda self, statement_id: self._find(STATEMENT + statement_id))]
 
 
 # --- cosigning ------------------------------------------------------------------------------------------------------

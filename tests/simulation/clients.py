@@ -69,11 +69,14 @@ class Client:
             self._numbers += 1
             self.send([Errand(self.corridor.forgery(self.authority, self._numbers), None)])
         elif kind < 0.34 and self._numbers > 1:
-            self._numbers += 1
-            again = self.corridor.statement(self.authority, self._numbers, cti=rng.randrange(self._numbers - 1))
-            self.send([self._keep(Errand(again.raw, again))])
+            self.reuse_cti()
         else:
             self.send([self.fresh() for _ in range(rng.choice((1, 1, 2, 4)))])
+
+    def reuse_cti(self) -> None:
+        self._numbers += 1
+        again = self.corridor.statement(self.authority, self._numbers, cti=self.world.rng.randrange(self._numbers - 1))
+        self.send([self._keep(Errand(again.raw, again))])
 
     def fresh(self) -> Errand:
         self._numbers += 1
@@ -129,6 +132,8 @@ class Client:
                 self.oracle.answered(errand.raw, result.accepted.index)
             elif kind == "rejected":
                 errand.done = True
+                if errand.accepted_at is not None and result.rejected.name == "cti_reused":
+                    self.oracle.fail("reads agree", f"{node.name} rejects what is at {errand.accepted_at}")
             elif result.refused.reason in (
                 validator_pb2.Refused.Reason.OVERLOADED,
                 validator_pb2.Refused.Reason.UNAVAILABLE,
@@ -149,12 +154,14 @@ class Client:
 
     # --- reading ----------------------------------------------------------------------------------------------------
 
-    def read(self, errand: Errand) -> None:
+    def read(self, errand: Errand, node: Node | None = None) -> None:
         """What a validator said it has, it has, whatever happened to it meanwhile."""
-        node = self.world.rng.choice([node for node in self.nodes if node.present])
+        node = node or self.world.rng.choice([node for node in self.nodes if node.present])
         if errand.statement is None:
             return
-        must_have = node.name in errand.seen_by and not node.lies
+        size = 0 if node.validator is None else node.validator.chain.size
+        is_executed = errand.accepted_at is not None and errand.accepted_at < size
+        must_have = (node.name in errand.seen_by or is_executed) and not node.lies
 
         def replied(info: validator_pb2.StatementInfo) -> None:
             if info.found and errand.accepted_at not in (None, info.index) and not node.lies:

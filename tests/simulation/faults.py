@@ -60,6 +60,8 @@ class Season:
     # Whether a slow link joins the parties, and whether load on it is the only trouble, which must not cost the leader.
     on_link: bool = False
     steady: bool = False
+    # So many statements are final before the trouble begins. That takes long, so such a season is run only by name.
+    history: int = 0
 
 
 SEASONS = {
@@ -146,6 +148,24 @@ SEASONS = {
         {"tick_ms": 50, "election_timeout_ticks": 10},
         changes=("join", "replace"),
         burns=True,
+    ),
+    # Newcomers start without the old entries: as replacements, and for an authority that has lost all its machines.
+    "newcomers": Season(
+        ("crash", "crash_at", "crash_at", "cut_link", "hand_over"),
+        Weather(delay_us=10 * MS),
+        900 * MS,
+        {"tick_ms": 50, "election_timeout_ticks": 10, "order_tail_entries": 16, "block_max_statements": 10},
+        changes=("replace", "replace", "join"),
+        history=560,
+    ),
+    "lost_side_with_history": Season(
+        ("crash", "crash_at", "cut_link", "hand_over"),
+        Weather(delay_us=10 * MS),
+        1500 * MS,
+        {"tick_ms": 50, "election_timeout_ticks": 10, "order_tail_entries": 16, "block_max_statements": 10},
+        changes=("demote",),
+        burns=True,
+        history=560,
     ),
     # Much of what is sent never arrives.
     "losses": Season(("cut_link", "crash", "pause"), Weather(drop=0.15), 1500 * MS, {}),

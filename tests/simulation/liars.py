@@ -10,6 +10,8 @@ from collections.abc import Callable
 from typing import Any
 
 from comity.contracts.kernel.outcome import Outcome
+from comity.ledger import cbor
+from comity.ledger.chain._summary import _HEADER_BYTES as SUMMARY_HEADER_BYTES
 from comity.ledger.tlog.checkpoint import Checkpoint, log_signature
 from comity.ledger.tlog.cosignature import cosign
 from comity.nodes.execution.executor import Rejected
@@ -157,6 +159,29 @@ def altered_snapshot(simulation: Simulation, node: Node) -> None:
     _on_start(node, _campaigns_early)
 
 
+def false_history(simulation: Simulation, node: Node) -> None:
+    """Leaves the used `cti` out of its summaries, and alters the old entries that it sends. Everybody asks it first."""
+    world = simulation.world
+
+    def alter(piece: peer_pb2.FetchPiece) -> peer_pb2.FetchPiece:
+        if piece.HasField("summaries"):
+            world.faults["false summaries"] += 1
+            emptied = [each[:SUMMARY_HEADER_BYTES] + cbor.encode([[], b""]) for each in piece.summaries.summaries]
+            return peer_pb2.FetchPiece(summaries=peer_pb2.Summaries(summaries=emptied))
+        if piece.HasField("bundle"):
+            piece.bundle.data = piece.bundle.data[:-1] + bytes((piece.bundle.data[-1] ^ 1,))
+        return piece
+
+    def prefer_liar(validator: Any) -> None:
+        connected, snapshots = validator.transport.connected, validator.snapshots
+        snapshots.backfill._peers = lambda: sorted(connected(), key=lambda peer: peer != node.name)
+        snapshots.catch_up._candidates = snapshots.backfill._peers
+
+    simulation.links.altered[node.name] = alter
+    for other in simulation.nodes.values():
+        _on_start(other, prefer_liar)
+
+
 def _campaigns_early(validator: Any) -> None:
     config = validator.ordering._node._raft.config
     ticks = max(config.heartbeat_ticks + 1, config.election_timeout_ticks // 3)
@@ -195,6 +220,8 @@ KINDS: dict[str, Callable[[Simulation, Node], None]] = {
         lost_change,
     )
 }
+# These need a season with a history, so no seed picks them.
+BY_NAME = {"false_history": false_history}
 
 
 def tell_lies(simulation: Simulation, kind: str | None = None) -> None:
@@ -208,4 +235,4 @@ def tell_lies(simulation: Simulation, kind: str | None = None) -> None:
     node.lies = True
     simulation.world.note(f"{node.name} lies: {kind}")
     simulation.world.faults[f"liar: {kind.replace('_', ' ')}"] += 1
-    KINDS[kind](simulation, node)
+    (KINDS | BY_NAME)[kind](simulation, node)

@@ -72,6 +72,7 @@ class Links:
         # What is watched: sender, receiver, envelope. And what a liar turns an envelope into before it leaves.
         self.on_sent: Callable[[str, str, peer_pb2.Envelope], None] = lambda *_: None
         self.on_received: Callable[[str, str, peer_pb2.Envelope], None] = lambda *_: None
+        self.withholds: Callable[[peer_pb2.FetchRequest], bool] = lambda _: False
         self.altered: dict[str, Callable[[peer_pb2.FetchPiece], peer_pb2.FetchPiece]] = {}
         self.lies: dict[str, Callable[[str, peer_pb2.Envelope], peer_pb2.Envelope | None]] = {}
 
@@ -220,6 +221,9 @@ class Links:
         giver = self.ends.get(name)
         if giver is None or not self.healthy(asker.name, name) or asker.name not in giver.peers:
             world.after(world.rng.randrange(1 * MS, 1 * S), lambda: carry("cannot be reached"))
+            return
+        if self.withholds(peer_pb2.FetchRequest.FromString(request)):
+            world.after(world.rng.randrange(1 * MS, 100 * MS), lambda: carry("refused: not now"))
             return
         world.faults["snapshot asked for"] += 1
 

@@ -555,7 +555,7 @@ class Oracle:
         """What everybody has, once the network has healed."""
         longest: list[bytes] = []
         for node in self.nodes.values():
-            if node.validator is None or node.lies:
+            if node.validator is None or node.lies or node.validator.chain._gap is not None:
                 continue
             try:
                 entries = self._ledger(node, node.validator.chain)

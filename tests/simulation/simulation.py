@@ -36,6 +36,7 @@ from tests.simulation.links import Links, Weather
 from tests.simulation.loss import Loss
 from tests.simulation.memo import forget, remembering
 from tests.simulation.node import Node
+from tests.simulation.old_entries import OldEntries
 from tests.simulation.operators import Operators
 from tests.simulation.oracle import Oracle
 from tests.simulation.shift import Shift
@@ -130,7 +131,7 @@ class Simulation:
             "block_max_statements": rng.choice((2, 400)),
         }
         if season is None and rng.random() < SEASONAL:
-            season = rng.choice(sorted(name for name, each in SEASONS.items() if not each.on_link))
+            season = rng.choice(sorted(name for name, each in SEASONS.items() if not each.on_link and not each.history))
         self.season_name, self.season = season, SEASONS[season] if season is not None else None
         # Whether nobody wants anything any more once the trouble is over: what is there must be settled all the same.
         self.silent = silent if silent is not None else rng.random() < SILENT
@@ -233,6 +234,11 @@ class Simulation:
         self.oracle.leader_must_stay = self.steady
         for node in self.nodes.values():
             world.after(world.rng.randrange(200 * MS), node.start)
+        old_entries, began_us = None, 0
+        if self.season is not None and self.season.history:
+            old_entries = OldEntries(world, self.links, self.nodes, self.clients, lambda: self.faults.over)
+            old_entries.write_history(self.season.history)
+            began_us = world.now_us
         for client in self.clients:
             client.begin()
         if self.shift is not None:
@@ -243,8 +249,9 @@ class Simulation:
             self.loss.begin(self.trouble_us)
         if self.silent:
             # The last of what they wanted is done before the trouble is over: nothing new comes to carry it along.
-            world.at(self.trouble_us // 2, self._rest)
+            world.at(began_us + self.trouble_us // 2, self._rest)
         self.faults.begin()
+        self.trouble_us += began_us
         world.run_until(self.trouble_us)
         self.faults.heal()
         if self.operators is not None:
@@ -263,6 +270,12 @@ class Simulation:
         if not self._settled(probes):
             world.fail("progress after healing", self._standing(probes))
             raise world.failure or Violation("progress after healing", "")
+        if old_entries is not None:
+            old_entries.release()
+        if self._lacking():
+            world.run_until(world.now_us + HEALING_BOUND_US, lambda: not self._lacking())
+        if self._lacking():
+            world.fail("old entries arrive", self._standing(probes))
         world.run_until(world.now_us + SETTLE_US, self._agreed)
         self.oracle.conclude()
         if world.failure is not None:
@@ -320,6 +333,9 @@ class Simulation:
             for node in self._well()
         }
         return len(sizes) == 1 and all(size == final for size, final in sizes)
+
+    def _lacking(self) -> bool:
+        return any(node.validator is not None and node.validator.chain._gap is not None for node in self._well())
 
     def _agreed(self) -> bool:
         sizes = {node.validator.chain.size if node.validator is not None else -1 for node in self._well()}

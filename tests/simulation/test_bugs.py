@@ -20,6 +20,7 @@ QUICK = (
     "final_with_one_authority",
     "takes_the_time_from_its_own_clock",
     "an_observer_makes_final",
+    "believes_the_summaries",
 )
 
 

@@ -27,7 +27,7 @@ from comity.api.gateway.supervisor import keep_running, task_is_cancelled
 from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX, Backoff, ValidatorChannel, channel_to
 from comity.api.gateway.upstream.finality import FinalityTracker
 from comity.api.gateway.upstream.proof_batcher import ProofBatcher
-from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, NOT_CONFIRMED
+from comity.api.gateway.upstream.submit_results import _OLD_ENTRIES_MISSING, DEFAULT_RETRY_AFTER_MS, NOT_CONFIRMED
 from comity.api.gateway.upstream.submit_streams import SubmitStreams
 from comity.api.gateway.upstream.traces import StatementTraces
 from comity.api.problems import Problem
@@ -253,6 +253,7 @@ class ValidatorPool:
         known, backoff, attempt, behind = max(self.finality.size, self._shown_final), Backoff(), 0, False
         # The last attempt may be too short for any response, so keep what earlier attempts showed.
         ever_behind, unconfirmed = False, ""
+        detail = "none of this authority's validators answered"
         while attempt < 2 or (behind and loop.time() < deadline_s):
             behind = False
             for lane in sorted(self._ranked(), key=lambda each: (each.misses >= HEALTH_MISSES_MAX, each.lags)):
@@ -272,6 +273,8 @@ class ValidatorPool:
                         raise Problem("bad_request", details) from error
                     if details.startswith(NOT_CONFIRMED):
                         unconfirmed = details.removeprefix(NOT_CONFIRMED)
+                    elif details.startswith(_OLD_ENTRIES_MISSING):
+                        detail = details
                     continue
                 if found is Freshness.CURRENT:
                     self._shown_final = max(self._shown_final, _shown_as_final(reply))
@@ -281,7 +284,6 @@ class ValidatorPool:
             await asyncio.sleep(min(backoff.next_s(), max(0.0, deadline_s - loop.time())))
         if unconfirmed:
             raise Problem("read_not_confirmed", unconfirmed, retry_after_ms=DEFAULT_RETRY_AFTER_MS)
-        detail = "none of this authority's validators answered"
         if ever_behind:
             detail = f"the reachable validators of this authority are behind the {known} entries that are final"
         raise Problem("validators_unreachable", detail, retry_after_ms=DEFAULT_RETRY_AFTER_MS)

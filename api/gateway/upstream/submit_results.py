@@ -54,6 +54,8 @@ Answer: TypeAlias = Accepted | Rejected | Refused | Unavailable
 DEFAULT_RETRY_AFTER_MS = 1_000
 # The prefix of a validator's error for an unconfirmed read. It distinguishes this from an unreachable validator.
 NOT_CONFIRMED = "read not confirmed: "
+# The prefix of its error for a read that needs old entries which it has not fetched yet.
+_OLD_ENTRIES_MISSING = "not here yet: "
 # Per request to a validator: building each proof delays its heartbeats by a fifth of a millisecond.
 MAX_PROOFS = 32
 

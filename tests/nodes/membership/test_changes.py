@@ -143,3 +143,27 @@ def test_a_change_without_all_signatures_is_an_offence_of_the_peer_that_sends_it
     )
     changes.learn("cn-gacc-1", [note[: note.rindex(b"\n", 0, -1) + 1]])
     assert offences.total() == 1
+
+
+async def test_the_last_running_validator_of_an_authority_with_all_entries_is_not_removed(monkeypatch: Any) -> None:
+    monkeypatch.setattr("comity.nodes.membership.changes.COMMIT_TIMEOUT_S", 0)
+    log, running = Log(), {"kz-kgd-1", "kz-kgd-2"}
+    note = log.change(Step(StepAction.REMOVE, "kz-kgd-1")).authorisation
+    dependencies: Any = SimpleNamespace(
+        name="cn-gacc-1",
+        ordering=Ordering(),
+        versions=SimpleNamespace(require=lambda *_, **__: None, said=lambda name: name),
+        missing_authorities=list,
+        reachable=lambda: running,
+        lacks_entries=bool,
+    )
+    participation: Any = SimpleNamespace(of_authorities=dict)
+    changes = MembershipCoordinator(
+        dependencies, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None
+    )
+    assert (await changes.submit(note)).state is ChangeState.PROPOSED
+    changes.heard("kz-kgd-2", 1000, lacks_entries=True)
+    refused = await changes.submit(note)
+    assert (refused.code, "wait until kz-kgd-2 has fetched them" in refused.detail) == ("not_caught_up", True)
+    running.remove("kz-kgd-1")
+    assert (await changes.submit(note)).state is ChangeState.PROPOSED

@@ -11,10 +11,12 @@ from pathlib import Path
 import pytest
 
 from comity.ledger.statement import Statement
+from comity.ledger.tlog.membership import Step, StepAction, appoint_step
 from comity.nodes.storage.repair import check, repair
 from comity.nodes.validator import EXIT_DURABLE_STATE
 from tests.benchmarks.long_ledger import copy_ledger, make_long_ledger
-from tests.nodes.network import Client, Signer, all_final, make_network, until, wait_ready
+from tests.nodes.membership.operators import Operators
+from tests.nodes.network import Client, Signer, all_final, make_network, until, wait_indexed, wait_ready
 from tests.nodes.statesync.catch_up_processes_support import keep_a_short_order, said
 
 pytestmark = pytest.mark.processes
@@ -175,3 +177,41 @@ async def test_a_new_validator_killed_during_download_and_installation_still_cat
     finally:
         for name in list(processes.running):
             processes.kill(name)
+
+
+async def test_an_authority_recovers_before_its_new_validator_has_the_old_entries(tmp_path: Path) -> None:
+    processes = make_network(tmp_path / "net")
+    network, signer = processes.network, Signer(processes.network)
+    keep_a_short_order(processes)
+    processes.start()
+    try:
+        await wait_ready(network, processes.running)
+        old = [signer.enrol() for _ in range(300)]
+        async with Client(network, "cn-gacc-1") as client:
+            await until(partial(all_accepted, client, old))
+            await one_block_each(client, [signer.enrol() for _ in range(BLOCKS)])
+        for name in ("cn-gacc-1", "cn-gacc-2"):
+            for event in ("order_compacted", "summaries_cosigned"):
+                await until(partial(said, processes, name, event), what=f"{event} at {name}")
+        processes.kill("kz-kgd-1", "kz-kgd-2")
+        operators = Operators(processes)
+        made = operators.make("kz-kgd-3", like="kz-kgd-1")
+        network = processes.network
+        processes.start("kz-kgd-3")
+        lost = [Step(StepAction.LOST, name) for name in ("kz-kgd-1", "kz-kgd-2")]
+        await operators.change("cn-gacc-1", *lost, appoint_step(made.step))
+        await until(partial(said, processes, "kz-kgd-3", "old_entries_complete"), what="the old entries")
+        assert not await said(processes, "kz-kgd-3", "snapshot_executed_again")
+        await wait_ready(network, ["kz-kgd-3"])
+        async with Client(network, "kz-kgd-3") as client:
+            new = signer.enrol()
+            await until(partial(all_accepted, client, [old[0], new]))
+        await all_final(network, "kz-kgd-3", [old[0].id, new.id])
+        await wait_indexed(network, ["kz-kgd-3"])
+    finally:
+        for name in list(processes.running):
+            processes.kill(name)
+
+
+async def all_accepted(client: Client, statements: list[Statement]) -> bool:
+    return all(result.HasField("accepted") for result in await client.submit([each.raw for each in statements]))

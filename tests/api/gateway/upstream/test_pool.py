@@ -16,6 +16,7 @@ from comity.api.gateway.upstream.pool import HEALTH_TIMEOUT_S, ValidatorPool
 from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected, Unavailable
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
+from comity.ledger.chain._gap import Gap, OldEntriesMissing
 from comity.ledger.merkle import leaf_hash
 from comity.nodes.intake.service import MAX_KEYS
 from tests.api.fakes import FakeLedger, FakeValidator, signed_statement
@@ -533,3 +534,22 @@ async def test_finality_is_followed_again_when_streams_open_before_the_status_is
 async def test_a_large_set_of_records_is_fetched_in_several_queries(pool: ValidatorPool, ledger: FakeLedger) -> None:
     ledger.records |= {f"successor/kz/declarant/{number}": b"%d" % number for number in range(MAX_KEYS + 1)}
     assert await pool.records(ledger.records) == ledger.records
+
+
+async def test_a_read_that_needs_missing_old_entries_goes_to_a_colleague_or_gets_503(
+    pool: ValidatorPool, validators: list[FakeValidator], clock: Clock, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    statement_id = await _final(pool)
+
+    def missing(_: object) -> None:
+        raise OldEntriesMissing(Gap(1, 4))
+
+    for lacking in validators:
+        with monkeypatch.context() as patch:
+            patch.setattr(lacking, "_proof_of", missing)
+            assert (await pool.proof(statement_id)).found
+    for lacking in validators:
+        monkeypatch.setattr(lacking, "_proof_of", missing)
+    with pytest.raises(Problem, match="fetching old entries: 256 of 1024") as caught:
+        await clock.advance_until(pool.proof(statement_id))
+    assert caught.value.code == "validators_unreachable"
