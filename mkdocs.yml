@@ -57,5 +57,5 @@ nav:
       - performance.md
   - Auditor: [start/auditor.md, audit.md, figures.md, tables.md, threat-model.md, access.md, model/README.md]
   - Integrator: [start/integrator.md, connect.md, python.md, typescript.md, other-languages.md, client.md, api.md, http.md, wco.md, epcis.md, formats.md, c2sp.md]
-  - Contributor: [start/contributor.md, architecture.md, design.md, writing-a-contract.md, testing.md, test-results.md]
-  - Reference: [commands.md, contracts.md, outcomes.md, limits.md, metrics.md, glossary.md]
+  - Contributor: [start/contributor.md, architecture.md, design.md, writing-a-contract.md, testing.md, test-results.md, bounds.md]
+  - Reference: [commands.md, contracts.md, outcomes.md, limits.md, metrics.md, glossary.md, earlier-contracts.md]

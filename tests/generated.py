@@ -27,9 +27,10 @@ def _protocol_code() -> dict[str, bytes]:
 
 
 def _contract_reference() -> dict[str, bytes]:
-    from comity.nodes.docgen.pages import outcomes_text, text
+    from comity.nodes.docgen.pages import _earlier_text, outcomes_text, text
 
-    return {"docs/contracts.md": text().encode(), "docs/outcomes.md": outcomes_text().encode()}
+    pages = {"contracts": text, "earlier-contracts": _earlier_text, "outcomes": outcomes_text}
+    return {f"docs/{name}.md": render().encode() for name, render in pages.items()}
 
 
 def _payload_schemas() -> dict[str, bytes]:
@@ -132,9 +133,9 @@ def _verify_page_tables() -> dict[str, bytes]:
 
 
 def _limits() -> dict[str, bytes]:
-    from tests.limits import render
+    from tests import limits, user_limits
 
-    return {"docs/limits.md": render().encode()}
+    return {"docs/bounds.md": limits.render().encode(), "docs/limits.md": user_limits.render().encode()}
 
 
 def _imported_names() -> dict[str, bytes]:

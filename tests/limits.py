@@ -1,7 +1,7 @@
-"""Generates docs/limits.md from the constants in the source.
+"""Generates docs/bounds.md from the constants in the source.
 
 A limit is a module-level constant with MAX in its name. Every module that has one is named here: in `SUBJECTS`, and its
-limits appear on the page under labels made from their names; or in `INTERNAL`, if no user's input can reach them.
+limits appear on the page; or in `INTERNAL`, if no user's input can reach them.
 tests/test_limits.py fails for a module that is in neither.
 """
 
@@ -31,7 +31,7 @@ SUBJECTS: dict[str, str] = {
     "declaration, versions 1 and 2": "contracts.declaration.content_schemas:MAX_GOODS_ITEMS,MAX_DECLARED_CONTAINERS,"
     "MAX_PARTY_CHARS,MAX_PACKAGES,MAX_AMOUNT contracts.declaration.v1.payloads"
     " contracts.declaration.private_fields",
-    "declaration, version 3": "contracts.declaration.v3.payloads contracts.declaration.additions"
+    "declaration, from version 3": "contracts.declaration.v3.payloads contracts.declaration.additions"
     " contracts.declaration.v3._crossings",
     "large declaration": "contracts.declaration.content_schemas:MAX_LISTED_ITEMS,MAX_LISTED_DANGERS"
     " contracts.declaration.goods_list contracts.declaration.list_summary",
@@ -124,35 +124,6 @@ INTERNAL = """
     nodes.membership.* nodes.monitoring.* nodes.ordering.* nodes.protocol_versions nodes.statesync.* nodes.storage.*
     nodes.transport.*
 """.split()  # noqa: SIM905
-# Where the name makes no clear label.
-_LABELS = {
-    "MAX_REQUESTS": "open requests",
-    "MAX_REQUESTS_PER_ADDRESS": "open requests of one address",
-    "MAX_STORED_BYTES": "with its header",
-    "MAX_ERASED": "files in one erasure",
-    "OPEN_MAX": "open erasure requests",
-    "REQUESTS_MAX": "open requests",
-    "HEAD_MAX_BYTES": "request head",
-    "_PIPELINED_MAX": "pipelined requests on a connection",
-    "UPLOADS_PER_PARTICIPANT_MAX": "uploads of one participant",
-    "_DOWNLOADS_PER_PARTICIPANT_MAX": "downloads of one participant",
-    "MAX_UNDER_WAY": "under way at once",
-    "MAX_WHOLE_BYTES": "content without a goods list",
-    "MAX_PROTECTED_BYTES": "protected header",
-    "MAX_SMALL_FILE_BYTES": "any other file",
-    "IMPORT_MAX_BYTES": "over HTTP",
-    "MAX_JSON_VALUES": "commas and brackets in any JSON",
-    "MAX_TOML_DEPTH": "levels of tables, dotted keys and arrays",
-    "MAX_TOML_TABLES": "dots and opening brackets outside strings",
-    "MAX_TOML_WORD_CHARS": "bare key or number",
-    "MAX_HTTP_REPORTED_VALUES": "values in a report over HTTP",
-    "MAX_REPORTED_FINDINGS": "problems, warnings and notes, each",
-    "MAX_SESSIONS": "snapshots served at once",
-    "SCAN_MAX_RECORDS": "records scanned for a page",
-    "MAX_RUN_BYTES": "text between two tags",
-    "MAX_DOCUMENT_FILE_BYTES": "a document that is only hashed",
-    "MAX_CHAIN_BYTES": "all signed changes",
-}
 _UNITS = {
     "BYTES": "bytes",
     "CHARS": "characters",
@@ -164,11 +135,10 @@ _UNITS = {
     "S": "s",
     "UDEG": "millionths of a degree",
 }
-_ACRONYMS = {"ca", "cbor", "cose", "kdf", "pem", "pin", "pkcs12", "ucr", "uri", "utc", "xml"}
-_HEAD = """# Limits
+_HEAD = """# Bounds in the source
 
-Generated from the source by `make generate`. Every figure is the most that is allowed. [contracts.md](contracts.md) has
-the range of each field. The last three rows are defaults, which an operator can [change](configuration.md).
+Every constant that limits outside input, for those who review or change the code. Users will find theirs in
+[Limits](limits.md). `make generate` writes this page. The last three rows are the defaults of settings.
 
 | what | limits |
 | --- | --- |
@@ -210,13 +180,11 @@ def _amount(value: int, unit: str) -> str:
     return f"{int(value):,} {unit}".strip()
 
 
-def describe(name: str, value: int) -> str:
-    """`MAX_FILE_NAME_BYTES` and 255 give "file name 255 bytes"."""
-    text = "_".join(word for word in name.split("_") if word not in ("", "MAX"))
-    suffix = max((each for each in _UNITS if f"_{text}".endswith(f"_{each}")), key=len, default="")
-    words = text.removesuffix(suffix).lower().split("_")
-    label = _LABELS.get(name) or " ".join(word.upper() if word in _ACRONYMS else word for word in words).strip()
-    return f"{label} {_amount(value, _UNITS.get(suffix, ''))}"
+def amount_of(name: str, value: int) -> str:
+    """`MAX_FILE_NAME_BYTES` and 255 give "255 bytes"."""
+    text = "_" + "_".join(word for word in name.split("_") if word not in ("", "MAX"))
+    suffix = max((each for each in _UNITS if text.endswith(f"_{each}")), key=len, default="")
+    return _amount(value, _UNITS.get(suffix, ""))
 
 
 def _described(modules: str, limits: dict[str, list[str]]) -> Iterator[str]:
@@ -227,9 +195,9 @@ def _described(modules: str, limits: dict[str, list[str]]) -> Iterator[str]:
             for name in only.split(",") if only else limits[module]:
                 value = getattr(values, name)
                 if isinstance(value, dict):
-                    yield from (describe(f"{key.upper()}_{name}", limit) for key, limit in value.items())
+                    yield from (f"`{name}` of {key} {amount_of(name, limit)}" for key, limit in value.items())
                 else:
-                    yield describe(name, value)
+                    yield f"`{name}` {amount_of(name, value)}"
 
 
 def _defaults(settings: type, only: str = "") -> Iterator[str]:

@@ -1,11 +1,13 @@
-"""docs/limits.md has every limit on outside input, and other pages agree with it."""
+"""docs/bounds.md has every limit on outside input, and other pages agree with it."""
 
 import re
 from fnmatch import fnmatchcase
 
+import pytest
+
 from comity.api.attachments.kinds import KINDS
 from comity.api.gateway.routes._records.formats import IMPORT_MAX_BYTES
-from tests import limits
+from tests import limits, user_limits
 
 
 def test_every_module_with_a_limit_is_on_the_page_or_known_to_be_internal():
@@ -22,12 +24,13 @@ def test_a_limit_in_a_new_module_is_noticed(tmp_path):
     assert limits.unclassified(found) == ["api.scans"]
 
 
-def test_the_page_has_the_values_of_the_constants(monkeypatch):
-    page = (limits.ROOT / "docs" / "limits.md").read_text(encoding="utf-8")
-    assert limits.render() == page, "run: make generate"
-    assert "statement 32 KiB" in page
+@pytest.mark.parametrize(("name", "generator"), [("bounds.md", limits), ("limits.md", user_limits)])
+def test_the_page_has_the_values_of_the_constants(name, generator, monkeypatch):
+    page = (limits.ROOT / "docs" / name).read_text(encoding="utf-8")
+    assert generator.render() == page, "run: make generate"
+    assert re.search("(of a statement \\||`MAX_STATEMENT_BYTES`) 32 KiB", page)
     monkeypatch.setattr("comity.ledger.statement.MAX_STATEMENT_BYTES", 1000)
-    assert "statement 1,000 bytes" in limits.render()
+    assert " 1,000 bytes" in generator.render()
 
 
 def test_the_documented_proxy_lets_the_largest_body_through():

@@ -1,9 +1,9 @@
-"""Generates the contract reference: `docs/contracts.md` and `docs/outcomes.md`.
+"""Generates the contract reference: `docs/contracts.md`, `docs/earlier-contracts.md` and `docs/outcomes.md`.
 
 Everything on these pages is read from the contract definitions, so a new contract appears automatically.
 
-`python -m comity.nodes.docgen.pages` prints the first page, and with the argument `outcomes` the second; `make
-generate` writes both.
+`python -m comity.nodes.docgen.pages` prints the first page, and with the argument `outcomes` the last; `make
+generate` writes all of them.
 """
 
 from __future__ import annotations
@@ -23,7 +23,8 @@ from comity.contracts.reference.json_schema import payload_schemas
 
 _INTRODUCTION = """# Contracts
 
-Who may do what, and in which state. `make generate` writes this page from the contracts; do not edit it by hand.
+Who may do what, and in which state, under the versions that a new network runs. A network that has not upgraded runs
+[earlier versions](earlier-contracts.md). `make generate` writes this page from the contracts; do not edit it by hand.
 
 A statement is either accepted, and becomes an entry of the ledger, or rejected with one outcome, and changes nothing.
 Validators check it in this order, and the first fault is the outcome: kind, subject and payload; issuer; key;
@@ -33,6 +34,13 @@ has passed by the time of a block, it takes effect before the first statement of
 In the tables, the state `-` means that there is no record yet. *Who* is a role, and the authority to which the
 participant must belong. Every payload has a [JSON Schema](schemas). [Outcomes](outcomes.md) says what each outcome
 means and what to do. [Writing a contract](writing-a-contract.md) builds one step by step.
+"""
+
+_EARLIER_INTRODUCTION = """# Earlier contract versions
+
+How each earlier version differs from [today's](contracts.md). A network runs a version until both authorities
+[upgrade it](upgrade.md#contract-versions), and an audit executes every block under the version of its time.
+`make generate` writes this page; do not edit it by hand.
 """
 
 _OUTCOMES_INTRODUCTION = """# Outcomes
@@ -51,15 +59,18 @@ def _words(name: str) -> str:
     return name.replace("_", " ")
 
 
-def _first_paragraph(function: Callable[..., object]) -> str:
-    """Return the first paragraph of a function's docstring as one line."""
-    return " ".join((function.__doc__ or "").strip().partition("\n\n")[0].split())
+def _docstring(function: Callable[..., object]) -> str:
+    """Return a function's whole docstring as one line, so that a rule's edge cases stand beside it."""
+    return " ".join((function.__doc__ or "").split())
+
+
+def _is_newest(contract: Contract) -> bool:
+    return contract.version == newest_versions()[contract.name]
 
 
 def diagram_name(contract: Contract, machine: Machine) -> str:
     """Return the file name of a state machine's diagram, without extension. Older versions include their number."""
-    old = contract.version != newest_versions()[contract.name]
-    return f"{contract.name}{f'-v{contract.version}' if old else ''}-{machine.name}"
+    return f"{contract.name}{'' if _is_newest(contract) else f'-v{contract.version}'}-{machine.name}"
 
 
 def anchor(outcome: Outcome) -> str:
@@ -123,7 +134,7 @@ def _events(contract: Contract) -> Iterator[str]:
     yield "| side | who is on it |"
     yield "| --- | --- |"
     for side in sides:
-        yield f"| {_words(side.__name__)} | {_first_paragraph(side)} |"
+        yield f"| {_words(side.__name__)} | {_docstring(side)} |"
     yield ""
 
 
@@ -144,7 +155,7 @@ def _guard_table(guards: Iterable[Guard]) -> Iterator[str]:
     yield "| --- | --- | --- |"
     for guard in guards:
         otherwise = ", ".join(_link(outcome) for outcome in refusals(guard))
-        yield f"| {_words(guard.__name__)} | {_first_paragraph(guard)} | {otherwise} |"
+        yield f"| {_words(guard.__name__)} | {_docstring(guard)} | {otherwise} |"
     yield ""
 
 
@@ -212,7 +223,7 @@ def _row(row: Transition | None) -> str:
 
 def _older(contract: Contract, newest: Contract) -> Iterator[str]:
     """Yield the section of an older contract version: only its differences from the newest."""
-    yield f"An audit executes old blocks under this version. It differs from version {newest.version} in these rows:"
+    yield f"It differs from version {newest.version} in these rows:"
     yield ""
     for machine in contract.machines:
         yield f"![{contract.name}: {machine.name}](diagrams/{diagram_name(contract, machine)}.svg)"
@@ -258,19 +269,15 @@ def _parameters() -> Iterator[str]:
     yield ""
 
 
-def _payloads() -> Iterator[str]:
-    yield "## Payloads"
-    yield ""
-    yield "A field that is not listed on this page is refused. Each has a schema document in [`schemas`](schemas)."
-    yield ""
+def _payloads(contracts: Iterable[Contract]) -> Iterator[str]:
+    """Yield the payloads of these contracts. Of an earlier version, yield those that differ from today's."""
     maps: dict[str, Schema] = {}
     documents = payload_schemas()
-    for contract in CONTRACTS.values():
-        newest = CONTRACTS[(contract.name, newest_versions()[contract.name])]
+    for contract in contracts:
         for event, schema in contract.schemas.items():
-            if contract is not newest and f"{contract.name}.{event}.v{contract.version}" not in documents:
+            if not _is_newest(contract) and f"{contract.name}.{event}.v{contract.version}" not in documents:
                 continue
-            version = "" if contract.version == newest_versions()[contract.name] else f", version {contract.version}"
+            version = "" if _is_newest(contract) else f", version {contract.version}"
             yield f"### `{contract.name}.{event}`{version}"
             yield ""
             general = " or ".join(map(str, schema.superseded_by))
@@ -292,17 +299,28 @@ def lines() -> Iterator[str]:
     yield ""
     yield ", ".join(f"`{role}`" for role in ROLES) + "."
     yield ""
-    for contract in CONTRACTS.values():
+    contracts = [each for each in CONTRACTS.values() if _is_newest(each)]
+    for contract in contracts:
         yield from _contract(contract)
     yield from _incidents()
     yield from _parameters()
-    yield from _payloads()
+    yield "## Payloads"
+    yield ""
+    yield "A field that is not listed on this page is refused. Each has a schema document in [`schemas`](schemas)."
+    yield ""
+    yield from _payloads(contracts)
     yield "## Outcomes"
     yield ""
     yield "| number | name |"
     yield "| --- | --- |"
     for outcome in Outcome:
         yield f"| {outcome.value} | {_link(outcome)} |"
+
+
+def _earlier_text() -> str:
+    contracts = [each for each in CONTRACTS.values() if not _is_newest(each)]
+    sections = (line for contract in contracts for line in _contract(contract))
+    return "\n".join((_EARLIER_INTRODUCTION, *sections, "## Payloads", "", *_payloads(contracts)))
 
 
 def outcome_lines() -> Iterator[str]:
