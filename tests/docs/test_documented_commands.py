@@ -58,7 +58,7 @@ def test_the_operators_pages_can_be_followed_command_by_command(
     done = []
     install, *later = (documented_commands(page, without=(RECOVERY, LOST_LOG_KEY)) for page in PAGES)
     identify = documented_commands(PAGES[0].with_name("proofs.md"), "Find a record")
-    downgrade = documented_commands(PAGES[0].with_name("changelog.md"), "Earlier releases")
+    downgrade = documented_commands(PAGES[0].with_name("upgrade.md"), "From 0.1.0")
     for words in chain(install, identify, downgrade, *later):
         assert words[0] == "comity", words
         if words[1:3] in CEREMONY:
