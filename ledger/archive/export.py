@@ -8,9 +8,9 @@
     tile/entries/<number>[.p/<width>]     entries
 
 Guarantees: the directory has the files of one tree, of the checkpoint's size, and no others. Each file is written under
-a temporary name and then renamed. The checkpoint comes last, so an interrupted export leaves the earlier archive as it
-was. A second export fetches only what is new. Every hash and entry is verified before its file gets its final name, and
-the new tree must extend the old one.
+a temporary name, flushed and then renamed. The checkpoint comes last, so an interrupted export leaves the earlier
+archive as it was. Every hash and entry is verified before its file gets its final name, and the new tree must extend
+the old one. A second export fetches only what is new, and reads only those old files that it is asked to recheck.
 
 `ledger.audit.run` verifies the signatures of statements and executes them.
 """
@@ -18,14 +18,15 @@ the new tree must extend the old one.
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
+from itertools import chain
 from pathlib import Path
 from typing import Protocol
 
-from comity.ledger.atomic_files import PRIVATE_FOLDER_MODE, PUBLIC_FILE_MODE, replace_file
+from comity.ledger.atomic_files import PRIVATE_FOLDER_MODE, PUBLIC_FILE_MODE, replace_file, sync
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.merkle import HASH_BYTES, TILE_HEIGHT, TILE_WIDTH, leaf_hash, perfect_root, root_from_tiles
 from comity.ledger.tlog.checkpoint import Checkpoint, parse_checkpoint
@@ -39,6 +40,8 @@ POLICY = "policy"
 MEMBERSHIP = "membership"
 TRUST = "trust"
 TILES = "tile"
+# Exists from just before a new checkpoint is written until the partial tiles of the previous one are gone.
+_OUTGROWN = ".outgrown"
 MAX_BUNDLE_BYTES = TILE_WIDTH * (2 + MAX_ENTRY_BYTES)
 
 # Called with the number of files done and of all files.
@@ -103,14 +106,14 @@ def export_archive(
     progress: Progress | None = None,
     changes: bytes = b"",
     *,
-    recheck: bool = True,
+    recheck: bool | range = True,
     trust: bytes = b"",
 ) -> ExportReport:
     """Create or extend the archive in ``directory`` up to ``checkpoint_note``, fetching missing files from ``source``.
 
     ``changes`` are the concatenated signed membership changes, which name the members who joined after genesis.
-    ``trust`` is the trust file to include, unless ``policy`` itself is one. With ``recheck``, every file of an earlier
-    export is verified, and fetched again if it is damaged; a mirror need not repeat that for each new block.
+    ``trust`` is the trust file to include, unless ``policy`` itself is one. ``recheck`` says which files of earlier
+    exports are verified, and fetched again if they are damaged: all, none, or a range of bundles with their hashes.
 
     Raises:
         Untrue: The checkpoint is not final under the policy, the source's tiles do not match it, or the directory's
@@ -123,14 +126,15 @@ def export_archive(
     root = Path(directory)
     present = _existing_checkpoint(root, checkpoint)
     root.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)  # it contains every participant's data
-    export = _Export(source, root, checkpoint, 0 if present is None else present.size, recheck, progress)
+    old_size = 0 if present is None else present.size
+    export = _Export(source, root, checkpoint, old_size, recheck, progress)
     export.take_new_hashes()
     if present is not None:
         _check_history(root, present, checkpoint, export.root_at(present.size))
     export.take_old_hashes()
     trust = policy if is_trust_file(policy) else trust
     if trust:
-        trust = _checked_trust(root, parse_trust_file(trust), checkpoint.size, export.root_at)
+        trust = _checked_trust(root, parse_trust_file(trust), checkpoint.size, export.rechecked_root_at)
     export.keep_edge()
     export.take_entries()
     replace_file(root / POLICY, archive_policy(parsed.for_note(parse_note(checkpoint_note))), file_mode(root))
@@ -138,9 +142,16 @@ def export_archive(
         replace_file(root / TRUST, trust, file_mode(root))
     if changes:
         replace_file(root / MEMBERSHIP, changes, file_mode(root))
+    export.sync_folders()
+    is_thorough = recheck is True or (root / _OUTGROWN).exists()
+    if checkpoint.size > old_size:
+        (root / _OUTGROWN).touch()
     # Written last and atomically, so that after a power cut the checkpoint never claims more than the archive has.
     replace_file(root / CHECKPOINT, checkpoint_note, file_mode(root))
-    return ExportReport(checkpoint, export.written, export.kept, _remove_outgrown(root, checkpoint.size))
+    leftovers = _all_leftovers(root) if is_thorough else _leftovers_since(root, old_size, checkpoint.size)
+    removed = _remove_outgrown(root, checkpoint.size, leftovers)
+    (root / _OUTGROWN).unlink(missing_ok=True)
+    return ExportReport(checkpoint, export.written, export.kept, removed)
 
 
 def _checked_trust(root: Path, trust: TrustFile, size: int, root_at: Callable[[int], bytes]) -> bytes:
@@ -190,7 +201,7 @@ class _Export:
         root: Path,
         checkpoint: Checkpoint,
         trusted: int,
-        recheck: bool,
+        recheck: bool | range,
         progress: Progress | None,
     ) -> None:
         """``trusted`` is the number of entries that were verified when the existing files were written."""
@@ -199,7 +210,6 @@ class _Export:
         self._file_mode = file_mode(root)
         self._size = checkpoint.size
         self._expected_root = checkpoint.root
-        self._recheck = recheck
         self._progress = progress
         # The partial tile of each level: its path, its content, and whether it came from the directory.
         self._edge: dict[int, tuple[str, bytes, bool]] = {}
@@ -209,7 +219,12 @@ class _Export:
             (level, (trusted >> TILE_HEIGHT * max(level, 0)) // TILE_WIDTH, count)
             for level, count in archive_levels(checkpoint.size)
         ]
-        self._total = sum(-(-count // TILE_WIDTH) - (0 if recheck else old) for _, old, count in self._levels)
+        bundles = recheck if isinstance(recheck, range) else range(trusted if recheck else 0)
+        self._rechecked = {level: _tiles_above(bundles, level, old) for level, old, _ in self._levels}
+        self._total = sum(
+            -(-count // TILE_WIDTH) - old + len(self._rechecked[level]) for level, old, count in self._levels
+        )
+        self._changed_folders: set[Path] = set()
         self.written = self.kept = 0
 
     def take_new_hashes(self) -> None:
@@ -220,34 +235,53 @@ class _Export:
         """
         self._load_edge()
         for level, old, count in sorted(self._levels, reverse=True):
-            self._fetch_hashes(level, old, count // TILE_WIDTH)
+            self._fetch_hashes(level, range(old, count // TILE_WIDTH))
 
     def take_old_hashes(self) -> None:
         """Fetch damaged older hash tiles again. Call only after the history is known to match, or evidence is
         overwritten.
         """
-        if self._recheck:
-            for level, old, _ in sorted(self._levels, reverse=True):
-                self._fetch_hashes(level, 0, old)
+        for level in sorted(self._rechecked, reverse=True):
+            self._fetch_hashes(level, self._rechecked[level])
 
-    def _fetch_hashes(self, level: int, begin: int, end: int) -> None:
+    def _fetch_hashes(self, level: int, indexes: range) -> None:
         if level != ENTRIES:
-            for index in range(begin, end):
-                self._fetch(level, index, TILE_WIDTH, partial(self._matches_parent, level + 1, index))
+            for index in indexes:
+                self._count(kept=self._fetch_hash_tile(level, index))
+
+    def _fetch_hash_tile(self, level: int, index: int) -> bool:
+        return self._fetch(level, index, TILE_WIDTH, partial(self._matches_parent, level + 1, index))
 
     def keep_edge(self) -> None:
         for path, data, kept in self._edge.values():
             if not kept:
-                _write_atomically(self._root / path, data, self._file_mode)
+                self._write(path, data)
             self._count(kept=kept)
 
     def take_entries(self) -> None:
         """Fetch every missing entry bundle. The hash tiles must already be in place."""
         for level, old, count in self._levels:
             if level == ENTRIES:
-                for index in range(0 if self._recheck else old, -(-count // TILE_WIDTH)):
+                for index in chain(self._rechecked[level], range(old, -(-count // TILE_WIDTH))):
                     width = tile_width(level, index, self._size)
-                    self._fetch(level, index, width, partial(self._hashes_to, index, width))
+                    self._count(kept=self._fetch(level, index, width, partial(self._hashes_to, index, width)))
+
+    def sync_folders(self) -> None:
+        """Flush the names of the new files. The next export will not look at them again."""
+        for folder in self._changed_folders:
+            sync(self._root / folder)
+
+    def rechecked_root_at(self, size: int) -> bytes:
+        """Do what `root_at` does, from old tiles that may be damaged. Call only after `take_old_hashes`."""
+        return root_from_tiles(size, lambda level, index, _: self._rechecked_tile(level, index))
+
+    def _rechecked_tile(self, level: int, index: int) -> bytes:
+        if tile_width(level, index, self._size) == TILE_WIDTH:
+            self._rechecked_tile(level + 1, index // TILE_WIDTH)
+            if not self._fetch_hash_tile(level, index):
+                self._total += 1
+                self._count(kept=False)
+        return self._tile(level, index)
 
     def root_at(self, size: int) -> bytes:
         """Return the root that this tree had at an earlier size."""
@@ -292,20 +326,25 @@ class _Export:
             self._last = level, index, _read_tile_file(self._root / tile_path(level, index))
         return self._last[2]
 
-    def _fetch(self, level: int, index: int, width: int, holds: Callable[[bytes], bool]) -> None:
+    def _fetch(self, level: int, index: int, width: int, holds: Callable[[bytes], bool]) -> bool:
+        """Fetch a file unless a valid copy is there. Return whether that copy was kept."""
         path = tile_path(level, index, width)
         with suppress(Malformed):
             present = _read_tile_file(self._root / path)
             _check_shape(path, level, width, present)
             if holds(present):
-                self._count(kept=True)
-                return
+                return True
         data = self._source.tile(path)
         _check_shape(path, level, width, data)
         if not holds(data):
             raise Untrue("tiles_differ", f"{path} does not match the checkpoint of {self._size} entries")
+        self._write(path, data)
+        return False
+
+    def _write(self, path: str, data: bytes) -> None:
         _write_atomically(self._root / path, data, self._file_mode)
-        self._count(kept=False)
+        self._changed_folders.update(Path(path).parents)
+        self._last = None
 
     def _matches_parent(self, level: int, index: int, data: bytes) -> bool:
         """Return whether a full tile hashes to its entry in the level above."""
@@ -321,6 +360,14 @@ class _Export:
         self.written += not kept
         if self._progress is not None:
             self._progress(self.written + self.kept, self._total)
+
+
+def _tiles_above(bundles: range, level: int, count: int) -> range:
+    """Return which of the first `count` tiles of a level cover these bundles."""
+    if not bundles:
+        return range(0)
+    shift = TILE_HEIGHT * max(level, 0)
+    return range(bundles.start >> shift, min(count, (bundles.stop - 1 >> shift) + 1))
 
 
 def checkpoint_of(root: Path) -> Checkpoint | None:
@@ -386,23 +433,37 @@ def _write_atomically(path: Path, data: bytes, mode: int) -> None:
     unfinished.unlink(missing_ok=True)
     with os.fdopen(os.open(unfinished, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode), "wb") as file:
         file.write(data)
+        file.flush()
+        os.fsync(file.fileno())
     unfinished.replace(path)
 
 
-def _remove_outgrown(root: Path, size: int) -> int:
-    """Remove the partial tiles of smaller sizes, and what an interrupted export left half-written."""
+def _all_leftovers(root: Path) -> Iterator[Path]:
+    """Yield every folder of partial tiles, and every file that an interrupted export left half-written."""
+    for parent, folders, names in os.walk(root / TILES):
+        yield from (Path(parent, name) for name in names if name.startswith(".") and name.endswith(".part"))
+        yield from (Path(parent, name) for name in folders if name.endswith(".p"))
+
+
+def _leftovers_since(root: Path, old_size: int, size: int) -> Iterator[Path]:
+    """Yield the folders in which exports since `old_size` may have put partial tiles."""
+    for level, count in archive_levels(size):
+        for index in range((old_size >> TILE_HEIGHT * max(level, 0)) // TILE_WIDTH, count // TILE_WIDTH + 1):
+            yield (root / tile_path(level, index, 1)).parent
+
+
+def _remove_outgrown(root: Path, size: int, leftovers: Iterable[Path]) -> int:
+    """Remove these files and the contents of these folders, except the partial tiles of this size."""
     expected = set()
     for level, count in archive_levels(size):
         index = (count - 1) // TILE_WIDTH
         expected.add(root / tile_path(level, index, tile_width(level, index, size)))
     removed = 0
-    for parent, _, names in os.walk(root / TILES):
-        for name in names:
-            path = Path(parent, name)
-            unfinished = name.startswith(".") and name.endswith(".part")
-            if unfinished or (parent.endswith(".p") and path not in expected):
+    for leftover in filter(Path.exists, leftovers):
+        for path in list(leftover.iterdir()) if leftover.is_dir() else [leftover]:
+            if path not in expected:
                 path.unlink()
                 removed += 1
-        if parent.endswith(".p") and not os.listdir(parent):
-            os.rmdir(parent)
+        if leftover.is_dir() and not os.listdir(leftover):
+            leftover.rmdir()
     return removed
