@@ -56,12 +56,15 @@ class ArchivedState:
             if isinstance(entry, Statement):
                 block.append(entry)
                 continue
-            if isinstance(entry, Genesis):
-                self._state.apply(self._replay.genesis_state(entry))
-            elif isinstance(entry, BlockRecord):
-                self._execute(block, entry, index)
-            self.last_time_ms, self.size = entry.time_ms, index + 1
+            self._close_block(block, entry, index)
             block.clear()
+
+    def _close_block(self, statements: list[Statement], record: BlockRecord | Genesis, index: int) -> None:
+        if isinstance(record, Genesis):
+            self._state.apply(self._replay.genesis_state(record))
+        else:
+            self._execute(statements, record, index)
+        self.last_time_ms, self.size = record.time_ms, index + 1
 
     def _execute(self, statements: list[Statement], record: BlockRecord, index: int) -> None:
         try:

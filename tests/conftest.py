@@ -54,6 +54,14 @@ def no_saved_settings():
         yield
 
 
+@pytest.fixture(scope="session", autouse=True)
+def own_archive_indexes(tmp_path_factory):
+    """Keep the indexes of the tests' archives out of a developer's cache."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("COMITY_INDEX", str(tmp_path_factory.mktemp("indexes")))
+        yield
+
+
 @pytest.fixture(autouse=True)
 def restore_log_settings():
     """Keep the log level that one test sets from hiding the lines that the next one expects."""

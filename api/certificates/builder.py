@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from comity.contracts.declaration.record import declaration_key
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
@@ -24,6 +25,7 @@ from comity.contracts.proofs.certificate_selection import SelectedStatement, Sta
 from comity.contracts.queries._timelines import may_introduce_timelines
 from comity.contracts.state_from_archive import ArchivedState
 from comity.ledger.archive.export import CHECKPOINT, MAX_BUNDLE_BYTES
+from comity.ledger.archive.proofs import ArchiveFolder
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, Frontier, leaf_hash
 from comity.ledger.statement import Statement, parse_statement
@@ -34,11 +36,16 @@ from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity.ledger.tlog.proof_check import Verdict
 from comity.ledger.tlog.tiles import ENTRIES, decode_entry_bundle, entries_path, tile_path, tile_width
 
+if TYPE_CHECKING:
+    from comity.contracts.queries._archive_index.index import ArchiveIndex
+
 PLAN = "escort.plan"
 _STATEMENT_START = 0xD2
 # The room in a certificate for the records of declarations and documents. Further ones are left out.
 _STATES_BYTES = 1024 * 1024
 Progress = Callable[[int, int], None]
+# A movement's record with its proof, and the related states; or neither, if the movement has no timeline.
+_Records = tuple[tuple[bytes, bytes], tuple[ProvenState, ...]] | tuple[None, None]
 
 
 class NoSuchMovement(Exception):
@@ -120,14 +127,42 @@ def certificate_of_archive(
         raise Untrue("archive_differs", f"the entries of {directory} are not those of its checkpoint")
     planned = declarations_of(plans, mrn)
     ucrs = planned if declarations else ()
-    record, states = _execute(directory, size, mrn, declarations) if has_timelines else (None, None)
+    records = _execute(directory, size, mrn, declarations) if has_timelines else (None, None)
+    reading = _archive_entries(directory, size, lambda done: progress and progress(size + done, 2 * size))
+    return _assemble(directory, policy, note, (genesis, last, size), mrn, ucrs, records, lambda _: enumerate(reading))
+
+
+def _certificate_of_index(directory: Path, policy: bytes, note: bytes, index: ArchiveIndex, mrn: str) -> bytes:
+    """Return what `certificate_of_archive` does, from an index that ends at the checkpoint in `note`."""
+
+    def entries_about(subjects: Collection[str]) -> Iterator[tuple[int, bytes]]:
+        return index.entries_about(ArchiveFolder(directory), index.size, subjects)
+
+    statements = (_statement_naming(raw, (mrn.encode(),)) for _, raw in entries_about((mrn,)))
+    ucrs = declarations_of(filter(None, statements), mrn)
+    records = _proven_records(index, mrn, True) if index.has_timelines else (None, None)
+    log = index.genesis, index.last_entry, index.size
+    return _assemble(directory, policy, note, log, mrn, ucrs, records, entries_about)
+
+
+def _assemble(
+    directory: Path,
+    policy: bytes,
+    note: bytes,
+    log: tuple[bytes, bytes, int],
+    mrn: str,
+    ucrs: tuple[str, ...],
+    records: _Records,
+    entries_about: Callable[[Collection[str]], Iterable[tuple[int, bytes]]],
+) -> bytes:
+    """`log` is the first and last entry and the size. `entries_about` yields whole blocks, and may yield too many."""
+    (genesis, last, size), (record, states) = log, records
     if record is None or states is None:
         selector, subjects = StatementSelector(mrn, ucrs, Genesis.decode(genesis), size), (mrn, *ucrs)
     else:
         selector = TimelineSelector(decode_movement(record[0]), states, Genesis.decode(genesis), size)
         subjects = selector.subjects
-    reading = _archive_entries(directory, size, lambda done: progress and progress(size + done, 2 * size))
-    _feed(selector, reading, tuple(subject.encode() for subject in subjects))
+    _feed(selector, entries_about(subjects), tuple(subject.encode() for subject in subjects))
     selection = selector.select()
     entries = {0: genesis, **{each.index: each.statement.raw for each in selection.statements}}
     entries |= dict(each.block for each in selection.statements if each.block is not None)
@@ -142,17 +177,18 @@ def certificate_of_archive(
     )
 
 
-def _execute(
-    directory: Path, size: int, mrn: str, related: bool
-) -> tuple[tuple[bytes, bytes], tuple[ProvenState, ...]] | tuple[None, None]:
-    """Execute an archive. Return the movement's proven record and the related states, unless it has no timeline."""
+def _execute(directory: Path, size: int, mrn: str, related: bool) -> _Records:
     with ArchivedState() as state:
         state.read(_archive_entries(directory, size, lambda _: None), size)
-        _, raw, proof = state.prove(movement_key(mrn))
-        if raw is None or (movement := decode_movement(raw)).timeline is None:
-            return None, None
-        keys = related_keys(movement, {key: state.get(key) for key in document_row_keys(mrn)}) if related else []
-        return (raw, proof), states_that_fit(map(state.prove, keys))
+        return _proven_records(state, mrn, related)
+
+
+def _proven_records(state: ArchivedState, mrn: str, related: bool) -> _Records:
+    _, raw, proof = state.prove(movement_key(mrn))
+    if raw is None or (movement := decode_movement(raw)).timeline is None:
+        return None, None
+    keys = related_keys(movement, {key: state.get(key) for key in document_row_keys(mrn)}) if related else []
+    return (raw, proof), states_that_fit(map(state.prove, keys))
 
 
 def _archive_entries(directory: Path, size: int, done: Callable[[int], object]) -> Iterator[bytes]:
@@ -176,10 +212,10 @@ def _statement_naming(raw: bytes, subjects: Collection[bytes]) -> Statement | No
     return parse_statement(raw) if is_wanted else None
 
 
-def _feed(selector: StatementSelector, entries: Iterable[bytes], subjects: Collection[bytes]) -> None:
+def _feed(selector: StatementSelector, entries: Iterable[tuple[int, bytes]], subjects: Collection[bytes]) -> None:
     """Give the selector the statements about the subjects, and note the block record of each."""
     in_block: list[SelectedStatement] = []
-    for index, raw in enumerate(entries):
+    for index, raw in entries:
         if raw[:1] != bytes((_STATEMENT_START,)):
             for each in in_block:
                 each.block = index, raw

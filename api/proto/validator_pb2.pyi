@@ -633,6 +633,22 @@ class EntriesReply(_message.Message):
     next: int
     def __init__(self, entries: _Optional[_Iterable[_Union[Entry, _Mapping]]] = ..., next: _Optional[int] = ...) -> None: ...
 
+class StateQuery(_message.Message):
+    __slots__ = ("size", "after")
+    SIZE_FIELD_NUMBER: _ClassVar[int]
+    AFTER_FIELD_NUMBER: _ClassVar[int]
+    size: int
+    after: bytes
+    def __init__(self, size: _Optional[int] = ..., after: _Optional[bytes] = ...) -> None: ...
+
+class StateReply(_message.Message):
+    __slots__ = ("size", "records")
+    SIZE_FIELD_NUMBER: _ClassVar[int]
+    RECORDS_FIELD_NUMBER: _ClassVar[int]
+    size: int
+    records: bytes
+    def __init__(self, size: _Optional[int] = ..., records: _Optional[bytes] = ...) -> None: ...
+
 class TileQuery(_message.Message):
     __slots__ = ("path",)
     PATH_FIELD_NUMBER: _ClassVar[int]

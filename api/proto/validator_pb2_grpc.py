@@ -129,6 +129,11 @@ class ValidatorStub:
                 request_serializer=comity_dot_api_dot_proto_dot_validator__pb2.TileQuery.SerializeToString,
                 response_deserializer=comity_dot_api_dot_proto_dot_validator__pb2.TileReply.FromString,
                 _registered_method=True)
+        self.GetState = channel.unary_unary(
+                '/comity.validator.v1.Validator/GetState',
+                request_serializer=comity_dot_api_dot_proto_dot_validator__pb2.StateQuery.SerializeToString,
+                response_deserializer=comity_dot_api_dot_proto_dot_validator__pb2.StateReply.FromString,
+                _registered_method=True)
         self.GetStatus = channel.unary_unary(
                 '/comity.validator.v1.Validator/GetStatus',
                 request_serializer=comity_dot_api_dot_proto_dot_validator__pb2.StatusQuery.SerializeToString,
@@ -285,6 +290,13 @@ class ValidatorServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def GetState(self, request, context):
+        """The whole state after one block, a page at a time.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def GetStatus(self, request, context):
         """Missing associated documentation comment in .proto file."""
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
@@ -409,6 +421,11 @@ def add_ValidatorServicer_to_server(servicer, server):
                     servicer.GetTile,
                     request_deserializer=comity_dot_api_dot_proto_dot_validator__pb2.TileQuery.FromString,
                     response_serializer=comity_dot_api_dot_proto_dot_validator__pb2.TileReply.SerializeToString,
+            ),
+            'GetState': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetState,
+                    request_deserializer=comity_dot_api_dot_proto_dot_validator__pb2.StateQuery.FromString,
+                    response_serializer=comity_dot_api_dot_proto_dot_validator__pb2.StateReply.SerializeToString,
             ),
             'GetStatus': grpc.unary_unary_rpc_method_handler(
                     servicer.GetStatus,
@@ -944,6 +961,33 @@ class Validator:
             '/comity.validator.v1.Validator/GetTile',
             comity_dot_api_dot_proto_dot_validator__pb2.TileQuery.SerializeToString,
             comity_dot_api_dot_proto_dot_validator__pb2.TileReply.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def GetState(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/comity.validator.v1.Validator/GetState',
+            comity_dot_api_dot_proto_dot_validator__pb2.StateQuery.SerializeToString,
+            comity_dot_api_dot_proto_dot_validator__pb2.StateReply.FromString,
             options,
             channel_credentials,
             insecure,

@@ -320,12 +320,27 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "ledger.archive.trust": {
         "verify_checkpoint": "ledger.tlog.policy:verify_checkpoint",
     },
+    "nodes.cli.archives.archive_lookup": {
+        "Mention": "contracts.queries.mentions:Mention",
+        "ScratchStore": "ledger.audit.state:ScratchStore",
+        "Statement": "ledger.statement:Statement",
+        "parse_statement": "ledger.statement:parse_statement",
+        "read_archive": "nodes.cli.offline:read_archive",
+        "search": "contracts.queries:search",
+        "search_terms": "contracts.queries.mentions:search_terms",
+    },
     "nodes.cli.archives.audit_html": {
         "ReportWords": "compat._removed:ReportWords",
     },
     "nodes.cli.archives.dwell": {
         "EXIT_USAGE": "nodes.exit_status:EXIT_USAGE",
+        "check_post": "nodes.cli.archives._figure_options:check_post",
+        "read_archive": "nodes.cli.offline:read_archive",
         "stop": "nodes.cli.offline:stop",
+    },
+    "nodes.cli.archives.trade": {
+        "check_post": "nodes.cli.archives._figure_options:check_post",
+        "read_archive": "nodes.cli.offline:read_archive",
     },
     "nodes.cli.declarations.imports": {
         "InputFile": "api.formats.interface:InputFile",

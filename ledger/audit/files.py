@@ -11,11 +11,11 @@ import os
 import re
 from collections.abc import Iterator, Mapping
 
-from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP, POLICY, TRUST, archive_levels
+from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP, POLICY, TRUST, _tiles_above, archive_levels
 from comity.ledger.archive.files import read_file
 from comity.ledger.archive.proofs import tile_file_limit
 from comity.ledger.audit.chunks import BundleTask, read_first_entry
-from comity.ledger.audit.report import AuditCheck, FaultList
+from comity.ledger.audit.report import MAX_FAULTS_PER_CHECK, AuditCheck, FaultList
 from comity.ledger.errors import LedgerError, Malformed
 from comity.ledger.merkle import MAX_TREE_SIZE, TILE_WIDTH
 from comity.ledger.store.interface import StoreUnavailable
@@ -128,6 +128,42 @@ class FileCheck:
             message = f"is missing, and all up to {tile_path(level, last, tile_width(level, last, size))}"
         entry = first * TILE_WIDTH if level == ENTRIES else None
         self._faults.add(AuditCheck.FILES, message, entry=entry, file=path)
+
+
+class _PeriodFiles(FileCheck):
+    """Looks only for the files of entries `first` to `end`, and so does not notice files that do not belong."""
+
+    def __init__(self, directory: str, faults: FaultList, first: int, end: int | None) -> None:
+        super().__init__(directory, faults)
+        self._first, self._end = first, end
+        self._bundles = range(0)
+
+    def bundles(self) -> list[int]:
+        return list(self._bundles)
+
+    def size(self, checkpoint: Checkpoint | None, vouched: bool) -> int:
+        return 0 if checkpoint is None else checkpoint.size
+
+    def check(self, size: int) -> None:
+        end = min(size, self._end or size)
+        self._bundles = range(self._first // TILE_WIDTH, -(-end // TILE_WIDTH))
+        for level, count in archive_levels(size):
+            missing = 0
+            for index in _tiles_above(self._bundles, level, -(-count // TILE_WIDTH)):
+                path = os.path.join(self._directory, tile_path(level, index, tile_width(level, index, size)))
+                if not os.path.lexists(path):
+                    self._report_missing(level, index, index, size)
+                    missing += 1
+                elif not os.access(path, os.R_OK) and not os.path.islink(path):
+                    _raise_if_forbidden(PermissionError(errno.EACCES, os.strerror(errno.EACCES), path))
+                if missing >= MAX_FAULTS_PER_CHECK:  # a forged checkpoint may claim any size
+                    self._bundles = range(0)
+                    return
+
+    def _list(self) -> None:
+        """Note the widths that the first bundle may have, for `peek_genesis`."""
+        paths = {width: tile_path(ENTRIES, 0, width) for width in range(1, TILE_WIDTH + 1)}
+        self._present[ENTRIES] = {0: {width for width in paths if os.path.lexists(f"{self._directory}/{paths[width]}")}}
 
 
 def _raise_if_forbidden(error: OSError) -> None:

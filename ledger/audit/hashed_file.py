@@ -75,11 +75,11 @@ class HashedFile:
 
 
 @contextmanager
-def new_file(path: Path) -> Iterator[HashedFile]:
+def new_file(path: Path, mode: int = 0o666) -> Iterator[HashedFile]:
     """Yield a checksummed file that atomically replaces `path` if the block succeeds. Raises OSError."""
     part = path.with_name(f".{path.name}.part")
     try:
-        with part.open("wb") as file:
+        with open(part, "wb", opener=lambda name, flags: os.open(name, flags, mode)) as file:
             out = HashedFile(file, path)
             yield out
             file.write(out._hash.digest())

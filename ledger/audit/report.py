@@ -12,6 +12,7 @@ from dataclasses import asdict, dataclass, field
 from enum import IntEnum
 
 from comity.ledger.audit._attention import Attention
+from comity.ledger.audit._scope import JoinedPeriod, Period
 from comity.ledger.tlog.agreed_cosigners import AgreedCosigners
 from comity.ledger.tlog.key_periods import KeyPeriod
 from comity.ledger.tlog.proof_check import Verdict
@@ -117,6 +118,8 @@ class AuditReport:
         completed: The checks that ran to their end; None if the report's creator did not record that.
         attention: The breaches, rulings, withdrawals and replaced keys of the whole log; None if the archive is
         invalid, because its entries then prove nothing.
+        period: What was assumed and what was re-executed, if only one period was audited; otherwise None.
+        joined: The saved periods that stand for the first `before` entries.
     """
 
     origin: str | None
@@ -140,11 +143,14 @@ class AuditReport:
     further_cosigners: AgreedCosigners | None = None
     completed: frozenset[AuditCheck] | None = None
     attention: Attention | None = None
+    period: Period | None = None
+    joined: tuple[JoinedPeriod, ...] = ()
 
     @property
     def holds(self) -> bool:
-        """True if every check ran to its end without a fault, and the whole log was executed again."""
-        all_ran = self.completed is None or len(self.completed) == len(AuditCheck)
+        """True if every check ran to its end without a fault, and the whole log, or period, was executed again."""
+        left = () if self.period is None else self.period.left_checks
+        all_ran = self.completed is None or len({*self.completed, *left}) == len(AuditCheck)
         return all_ran and not self.faults and self.not_comparable_from is None
 
     def fault_count(self, check: AuditCheck) -> int:
@@ -163,6 +169,8 @@ class AuditReport:
         return {
             "holds": self.holds,
             "attention": None if self.attention is None else self.attention.as_dict(),
+            "period": None if self.period is None else self.period.as_dict(),
+            "joined_periods": [asdict(each) for each in self.joined],
             "origin": self.origin,
             "size": self.size,
             "root": None if self.root is None else self.root.hex(),

@@ -21,6 +21,7 @@ from comity.ledger.algorithms import eddsa
 from comity.ledger.archive.export import CHECKPOINT
 from comity.ledger.archive.files import read_file
 from comity.ledger.audit._attention import Attention
+from comity.ledger.audit._scope import JoinedPeriod, Period
 from comity.ledger.audit.archive_tree import ArchiveTree
 from comity.ledger.audit.chunks import BundleTask, CheckedBundle, collect_keys
 from comity.ledger.audit.files import FileCheck, PartialTiles, read_edge
@@ -31,15 +32,17 @@ from comity.ledger.audit.replay import BlockReplay, DuplicateCheck, Replay, Repl
 from comity.ledger.audit.report import AuditCheck, AuditReport, Fault, FaultList
 from comity.ledger.audit.saved_audit import SavedAudit, SavedAuditHeader, check_continues, resumed_frontier, write_saved
 from comity.ledger.audit.saved_states import FinalStateLoader, SavedStates, SegmentStateWriter, enough_for_segments
-from comity.ledger.audit.segments import Segment, SegmentOutcome
+from comity.ledger.audit.segments import Segment, SegmentOutcome, _truncate
 from comity.ledger.audit.signers import SignerCheck
 from comity.ledger.audit.state import AuditState
 from comity.ledger.audit.tree import TreeCheck
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.merkle import TILE_WIDTH, leaf_hash
 from comity.ledger.store.interface import StoreUnavailable
+from comity.ledger.tlog.agreed_cosigners import AgreedCosigners
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.entry import BlockRecord, Genesis
+from comity.ledger.tlog.key_periods import KeyPeriods
 from comity.ledger.tlog.note import MAX_NOTE_BYTES
 from comity.ledger.tlog.policy import policy_digest
 from comity.ledger.tlog.tiles import ENTRIES, tile_path, tile_width
@@ -180,6 +183,7 @@ class _Checks:
 
     def __init__(self, audit: _Audit, size: int, joined: tuple[str, ...], covered: int = 0) -> None:
         """`covered` is the number of entries in segments whose states are already saved."""
+        self._joined = joined
         self.state = AuditState()
         self.keeper = None
         if audit.kept is not None and audit.kept.writable and enough_for_segments(size - covered):
@@ -189,6 +193,10 @@ class _Checks:
         self.tree = TreeCheck(audit.directory, size, audit.faults, audit.edge)
         self.blocks = ReplayCheck(audit.replay, audit.faults, joined, self.state, block_done)
         self.unique = DuplicateCheck(audit.directory, size, audit.faults)
+
+    def start_with(self, state: AuditState, replay: Replay, faults: FaultList) -> None:
+        """Execute on a state that is already loaded."""
+        self.state, self.blocks = state, ReplayCheck(replay, faults, self._joined, state)
 
     def resume(self, genesis: Genesis, together: SegmentMerger, last: FinalStateLoader) -> None:
         """Resume after the segments that ran in parallel, from the full state saved at their end."""
@@ -215,6 +223,11 @@ class _Audit:
     kept: SavedStates | None
     faults: FaultList = field(default_factory=FaultList)
     edge: PartialTiles = field(default_factory=dict)
+    joined: tuple[JoinedPeriod, ...] = ()
+    # What the state says at the checkpoint, once it has been executed that far.
+    log_keys: KeyPeriods | None = None
+    agreed: AgreedCosigners | None = None
+    undecided: tuple[int, ...] = ()
 
     def run(self) -> AuditReport:
         view = self._begin()
@@ -222,47 +235,77 @@ class _Audit:
         checkpoint = signers.checkpoint
         if not size:
             self.faults.add(AuditCheck.GENESIS, "the log has no entry: expected at least the genesis record")
-        tasks = [self._task(index, tile_width(0, index, size)) for index in view.bundles]
         joined = tuple(member.name for member in signers.joined)
         checks = _Checks(self, size, joined)
-        before, keys = 0, dict(view.keys)
-        if self._continues(genesis, checkpoint, size) and self.since is not None and genesis is not None:
-            before = self.since.header.size
-            keys |= self._resume(self.since, genesis, checks)
-        tasks = [task for task in tasks if task.width and task.index >= before // TILE_WIDTH]
-        keys |= self._collect_keys(tasks)
+        before, keys = self._start(view, checks)
+        keys = {**view.keys, **keys, **self._collect_keys(self._tasks(view, before))}
         begin = before
         if self.kept is not None and genesis is not None:
             checks.close()
             checks, begin = self._run_segments(self.kept, genesis, size, joined, keys)
-            tasks = [task for task in tasks if task.index >= begin // TILE_WIDTH]
-        entries = begin - before
-        tree, blocks, unique = checks.tree, checks.blocks, checks.unique
-        for chunk in self.spread(tasks, keys):
-            for fault in chunk.faults:
-                self.faults.add(fault.check, fault.message, entry=fault.entry, file=fault.file)
-            skip = max(0, begin - chunk.first)
-            altered = tree.add(chunk)
-            blocks.add(chunk, altered, skip)
-            unique.add(chunk, skip)
+        entries = begin - before + self._check_entries(checks, self._tasks(view, begin), keys, begin, size)
+        root = checks.tree.finish(None if checkpoint is None else checkpoint.root)
+        checks.blocks.finish()
+        checks.unique.finish()
+        self._check_signers(view, checks, root)
+        self._complete(checkpoint, root, 0 < size == before + entries, checks.blocks)
+        report = self._report(view, checks, root, before, entries)
+        try:
+            if self.save is not None and report.holds:
+                self._write_saved(self.save, report, signers.note, keys, checks)
+            if checks.keeper is not None and genesis is not None:
+                checks.keeper.finish(genesis, report.holds)
+        except OSError as error:
+            raise AuditNotSaved(report, error) from error
+        finally:
+            checks.close()
+        return self._unless_modified(view, report)
+
+    def _check_entries(
+        self, checks: _Checks, tasks: Sequence[BundleTask], keys: dict[bytes, bytes], first: int, end: int
+    ) -> int:
+        """Hash these bundles, and check their entries from `first` to `end`. Return how many of those were readable."""
+        entries = 0
+        for whole in self.spread(tasks, keys):
+            for fault in whole.faults:
+                if fault.entry is None or fault.check is AuditCheck.FILES or first <= fault.entry < end:
+                    self.faults.add(fault.check, fault.message, entry=fault.entry, file=fault.file)
+            altered = checks.tree.add(whole)
+            chunk = replace(_truncate(whole, end - whole.first), unreadable=whole.unreadable)
+            skip = max(0, first - chunk.first)
+            checks.blocks.add(chunk, altered, skip)
+            checks.unique.add(chunk, skip)
             if self.observe is not None:
                 self.observe(chunk, skip)
-            entries += chunk.width - len(chunk.unreadable) - skip
+            entries += chunk.width - skip - sum(first <= index < end for index in chunk.unreadable)
             if self.progress is not None:
-                self.progress(min(chunk.first + chunk.width, size), size)
-        root = tree.finish(None if checkpoint is None else checkpoint.root)
-        blocks.finish()
-        unique.finish()
-        tenures = blocks.log_keys()
-        signers.finish(blocks.genesis, tenures, blocks.place)
-        agreed = blocks.further_cosigners()
-        signers.check_agreed(agreed)
+                self.progress(chunk.first + chunk.width, end)
+        return entries
+
+    def _check_signers(self, view: _ArchiveView, checks: _Checks, root: bytes | None) -> None:
+        """Compare the checkpoint's signatures with the state at its size."""
+        signers, blocks, checkpoint = view.signers, checks.blocks, view.signers.checkpoint
+        self.log_keys = blocks.log_keys()
+        signers.finish(blocks.genesis, self.log_keys, blocks.place)
+        self.agreed = blocks.further_cosigners()
+        signers.check_agreed(self.agreed)
         if checkpoint is not None and root == checkpoint.root:  # otherwise these are not the cosigned blocks
             signers.check_times(blocks.genesis, blocks.place[1], None if self.since is None else self.since.header.note)
-        self._complete(checkpoint, root, 0 < size == before + entries, blocks)
+        self.undecided = signers.undecided(blocks.decided_changes())
+
+    def _report(
+        self,
+        view: _ArchiveView,
+        checks: _Checks,
+        root: bytes | None,
+        before: int,
+        entries: int,
+        period: Period | None = None,
+    ) -> AuditReport:
+        signers, blocks = view.signers, checks.blocks
         report = AuditReport(
-            origin=None if checkpoint is None else checkpoint.origin,
-            size=size,
+            origin=None if signers.checkpoint is None else signers.checkpoint.origin,
+            size=view.size,
             root=root,
             before=before,
             entries=entries,
@@ -275,24 +318,18 @@ class _Audit:
             height_compared=blocks.height_compared,
             not_comparable_from=blocks.not_comparable_from,
             not_comparable_because=blocks.not_comparable_because,
-            log_keys=tuple(each for held in (tenures or {}).values() for each in held),
-            further_cosigners=agreed,
+            log_keys=tuple(each for held in (self.log_keys or {}).values() for each in held),
+            further_cosigners=self.agreed,
             membership=signers.changes,
-            membership_undecided=signers.undecided(blocks.decided_changes()),
+            membership_undecided=self.undecided,
             remarks=tuple(signers.remarks),
             completed=frozenset(self.faults.completed),
+            period=period,
+            joined=self.joined,
         )
-        if report.holds:
-            report = replace(report, attention=blocks.attention)
-        try:
-            if self.save is not None and report.holds:
-                self._write_saved(self.save, report, signers.note, keys, checks)
-            if checks.keeper is not None and genesis is not None:
-                checks.keeper.finish(genesis, report.holds)
-        except OSError as error:
-            raise AuditNotSaved(report, error) from error
-        finally:
-            checks.close()
+        return replace(report, attention=blocks.attention) if report.holds else report
+
+    def _unless_modified(self, view: _ArchiveView, report: AuditReport) -> AuditReport:
         if report.faults and view.listed.issuperset(report.faults) and not self._listing_still_faulty(report):
             raise StoreUnavailable(f"{self.directory} was modified during the audit: audit it again")
         return report
@@ -328,7 +365,7 @@ class _Audit:
         for _ in range(MAX_LISTING_ATTEMPTS):
             mark = self.faults.mark()
             note = read_file(self.directory, CHECKPOINT, MAX_NOTE_BYTES)
-            files = FileCheck(self.directory, self.faults)
+            files = self._files()
             genesis = files.peek_genesis()
             signers = SignerCheck(self.directory, self.policy, genesis, self.faults)
             size = files.size(signers.checkpoint, signers.vouched)
@@ -342,6 +379,14 @@ class _Audit:
                 return _ArchiveView(genesis, signers, size, files.bundles(), keys, listed)
             self.faults.back_to(mark)
         raise StoreUnavailable(f"{self.directory} keeps changing: audit it while nothing writes to it")
+
+    def _files(self) -> FileCheck:
+        return FileCheck(self.directory, self.faults)
+
+    def _tasks(self, view: _ArchiveView, first: int) -> list[BundleTask]:
+        """Return the tasks for the bundles from an entry on."""
+        widths = ((index, tile_width(0, index, view.size)) for index in view.bundles if index >= first // TILE_WIDTH)
+        return [self._task(index, width) for index, width in widths if width]
 
     def _task(self, index: int, width: int) -> BundleTask:
         """Return the task for a bundle, with its contents attached if they were already read."""
@@ -398,6 +443,12 @@ class _Audit:
         return _Checks(self, size, joined), 0
 
     # --- from one audit to the next ----------------------------------------------------------------------------------
+
+    def _start(self, view: _ArchiveView, checks: _Checks) -> tuple[int, dict[bytes, bytes]]:
+        """Resume after earlier audits, if any. Return the number of entries that they cover, and the keys in those."""
+        if self._continues(view.genesis, view.signers.checkpoint, view.size) and self.since and view.genesis:
+            return self.since.header.size, self._resume(self.since, view.genesis, checks)
+        return 0, {}
 
     def _continues(self, genesis: Genesis | None, checkpoint: Checkpoint | None, size: int) -> bool:
         """Return whether a saved audit can be resumed. Report a fault if the archive does not extend it."""

@@ -136,10 +136,7 @@ def write_saved(
 ) -> None:
     """Write a saved audit atomically. Raises OSError."""
     with new_file(path) as out:
-        raw = header.encode()
-        out.write(MAGIC + len(raw).to_bytes(4, "big") + raw)
-        for each in numbers:
-            out.write(b"".join(number.to_bytes(NUMBER_BYTES, "big") for number in each))
+        _write_head(out, MAGIC, header.encode(), numbers)
         out.write_records(records)
 
 
@@ -155,14 +152,7 @@ class SavedAudit:
             self.header = self._read_header(HashedFile(file, path))
 
     def _read_header(self, file: HashedFile) -> SavedAuditHeader:
-        if file.read(len(MAGIC)) != MAGIC:
-            raise Malformed("bad_audit_state", f"{self._path} is not a saved audit")
-        length = int.from_bytes(file.read(4), "big")
-        if length > MAX_SAVED_HEADER_BYTES:
-            raise Malformed(
-                "too_large", f"header is too large: expected at most {MAX_SAVED_HEADER_BYTES} bytes, got {length}"
-            )
-        return SavedAuditHeader.decode(file.read(length))
+        return SavedAuditHeader.decode(_read_header_bytes(file, MAGIC, f"{self._path} is not a saved audit"))
 
     def check_goes_with(self, program: str, policy: bytes) -> None:
         """Raise Misuse unless this program, under this policy, made the file."""
@@ -184,22 +174,39 @@ class SavedAudit:
         with self._path.open("rb") as raw:
             file = HashedFile(raw, self._path)
             self._read_header(file)
-            for numbers in self._numbers(file):
+            for numbers in _read_numbers(file, self.header.statements):
                 number(*numbers)
             for batch in file.read_records(self.header.records, RECORDS_AT_ONCE):
                 records(batch)
             file.check_end()
 
-    def _numbers(self, file: HashedFile) -> Iterator[tuple[int, int, int]]:
-        left = self.header.statements
-        while left:
-            count = min(left, COPIED_NUMBERS)
-            numbers = array("Q")
-            numbers.frombytes(file.read(count * NUMBERS * NUMBER_BYTES))
-            if sys.byteorder == "little":
-                numbers.byteswap()
-            yield from zip(numbers[::3], numbers[1::3], numbers[2::3], strict=True)
-            left -= count
+
+def _write_head(out: HashedFile, magic: bytes, header: bytes, numbers: Iterable[tuple[int, int, int]]) -> None:
+    out.write(magic + len(header).to_bytes(4, "big") + header)
+    for each in numbers:
+        out.write(b"".join(number.to_bytes(NUMBER_BYTES, "big") for number in each))
+
+
+def _read_header_bytes(file: HashedFile, magic: bytes, other_kind: str) -> bytes:
+    if file.read(len(magic)) != magic:
+        raise Malformed("bad_audit_state", other_kind)
+    length = int.from_bytes(file.read(4), "big")
+    if length > MAX_SAVED_HEADER_BYTES:
+        raise Malformed(
+            "too_large", f"header is too large: expected at most {MAX_SAVED_HEADER_BYTES} bytes, got {length}"
+        )
+    return file.read(length)
+
+
+def _read_numbers(file: HashedFile, statements: int) -> Iterator[tuple[int, int, int]]:
+    while statements:
+        count = min(statements, COPIED_NUMBERS)
+        numbers = array("Q")
+        numbers.frombytes(file.read(count * NUMBERS * NUMBER_BYTES))
+        if sys.byteorder == "little":
+            numbers.byteswap()
+        yield from zip(numbers[::3], numbers[1::3], numbers[2::3], strict=True)
+        statements -= count
 
 
 def resumed_frontier(header: SavedAuditHeader) -> Frontier:

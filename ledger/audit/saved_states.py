@@ -2,6 +2,7 @@
 
     states           which entries are covered, and the full state after the last of them
     <entry>.state    the partial state needed to execute the blocks from this entry on (`ledger.audit.partial_state`)
+    <entry>.increment    a whole state, from which a period is audited (`ledger.audit._periods.states`)
 
 Nothing in this folder is trusted. Before anything is executed on a state, its root is compared with the root that the
 log records at that entry. So anybody may supply the folder; a wrong one only costs time.
@@ -39,6 +40,7 @@ MAGIC = b"comity states 1\n"
 STATES = "states"
 MAX_HEADER_BYTES = 16 * 1024 * 1024
 _is_part = re.compile(r"[0-9]{12}\.state", re.ASCII).fullmatch
+_is_increment = re.compile(r"[0-9]{12}\.increment", re.ASCII).fullmatch
 
 # Aim for 64 segments, so that they divide well among any number of processes. Each segment starts with empty caches: in
 # one that is too short, every record is decoded for only one or two statements.
@@ -109,7 +111,11 @@ class SavedStates:
             raise Misuse(f"{folder} is not a folder")
         # Hidden files come from a file manager or an interrupted audit.
         names = [each.name for each in folder.iterdir() if not each.name.startswith(".")]
-        unexpected = [name for name in names if name not in (STATES, LOST_AND_FOUND) and not _is_part(name)]
+        unexpected = [
+            name
+            for name in names
+            if name not in (STATES, LOST_AND_FOUND) and not (_is_part(name) or _is_increment(name))
+        ]
         if unexpected:
             raise Misuse(f"{folder} contains other files, such as {min(unexpected)}: name a folder for states alone")
 

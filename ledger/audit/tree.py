@@ -70,9 +70,12 @@ class TreeCheck:
         self._append_chunk(above if above is not None and UNKNOWN_LEAF in _leaves(chunk) else chunk.root)
         return chunk.differing
 
-    def finish(self, root: bytes | None, tell: bool = True) -> bytes | None:
-        """Compare the recomputed root with ``root``, the checkpoint's. Return it, or None if entries are missing."""
-        self._bridge(-(-self._size // TILE_WIDTH) - (1 if self._last is not None else 0))
+    def finish(self, root: bytes | None, tell: bool = True, *, size: int | None = None) -> bytes | None:
+        """Compare the recomputed root with ``root``, the checkpoint's. Return it, or None if entries are missing.
+
+        With `size`, which must end a bundle, the root is that of so many entries.
+        """
+        self._bridge(-(-(size or self._size) // TILE_WIDTH) - (1 if self._last is not None else 0))
         if self._broken_at is not None:
             self._faults.add(
                 AuditCheck.ROOT,

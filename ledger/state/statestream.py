@@ -44,17 +44,20 @@ _Slot = tuple[int, bytes, bytes | None]
 
 
 def state_chunks(
-    store: Store, prefix: bytes, chunk_bytes: int = CHUNK_BYTES, only: StateParts | None = None
+    store: Store, prefix: bytes, chunk_bytes: int = CHUNK_BYTES, only: StateParts | None = None, *, after: bytes = b""
 ) -> Iterator[bytes]:
     """Yield the records of the map under ``prefix`` of ``store`` in non-empty chunks of about ``chunk_bytes``.
 
-    `only` restricts the records to those parts.
+    `only` restricts the records to those parts, and `after` to those with a greater path.
     """
     parts: list[bytes] = []
     size = 0
     start = prefix + b"v"
     stop = b"\xff" * 32
-    records = store.iterate(start, start + stop + b"\xff") if only is None else only.records(store, start, b"", stop)
+    if only is None:
+        records = store.iterate(start + after + b"\x00" if after else start, start + stop + b"\xff")
+    else:
+        records = only.records(store, start, after, stop)
     for _, record in records:
         parts += (len(record).to_bytes(LENGTH_BYTES, "big"), record)
         size += LENGTH_BYTES + len(record)
@@ -64,6 +67,19 @@ def state_chunks(
             size = 0
     if parts:
         yield b"".join(parts)
+
+
+def _records_in(chunk: bytes) -> Iterator[tuple[bytes, bytes]]:
+    """Yield the key and value of each record in a chunk. Raises Malformed."""
+    position = 0
+    while position < len(chunk):
+        start = position + _HEAD.size
+        length, name_length = _HEAD.unpack_from(chunk, position) if start <= len(chunk) else (0, 0)
+        position += LENGTH_BYTES + length
+        is_too_large = name_length > MAX_STATE_KEY_BYTES or position - start - name_length > MAX_STATE_VALUE_BYTES
+        if is_too_large or not start + name_length <= position <= len(chunk):
+            raise Malformed("bad_state_chunk", "a record of the state is truncated or too large")
+        yield chunk[start : start + name_length], chunk[start + name_length : position]
 
 
 class StateBuilder:

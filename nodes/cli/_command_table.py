@@ -63,10 +63,11 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "token": CommandEntry("_token:token", "Print a read token, for curl."),
     },
     "Auditor commands": {
-        "audit": CommandEntry("archives.audit:audit", "Audit a complete archive offline."),
+        "audit": CommandEntry("archives.audit:audit", "Audit an archive, or one period of it, offline."),
         "dwell": CommandEntry("archives.dwell:dwell_command", "Show how long border crossings took, from an archive."),
         "evidence": CommandEntry("proofs.evidence:evidence", "Handle evidence of contradictory signatures."),
         "mirror": CommandEntry("archives.mirror:mirror", "Keep an archive up to date."),
+        "state": CommandEntry("archives._states:state", "Export and verify the states from which periods are audited."),
         "trade": CommandEntry(
             "archives.trade:trade_command", "Show what was declared and recognised, from an archive."
         ),

@@ -31,6 +31,7 @@ from comity.nodes.execution.record_index import RecordIndex
 from comity.nodes.execution.state_lists import PAGE_MAX_LISTED, RecordsDeferred, StateLists
 from comity.nodes.finality.proof_service import ProofService, refuse_unless_key, refuse_unless_mrn
 from comity.nodes.intake._old_entries import unavailable_without_old_entries
+from comity.nodes.intake._state_pages import StatePages
 from comity.nodes.intake.submissions import SubmissionHandler
 from comity.nodes.ordering.read_index import ReadBarrier, ReadNotConfirmed, read_consistently
 from comity.nodes.transport.certificates import PeerAuthenticationFailed, PeerDirectory
@@ -122,6 +123,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         self._state_lists = state_lists
         self._chain = chain
         self._reading = reading
+        self._state_pages = StatePages(chain, reading)
         self._changes = changes
         self._reads = reads
         self._proving = proving
@@ -556,6 +558,11 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         except (Malformed, Misuse):
             data = None
         return validator_pb2.TileReply(found=data is not None, data=data or b"")
+
+    async def GetState(self, request: validator_pb2.StateQuery, context: Any) -> validator_pb2.StateReply:
+        await self._admit(context)
+        size, records = await self._state_pages.page(request.size, request.after) or (0, b"")
+        return validator_pb2.StateReply(size=size, records=records)
 
     async def GetStatus(self, request: validator_pb2.StatusQuery, context: Any) -> validator_pb2.ValidatorStatus:
         await self._admit(context)

@@ -494,6 +494,9 @@ class FakeValidator(service.ValidatorServicer):
         has = self.behind_at is None or parse_tile_path(request.path)[2] <= self.behind_at
         return wire.TileReply(found=has and request.path in known, data=request.path.encode())
 
+    async def GetState(self, request: wire.StateQuery, context: Any) -> wire.StateReply:
+        return wire.StateReply(size=1)
+
     async def GetStatus(self, request: wire.StatusQuery, context: Any) -> wire.ValidatorStatus:
         self.ignored += self.deaf
         await until(lambda: not self.deaf)

@@ -87,7 +87,20 @@ def test_the_operators_pages_can_be_followed_command_by_command(
         done.append(arguments[0])
     assert done == [
         *("network", "status", "keys", "enrol", "sign", "submit", "proof", "verify", "identify", "storage"),
-        *("evidence", "storage", "storage", "keys", "enrol", "export", "audit", "mirror", "dwell"),
+        *(
+            "evidence",
+            "storage",
+            "storage",
+            "keys",
+            "enrol",
+            "export",
+            "audit",
+            "state",
+            "state",
+            "state",
+            "mirror",
+            "dwell",
+        ),
         *("validator", "restore", *["membership"] * 11, "trust", "trust", "membership", "certificate"),
     ]
     # One was removed, as the page says; the others are there.

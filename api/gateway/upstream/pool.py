@@ -501,6 +501,23 @@ class ValidatorPool:
                 break
         return list(bundles.values())
 
+    async def _state_page(self, size: int, after: bytes) -> wire.StateReply | None:
+        """Return a page of the state from the validator that holds it, or None if all say that they do not."""
+        is_unanswered = False
+        for lane in self._ranked():
+            try:
+                query = wire.StateQuery(size=size, after=after)
+                reply: wire.StateReply = await lane.stub.GetState(query, timeout=self._request_timeout_s)
+            except grpc.aio.AioRpcError as error:
+                is_unanswered = is_unanswered or error.code() != grpc.StatusCode.UNIMPLEMENTED
+                continue
+            if reply.size:
+                return reply
+        if is_unanswered:
+            detail = "no validator that holds this state answered"
+            raise Problem("validators_unreachable", detail, retry_after_ms=DEFAULT_RETRY_AFTER_MS)
+        return None
+
     async def tile(self, path: str) -> bytes | None:
         reply = await self._query("GetTile", wire.TileQuery(path=path), wire.TileReply, _age_of_tile)
         return reply.data if reply.found else None

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import datetime
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Iterable
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
@@ -11,7 +13,10 @@ from comity.nodes.cli.offline import stop
 from comity.nodes.exit_status import EXIT_USAGE
 
 if TYPE_CHECKING:
+    from comity.contracts.queries._archive_index.index import ArchiveIndex
     from comity.contracts.state_from_archive import ArchivedState
+
+F = TypeVar("F", bound=Callable[..., Any])
 
 
 def _post_code(_context: click.Context, _option: click.Parameter, text: str) -> str:
@@ -36,15 +41,39 @@ utc_offset_option = click.option(
 )
 
 
+def index_options(command: F) -> F:
+    """Add the options `--index` and `--no-index`."""
+    folder = click.option(
+        "--index",
+        "index_folder",
+        metavar="FOLDER",
+        envvar="COMITY_INDEX",
+        show_envvar=True,
+        type=click.Path(path_type=Path, file_okay=False),
+        help="Where to keep the archive's index, with which later commands read only new entries. It has the ledger's "
+        "data, and may be deleted at any time. Default: comity in your cache folder.",
+    )
+    without = click.option("--no-index", is_flag=True, help="Read and execute every entry, and keep nothing.")
+    return folder(without(command))
+
+
 def check_post(post: str, state: ArchivedState) -> None:
     """Exit unless the post is agreed or a movement has used it: an empty report would hide a typing error."""
-    from comity.contracts.kernel.parameters import read_parameters
     from comity.contracts.queries._figures.posts import posts_of
+
+    _check_known(post, state, (each for record in state.records("escort") for each in posts_of(record)))
+
+
+def check_indexed_post(post: str, index: ArchiveIndex) -> None:
+    _check_known(post, index, index.figures.used_posts())
+
+
+def _check_known(post: str, state: ArchivedState, used: Iterable[str]) -> None:
+    from comity.contracts.kernel.parameters import read_parameters
 
     if not post or post in (agreed := read_parameters(state.get).posts):
         return
-    known = {*agreed, *(each for record in state.records("escort") for each in posts_of(record))}
-    if post not in known:
+    if post not in (known := {*agreed, *used}):
         stop(f"--post: expected one of {', '.join(sorted(known))}, got {post}", EXIT_USAGE)
 
 

@@ -3,20 +3,25 @@
 from __future__ import annotations
 
 import datetime
+from contextlib import closing
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
 from comity.nodes.cli.archives._figure_options import (
-    check_post,
+    check_indexed_post,
     days_of,
+    index_options,
     post_option,
     tonnes,
     utc_offset_option,
     zone_name,
 )
-from comity.nodes.cli.offline import DAY, policy_option, read_archive
+from comity.nodes.cli.offline import DAY, policy_option
+
+if TYPE_CHECKING:
+    from comity.contracts.queries._archive_index.index import ArchiveIndex
 
 _LONGEST_PERIOD_DAYS = 366
 
@@ -28,6 +33,7 @@ _LONGEST_PERIOD_DAYS = 366
 @click.option("--from", "first", type=DAY, help="First day. Without --from and --to: the week up to the last block.")
 @click.option("--to", "last", type=DAY, help="Last day.")
 @utc_offset_option
+@index_options
 @click.option("--size", type=click.IntRange(1), help="Read only this many entries, to compare with a smaller archive.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON, with the figures as a gateway has them.")
 def traffic_command(
@@ -39,26 +45,32 @@ def traffic_command(
     utc_offset_min: int,
     size: int | None,
     as_json: bool,
+    index_folder: Path | None = None,
+    no_index: bool = False,
 ) -> None:
     """Show the trucks admitted and the tonnes that crossed, by day and post, from an archive alone.
 
-    Every entry is hashed and compared with the checkpoint that both authorities cosigned, and every block is
-    re-executed. `comity audit` checks the rest. docs/figures.md defines the figures.
+    Every entry that the index lacks is compared with the checkpoint that both authorities cosigned, and re-executed.
+    `comity audit` checks the rest. docs/figures.md defines the figures.
 
     Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read.
     """
     from comity.contracts.queries import dwell
-    from comity.contracts.queries._figures.crossings import traffic_of, traffic_report
-    from comity.contracts.state_from_archive import ArchivedState
+    from comity.contracts.queries._figures.crossings import traffic_report
+    from comity.nodes.cli.archives._index import IndexedArchive
 
     days = days_of(first, last, _LONGEST_PERIOD_DAYS)
-    with ArchivedState() as state:
-        checkpoint = read_archive(directory, policy_path, size, state.read)
-        check_post(post, state)
-        first_day, last_day = days or dwell.default_period(state.last_time_ms, utc_offset_min)
-        report = traffic_report(traffic_of(state.records("escort")), first_day, last_day, post, utc_offset_min)
-    period = {"from": dwell.date_text(first_day), "to": dwell.date_text(last_day), "utc_offset_min": utc_offset_min}
-    shown = {"origin": checkpoint.origin, "size": state.size, **period, "post": post or None, **report}
+
+    def question(index: ArchiveIndex) -> dict[str, Any]:
+        check_indexed_post(post, index)
+        first_day, last_day = days or dwell.default_period(index.last_time_ms, utc_offset_min)
+        traffic = index.figures.traffic(*(dwell.day_start_ms(day, utc_offset_min) for day in (first_day, last_day + 1)))
+        report = traffic_report(traffic, first_day, last_day, post, utc_offset_min)
+        period = {"from": dwell.date_text(first_day), "to": dwell.date_text(last_day), "utc_offset_min": utc_offset_min}
+        return {"origin": archive.checkpoint.origin, "size": index.size, **period, "post": post or None, **report}
+
+    with closing(IndexedArchive(directory, policy_path, size, index_folder, not no_index)) as archive:
+        shown = archive.ask(question)
     if as_json:
         click.echo(dwell.encode_report(shown))
     else:

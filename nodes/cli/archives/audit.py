@@ -1,4 +1,4 @@
-"""The command `comity audit`: checks a complete archive offline, and prints or writes the report.
+"""The command `comity audit`: checks an archive, or one period of it, offline, and prints or writes the report.
 
 The checks themselves are in `ledger.audit`. The light install is enough.
 """
@@ -9,6 +9,7 @@ import json
 import os
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from functools import partial
 from hashlib import sha256
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -16,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity.ledger.safe_text import escape_controls
+from comity.nodes.cli.archives._periods import PLACE, Span, prepare_join, prepare_period, scope_sentences
 from comity.nodes.cli.offline import genesis_option, progress_bar, read_policy, read_small_file, stale_policy_hint, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
@@ -42,13 +44,29 @@ _folder = click.Path(path_type=Path, file_okay=False)
 )
 @click.option("--dask", "dask", metavar="ADDRESS", help="Check signatures and hashes on this Dask cluster instead.")
 @click.option(
+    "--from",
+    "first",
+    type=PLACE,
+    help="Audit only the period from this month, day (UTC) or number of entries on, starting from the last state "
+    "before it (see comity state).",
+)
+@click.option("--to", "last", type=PLACE, help="End the period with this month or day (UTC), or after so many entries.")
+@click.option(
+    "--join",
+    "join_paths",
+    multiple=True,
+    type=click.Path(path_type=Path),
+    help="A period that --save wrote, or a folder of them. Repeat for each. They must cover the log from its start "
+    "without gap or overlap. The audit checks what lies across and after them, and gives the verdict of a full one.",
+)
+@click.option(
     "--since", "since_path", type=_file, help="Resume an earlier audit from the file that it wrote with --save."
 )
 @click.option(
     "--save",
     "save_path",
     type=_file,
-    help="If no fault is found, write this file so that the next audit can resume from it.",
+    help="If no fault is found, write this file so that the next audit can resume from it, or join the period.",
 )
 @click.option(
     "--states",
@@ -56,7 +74,7 @@ _folder = click.Path(path_type=Path, file_okay=False)
     metavar="FOLDER",
     type=_folder,
     help="Execute parts of the log in parallel, starting from the states saved in this folder. The first audit "
-    "saves them.",
+    "saves them. With --from, --to or --join: the folder of whole states, by default ARCHIVE.states.",
 )
 @click.option("--html", "html_path", type=_file, help="Write the report as an HTML page, to read or print.")
 @click.option(
@@ -95,18 +113,27 @@ def audit(
     as_json: bool,
     language: str = "en",
     tables_path: Path | None = None,
+    first: Span | int | None = None,
+    last: Span | int | None = None,
+    join_paths: Sequence[Path] = (),
 ) -> None:
-    """Audit a complete archive offline: check every hash, signature and block record, and re-execute every block.
+    """Audit an archive offline: check every hash, signature and block record, and re-execute every block.
 
     The report of a valid archive opens with what needs attention: breaches, rulings, withdrawals and replaced keys.
     That of an invalid one lists all faults, each with its entry or file. Protect the file that --save writes as you
-    protect the policy file: an audit with --since trusts it, and does not read the earlier entries again.
+    protect the policy file: an audit with --since or --join trusts it, and does not read the earlier entries again.
 
-    Exit status: 0 the archive is valid, 1 it is invalid, 2 usage error, 3 a file cannot be read or written.
+    The audit of a period assumes the state with which it begins, after comparing it with the root that both authorities
+    cosigned. It leaves to --join the search for stray files, and for statements that repeat those of earlier periods.
+    If it ends before the archive does, it also leaves checks 3, 5 and 9, which need the state at the checkpoint.
+
+    Exit status: 0 the archive is valid, 1 it is invalid, 2 usage error or a wrong state, 3 a file cannot be read or
+    written.
     """
     from comity.contracts.queries.audit_figures import AuditStatistics
     from comity.contracts.replay import ContractReplay
     from comity.ledger.archive.export import is_archive
+    from comity.ledger.audit.processes import ProcessRunner
     from comity.ledger.audit.run import AuditNotSaved, SaveTarget, audit_archive
     from comity.ledger.errors import Misuse
     from comity.ledger.store.interface import StoreUnavailable
@@ -121,26 +148,35 @@ def audit(
     since = None if since_path is None else _load_saved_audit(since_path, program, [policy, *earlier])
     if since_path is not None and states_path is not None:
         stop("--since resumes an earlier audit and --states re-executes everything: give only one", EXIT_USAGE)
+    is_period = first is not None or last is not None
+    if is_period + bool(join_paths) + (since_path is not None) > 1:
+        stop("give only one of --from or --to, --join and --since", EXIT_USAGE)
+    if is_period and tables_path is not None:
+        stop("--tables needs the whole archive: for a period, use comity export --format csv --from --to", EXIT_USAGE)
     for path in (save_path, html_path):
         if path is not None and not path.parent.is_dir():  # fail now, not after hours of auditing
             stop(f"{path}: there is no folder {path.parent}", EXIT_UNAVAILABLE)
-    kept = None if states_path is None else _open_state_folder(states_path, directory)
+    kept = None
+    if is_period:
+        run = prepare_period(directory, states_path, first, last)
+    elif join_paths:
+        run = prepare_join(directory, states_path, join_paths)
+    else:
+        kept = None if states_path is None else _open_state_folder(states_path, directory)
+        run = partial(audit_archive, jobs=jobs, since=since, kept=kept)
     unwritten: list[str] = []
     saved = True
     figures = None if html_path is None else AuditStatistics()
     try:
         with _dask_cluster(dask) as spread, progress_bar("entries") as progress:
-            report = audit_archive(
+            report = run(
                 directory,
                 policy,
                 ContractReplay(),
-                jobs,
-                progress,
-                since=since,
+                progress=progress,
                 save=None if save_path is None else SaveTarget(save_path, program),
-                spread=spread,
+                spread=spread or ProcessRunner(jobs),
                 observe=None if figures is None else figures.observe,
-                kept=kept,
             )
     except Misuse as error:
         stop(str(error), EXIT_USAGE)
@@ -161,7 +197,7 @@ def audit(
     if html_path is not None and figures is not None:
         from comity.nodes.cli.archives.audit_html import AuditPageHeader, audit_page
 
-        if figures.needs_execution or since is not None:
+        if not is_period and (figures.needs_execution or report.before):
             _measure_again(figures, directory, policy, report.holds)
         links = tuple((Path(os.path.relpath(path, html_path.parent)).as_posix(), rows) for path, rows in tables.items())
         digest = sha256(policy).hexdigest()
@@ -339,8 +375,12 @@ def _print(directory: Path, report: Any) -> None:
     from comity.nodes.cli.archives._attention import text_lines
 
     origin = report.origin or "no readable checkpoint"
-    click.echo(f"{directory}: {'holds' if report.holds else 'DOES NOT HOLD'}")
-    click.echo(f"  {origin}: {report.size} entries, {report.statements} statements, {report.blocks} blocks")
+    subject = "" if report.period is None else "the period "
+    click.echo(f"{directory}: {subject}{'holds' if report.holds else 'DOES NOT HOLD'}")
+    counts = "" if report.period else f", {report.statements} statements, {report.blocks} blocks"
+    click.echo(f"  {origin}: {report.size} entries{counts}")
+    for sentence in scope_sentences(report, "en"):
+        click.echo(f"  {escape_controls(sentence)}")
     if report.attention is not None:
         click.echo("\n".join(text_lines(report.attention, report.before)))
     if report.before:

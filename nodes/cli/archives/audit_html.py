@@ -24,6 +24,7 @@ from comity.ledger.safe_text import escape_controls
 from comity.ledger.time_format import SHORT, time_text
 from comity.ledger.tlog.proof_check import Verdict
 from comity.nodes.cli.archives import _attention
+from comity.nodes.cli.archives._periods import scope_sentences
 
 MAX_SHOWN_FAULTS = 1000
 MAX_SHOWN_CHANGES = 500
@@ -43,6 +44,7 @@ h3 { font-size: 1rem; margin: 1.2rem 0 0; break-after: avoid; }
 h3 + table td:first-child { width: 4.5rem; } td.time { width: 7rem; } td.subject { width: 11rem; }
 p.soft, td.soft, figcaption { color: var(--soft); } code, td.code { font: 12.5px/1.45 ui-monospace, Consolas, monospace;
   overflow-wrap: anywhere; }
+.verdict p { overflow-wrap: anywhere; }
 .verdict { border-left: 6px solid var(--good); padding: .7rem 1rem; background: #f4f9f6; margin: 1.2rem 0; }
 .verdict.bad { border-color: var(--bad); background: #fdf4f3; } .verdict strong { font-size: 1.15rem; }
 table { border-collapse: collapse; width: 100%; margin: .4rem 0; }
@@ -106,7 +108,10 @@ def audit_page(report: AuditReport, figures: AuditStatistics, heading: AuditPage
     _signers(body, say, report)
     _membership(body, say, report)
     _volumes(body, say, figures)
-    _dwell(body, say, figures)
+    if report.period is None:
+        _dwell(body, say, figures)
+    else:
+        _text(body, "p", say("period.figures"), kind="soft")
     if report.before:
         _text(body, "p", say("only_read"), kind="soft")
     _tables(body, say, report, heading.tables)
@@ -163,7 +168,7 @@ def _verdict(body: Element, say: _Texts, report: AuditReport, heading: AuditPage
     _text(body, "h1", say("heading"))
     _text(body, "p", f"{report.origin or say('origin_unknown')} · {heading.archive}", kind="soft")
     box = SubElement(body, "div", {"class": "verdict" if report.holds else "verdict bad"})
-    _text(box, "strong", say("valid") if report.holds else say("invalid"))
+    _text(box, "strong", say(("period.valid" if report.period else "valid") if report.holds else "invalid"))
     faults = _count_of_faults(report)
     found = say("faults_found", count=_number(faults)) if faults else say("no_fault")
     size = say(
@@ -173,7 +178,9 @@ def _verdict(body: Element, say: _Texts, report: AuditReport, heading: AuditPage
         blocks=_number(report.blocks),
     )
     compared = say("executed", height=_number(report.height_compared))
-    _text(box, "p", f"{found} {size} {compared}")
+    _text(box, "p", found if report.period else f"{found} {size} {compared}")
+    for sentence in scope_sentences(report, heading.language):
+        _text(box, "p", sentence)
     if report.not_comparable_from is not None:
         entry, reason = _number(report.not_comparable_from), report.not_comparable_because
         _text(

@@ -3,14 +3,24 @@
 from __future__ import annotations
 
 import datetime
-from functools import partial
+from contextlib import closing
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity.nodes.cli.archives._figure_options import check_post, days_of, post_option, utc_offset_option, zone_name
-from comity.nodes.cli.offline import DAY, policy_option, read_archive
+from comity.nodes.cli.archives._figure_options import (
+    check_indexed_post,
+    days_of,
+    index_options,
+    post_option,
+    utc_offset_option,
+    zone_name,
+)
+from comity.nodes.cli.offline import DAY, policy_option
+
+if TYPE_CHECKING:
+    from comity.contracts.queries._archive_index.index import ArchiveIndex
 
 
 @click.command("dwell")
@@ -20,6 +30,7 @@ from comity.nodes.cli.offline import DAY, policy_option, read_archive
 @click.option("--from", "first", type=DAY, help="First day. Without --from and --to: the week up to the last block.")
 @click.option("--to", "last", type=DAY, help="Last day.")
 @utc_offset_option
+@index_options
 @click.option("--size", type=click.IntRange(1), help="Read only this many entries, to compare with a smaller archive.")
 @click.option(
     "--json", "as_json", is_flag=True, help="Print the JSON that a gateway returns for the same size and days."
@@ -33,36 +44,34 @@ def dwell_command(
     utc_offset_min: int,
     size: int | None,
     as_json: bool,
+    index_folder: Path | None = None,
+    no_index: bool = False,
 ) -> None:
     """Show how long passages took at each post and side, from an archive alone.
 
-    Every entry is hashed and compared with the checkpoint that both authorities cosigned; `comity audit` checks the
-    rest. docs/dwell-times.md defines the intervals.
+    Every entry that the index lacks is compared with the checkpoint that both authorities cosigned, and re-executed.
+    `comity audit` checks the rest. docs/dwell-times.md defines the intervals.
 
     Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read.
     """
     from comity.contracts.queries import dwell
-    from comity.contracts.queries._timeline_dwell import read_executing
-    from comity.contracts.state_from_archive import ArchivedState
+    from comity.nodes.cli.archives._index import IndexedArchive
 
     days = days_of(first, last, dwell.MAX_DAYS)
-    reading = dwell.DwellLogReader([])
-    checkpoint = read_archive(directory, policy_path, size, reading.read)
-    if reading.needs_execution:
-        executed, reading = reading.size, dwell.DwellLogReader([])
-        read_archive(directory, policy_path, executed, partial(read_executing, reading))
-    if post and all(each.post != post for each in reading.measured):
-        with ArchivedState() as state:
-            read_archive(directory, policy_path, reading.size, state.read)
-            check_post(post, state)
-    first_day, last_day = days or dwell.default_period(reading.last_time_ms, utc_offset_min)
-    within = [
-        each
-        for each in reading.measured
-        if first_day <= dwell.day_of(each.ended_ms, utc_offset_min) <= last_day and post in ("", each.post)
-    ]
+
+    def question(index: ArchiveIndex) -> tuple[int, int, list[dwell.Measurement]]:
+        if not index.figures.is_measured(post):
+            check_indexed_post(post, index)
+        first_day, last_day = days or dwell.default_period(index.last_time_ms, utc_offset_min)
+        measured = index.figures.measurements(
+            *(dwell.day_start_ms(day, utc_offset_min) for day in (first_day, last_day + 1))
+        )
+        return first_day, last_day, [each for each in measured if post in ("", each.post)]
+
+    with closing(IndexedArchive(directory, policy_path, size, index_folder, not no_index)) as archive:
+        first_day, last_day, within = archive.ask(question)
     found = dwell.figures(within, utc_offset_min)
-    shown = dwell.document(checkpoint.origin, reading.size, first_day, last_day, post, found, utc_offset_min)
+    shown = dwell.document(archive.checkpoint.origin, archive.size, first_day, last_day, post, found, utc_offset_min)
     if as_json:
         click.echo(dwell.encode_report(shown))
     else:

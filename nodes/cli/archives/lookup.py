@@ -20,6 +20,7 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.time_format import SHORT, time_text
+from comity.nodes.cli.archives._figure_options import index_options
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import DAY, read_small_file, stop
@@ -50,6 +51,7 @@ _DAY_MS = 86_400_000
     type=click.Path(path_type=Path, dir_okay=False),
     help="With --archive: the policy file with the keys that you trust.",
 )
+@index_options
 @click.option("--kind", type=click.Choice(KINDS), help="The kind of IDENTIFIER. Detected if not given.")
 @click.option(
     "--limit", type=click.IntRange(1, MAX_RESULTS), default=100, show_default=True, help="Maximum number of results."
@@ -75,13 +77,15 @@ def find(
     last: datetime.datetime | None,
     out: Path | None,
     as_json: bool,
+    index_folder: Path | None = None,
+    no_index: bool = False,
 ) -> None:
     """Find the declarations and movements that IDENTIFIER belongs to, newest first.
 
     IDENTIFIER is a UCR, a declaration number of either country, an MRN, a container, a seal, a vehicle (CC/PLATE or
     fleet/ID), a participant, or a part of one. Through a gateway, the command finds only what your participant (--as)
-    may see. In an archive it finds everything: it first compares every entry with the checkpoint that both
-    authorities cosigned, and re-executes every block.
+    may see. In an archive it finds everything: it first compares every entry that the index lacks with the checkpoint
+    that both authorities cosigned, and re-executes it.
 
     A declarant's declarations are each followed by their movements, so --from, --to and --out give a firm's crossings
     in a period.
@@ -89,7 +93,7 @@ def find(
     Exit status: 0 found; 1 nothing that you may see was found, the gateway refused, or the archive is invalid; 2 usage
     error; 3 the gateway or a file is unavailable.
     """
-    with _open_source(gateway, participant_id, key, archive, policy_path) as source:
+    with _open_source(gateway, participant_id, key, archive, policy_path, index_folder, no_index) as source:
         every = source.find(identifier, kind=kind or "", page_items=min(limit, 100))
         found = list(islice(_within(_with_movements(every, source), first, last), limit + 1))
         more = len(found) > limit
@@ -167,6 +171,8 @@ def _open_source(
     key: KeyLocation | None,
     archive: Path | None,
     policy_path: Path | None,
+    index_folder: Path | None,
+    no_index: bool,
 ) -> Iterator[Client | ArchiveLookup]:
     """Yield the source to search: a gateway client or an archive."""
     if (archive is None) == (gateway is None):
@@ -178,7 +184,7 @@ def _open_source(
             stop("--archive needs --policy: the keys that you trust", EXIT_USAGE)
         from comity.nodes.cli.archives.archive_lookup import open_archive
 
-        with open_archive(archive, policy_path) as found:
+        with open_archive(archive, policy_path, index_folder, keep_index=not no_index) as found:
             yield found
         return
     if policy_path is not None:

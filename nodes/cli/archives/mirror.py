@@ -10,7 +10,8 @@ from __future__ import annotations
 import json
 import signal
 import time
-from contextlib import closing
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
 from hashlib import sha256
 from pathlib import Path
 from typing import TYPE_CHECKING, NoReturn
@@ -18,11 +19,13 @@ from typing import TYPE_CHECKING, NoReturn
 import click
 
 from comity.api.runtime._backoff import Backoff
+from comity.ledger.archive._recheck import RECHECK_BUNDLES, next_slice
 from comity.ledger.atomic_files import replace_file
 from comity.ledger.errors import LedgerError, Misuse, Untrue
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.keys.token import KeyUnavailable
 from comity.nodes.cli._following import followed, offered_trust
+from comity.nodes.cli.archives._states import add_due_state
 from comity.nodes.cli.connection import checkpoint_for, connect, gateway_option, signer_options
 from comity.nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
 from comity.nodes.cli.offline import (
@@ -44,6 +47,17 @@ if TYPE_CHECKING:
 # While the gateway is unreachable, the pause between retries doubles up to this limit.
 MAX_PAUSE_S = 300.0
 CONTRADICTION_SUFFIX = ".contradiction"
+_UPKEEP_EVERY_S = 3600
+
+_recheck_option = click.option(
+    "--recheck",
+    metavar="BUNDLES",
+    type=click.IntRange(0),
+    default=RECHECK_BUNDLES,
+    show_default=True,
+    help="How many of the archive's old bundles (256 entries each) to verify again in each run, and to fetch if they "
+    "are damaged. The next run continues after them.",
+)
 
 
 @click.command()
@@ -61,6 +75,7 @@ CONTRADICTION_SUFFIX = ".contradiction"
     help="Seconds between two requests.",
 )
 @click.option("--once", is_flag=True, help="Update the archive once, then exit.")
+@_recheck_option
 @click.option("--json", "as_json", is_flag=True, help="Print a line of JSON for each checkpoint.")
 def mirror(
     directory: Path,
@@ -72,12 +87,14 @@ def mirror(
     every_s: float,
     once: bool,
     as_json: bool,
+    recheck: int = RECHECK_BUNDLES,
 ) -> None:
     """Keep the archive in DIRECTORY up to date from a gateway, until you stop it (SIGTERM, SIGINT, SIGHUP).
 
     A checkpoint is added only if it is final under the policy, extends the archive, and matches every hash and entry.
     You can interrupt the command at any time: the archive stays consistent. `comity audit DIRECTORY` checks signatures
-    and execution of the statements.
+    and execution of the statements. At the start and once an hour, the mirror rechecks a slice of the old files, and
+    adds a finished month's state to DIRECTORY.states if that folder exists (see `comity state`).
 
     With a trust file, the mirror follows changes of validators and keys automatically. With a plain policy file it
     exits with status 1 at such a change, unless you have replaced the file; with --genesis it follows changes of
@@ -94,7 +111,7 @@ def mirror(
     if participant_id is None:
         stop("only authorities and auditors may read all entries: identify yourself with --as and --key", EXIT_USAGE)
     with closing(_StopRequest()) as stop_request:
-        _Mirror(directory, gateway, policy_path, genesis_path, participant_id, key, as_json).run(
+        _Mirror(directory, gateway, policy_path, genesis_path, participant_id, key, as_json, recheck).run(
             stop_request, every_s, once
         )
 
@@ -133,6 +150,18 @@ class _Stopped(Exception):
     """A stop signal arrived during an update."""
 
 
+@contextmanager
+def _progress_until(stop_request: _StopRequest, what: str) -> Iterator[Callable[[int, int], None]]:
+    with progress_bar(what) as progress:
+
+        def step(done: int, total: int) -> None:
+            if stop_request.stop:
+                raise _Stopped
+            progress(done, total)
+
+        yield step
+
+
 class _Mirror:
     def __init__(
         self,
@@ -143,7 +172,11 @@ class _Mirror:
         participant_id: str,
         key: KeyLocation | None,
         as_json: bool,
+        recheck: int = RECHECK_BUNDLES,
+        *,
+        keeps_states: bool = False,
     ) -> None:
+        """With `keeps_states`, the folder of monthly states is created if it does not exist."""
         self._directory = directory
         self._gateway = gateway
         self._policy_path = policy_path
@@ -152,7 +185,9 @@ class _Mirror:
         self._participant_id = participant_id
         self._key = key
         self._as_json = as_json
-        self._recheck = True
+        self._recheck = recheck
+        self._keeps_states = keeps_states
+        self._next_upkeep_s = time.monotonic()
         self._silent = False
 
     def run(self, stop_request: _StopRequest, every_s: float, once: bool) -> None:
@@ -183,6 +218,7 @@ class _Mirror:
         from comity.api.client import http
 
         began_s = time.monotonic()
+        is_upkeep_due = began_s >= self._next_upkeep_s
         try:
             self._policy = followed(client, self._policy)
             note = self._final_note(client)
@@ -195,7 +231,7 @@ class _Mirror:
             self._follow(note, changes)
             if self._is_behind(note):
                 return
-            done = self._export(client, note, changes, stop_request)
+            done = self._export(client, note, changes, stop_request, self._recheck if is_upkeep_due else 0)
         except Untrue as error:
             if error.code == "history_differs":
                 self._save_contradiction(client, note, str(error))
@@ -207,6 +243,10 @@ class _Mirror:
         except OSError as error:
             stop(f"{self._directory}: {error.strerror or error}", EXIT_UNAVAILABLE)
         self._print_update(done, time.monotonic() - began_s)
+        if is_upkeep_due:
+            with _progress_until(stop_request, "entries") as progress:
+                add_due_state(self._directory, self._policy, progress, create=self._keeps_states)
+            self._next_upkeep_s = time.monotonic() + _UPKEEP_EVERY_S
 
     def _final_note(self, client: Client) -> bytes:
         """Fetch the newest checkpoint. If no known log key signed it, reload the policy file: the key may be new."""
@@ -259,23 +299,16 @@ class _Mirror:
             click.echo("validators were replaced: continuing with those that both authorities approved", err=True)
             self._policy = present
 
-    def _export(self, client: Client, note: bytes, changes: bytes, stop_request: _StopRequest) -> ExportReport:
+    def _export(
+        self, client: Client, note: bytes, changes: bytes, stop_request: _StopRequest, bundles: int
+    ) -> ExportReport:
         from comity.ledger.archive.export import export_archive
 
-        with progress_bar("files") as progress:
-
-            def step(done: int, total: int) -> None:
-                if stop_request.stop:
-                    raise _Stopped
-                if progress is not None:
-                    progress(done, total)
-
+        with _progress_until(stop_request, "files") as step, next_slice(self._directory, bundles) as recheck:
             trust = offered_trust(client)
-            done = export_archive(
-                client, self._directory, self._policy, note, step, changes, recheck=self._recheck, trust=trust
+            return export_archive(
+                client, self._directory, self._policy, note, step, changes, recheck=recheck, trust=trust
             )
-        self._recheck = False
-        return done
 
     def _is_behind(self, note: bytes) -> bool:
         """Return whether the gateway's log is shorter than the archive. Raises Untrue if it is not a prefix of it."""

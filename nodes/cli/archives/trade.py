@@ -8,15 +8,18 @@ from __future__ import annotations
 
 import datetime
 from collections.abc import Callable
-from functools import partial
+from contextlib import closing
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity.nodes.cli.archives._figure_options import check_post, post_option, tonnes
-from comity.nodes.cli.offline import MONTH, policy_option, read_archive, stop
+from comity.nodes.cli.archives._figure_options import check_indexed_post, index_options, post_option, tonnes
+from comity.nodes.cli.offline import MONTH, policy_option, stop
 from comity.nodes.exit_status import EXIT_USAGE
+
+if TYPE_CHECKING:
+    from comity.contracts.queries._archive_index.index import ArchiveIndex
 
 
 @click.command("trade")
@@ -28,6 +31,7 @@ from comity.nodes.exit_status import EXIT_USAGE
 @click.option("--to", "last", type=MONTH, help="Last month (UTC).")
 @post_option
 @click.option("--transit", is_flag=True, help="Show goods in transit, instead of trade between the two countries.")
+@index_options
 @click.option("--size", type=click.IntRange(1), help="Read only this many entries, to compare with a smaller archive.")
 @click.option(
     "--goods",
@@ -52,31 +56,33 @@ def trade_command(
     as_json: bool,
     post: str = "",
     transit: bool = False,
+    index_folder: Path | None = None,
+    no_index: bool = False,
 ) -> None:
     """Show what was declared and recognised by month, HS heading and direction, from an archive alone.
 
-    Every entry is hashed and compared with the checkpoint that both authorities cosigned, and every block is
-    re-executed. `comity audit` checks the rest, such as signatures. docs/figures.md defines the figures.
+    Every entry that the index lacks is compared with the checkpoint that both authorities cosigned, and re-executed.
+    `comity audit` checks the rest, such as signatures. docs/figures.md defines the figures.
 
     Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read.
     """
     from comity.contracts.queries import trade
-    from comity.contracts.queries._figures.posts import declarations_at
     from comity.contracts.queries._figures.trade import BILATERAL, TRANSIT
     from comity.contracts.queries.dwell import encode_report
-    from comity.contracts.state_from_archive import ArchivedState
+    from comity.nodes.cli.archives._index import IndexedArchive
 
     months, flow = _months(first, last), TRANSIT if transit else BILATERAL
-    with ArchivedState() as state:
-        checkpoint = read_archive(directory, policy_path, size, state.read)
-        year = datetime.datetime.fromtimestamp(state.last_time_ms // 1000, datetime.UTC).year
+
+    def question(index: ArchiveIndex) -> dict[str, Any]:
+        check_indexed_post(post, index)
+        year = datetime.datetime.fromtimestamp(index.last_time_ms // 1000, datetime.UTC).year
         begins, ends = months or (f"{year}-01", f"{year}-12")
-        total = partial(trade.goods_of, movements=state.records("escort")) if by_goods else trade.trade_of
-        check_post(post, state)
-        carried = declarations_at(state.records("escort"), post) if post else ()
-        records = (each for each in state.records("declaration") if not post or each.ucr in carried)
-        figures = (each._asdict() for each in total(records, begins, ends, flow))
-    shown = trade.document(checkpoint.origin, state.size, begins, ends, figures, post, flow)
+        totals = (index.figures.goods if by_goods else index.figures.trade)(begins, ends, flow, post)
+        figures = (each._asdict() for each in totals)
+        return trade.document(archive.checkpoint.origin, index.size, begins, ends, figures, post, flow)
+
+    with closing(IndexedArchive(directory, policy_path, size, index_folder, not no_index)) as archive:
+        shown = archive.ask(question)
     if as_json:
         click.echo(encode_report(shown))
     else:

@@ -130,9 +130,10 @@ def export(
     must still supply, including sealed fields that cannot be opened, and never invents a value.
 
     An archive has tiles, entries, checkpoint and trust file. Only authorities and auditors may fetch it: identify
-    yourself with --as and --key. Run the command again to fetch new entries. It checks that the checkpoint is final
-    under the policy, matches every hash and entry, and extends the existing archive. It does not check signatures and
-    execution of the statements: `comity audit DIRECTORY --policy POLICY` does, offline.
+    yourself with --as and --key. Run the command again to fetch new entries, and to recheck a slice of the old files
+    as `comity mirror` does. It checks that the checkpoint is final under the policy, matches every hash and entry, and
+    extends the existing archive. It does not check signatures and execution of the statements: `comity audit DIRECTORY
+    --policy POLICY` does, offline.
 
     A document (EPCIS 2.0 JSON-LD of a movement, WCO notifications of a declaration) is built from the archive alone, so
     everybody who has the archive gets the same bytes. The command checks that the entries match the checkpoint, and
@@ -277,8 +278,10 @@ def _export_archive(
     key: KeyLocation | None,
     as_json: bool,
 ) -> None:
+    from comity.ledger.archive._recheck import next_slice
     from comity.ledger.archive.export import export_archive
     from comity.nodes.cli._following import followed, offered_trust
+    from comity.nodes.cli.archives._states import add_due_state
 
     with open_client(gateway, participant_id, key) as client, progress_bar("files") as progress:
         try:
@@ -286,7 +289,9 @@ def _export_archive(
             note = checkpoint_for(client, policy)
             changes = "".join(client.membership()["changes"]).encode()
             policy = follow_membership(policy, note, genesis_path, changes)
-            done = export_archive(client, directory, policy, note, progress, changes, trust=offered_trust(client))
+            trust = offered_trust(client)
+            with next_slice(directory) as recheck:
+                done = export_archive(client, directory, policy, note, progress, changes, recheck=recheck, trust=trust)
         except LedgerError as error:
             stop(str(error), EXIT_FAILED)
         except OSError as error:
@@ -304,6 +309,8 @@ def _export_archive(
         click.echo(json.dumps(shown, indent=2))
     else:
         click.echo(f"{directory}: {done.checkpoint.size} entries, {done.written} files written, {done.kept} kept")
+    with progress_bar("entries") as progress:
+        add_due_state(directory, policy, progress)
 
 
 def _export_document(

@@ -15,6 +15,7 @@ import click
 
 from comity.ledger.errors import Misuse
 from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.cli.archives.mirror import _Mirror, _recheck_option, _StopRequest
 from comity.nodes.cli.connection import gateway_option, signer_options
 from comity.nodes.cli.offline import progress_bar, stop
 from comity.nodes.cli.servers._move_in import exit_on_error, print_move_report
@@ -122,6 +123,7 @@ def _unconfirmed(place: Path | SharedState) -> str | None:
 @click.option("--policy", "policy_path", type=_FILE, help="Your trust file. Default: `policy` in gateway.toml.")
 @gateway_option(required=False)
 @signer_options
+@_recheck_option
 @_json_option
 def backup_archive(
     directory: Path,
@@ -131,13 +133,14 @@ def backup_archive(
     participant_id: str | None,
     key: KeyLocation | None,
     as_json: bool,
+    recheck: int,
 ) -> None:
     """Add the ledger's new entries to the verified archive in DIRECTORY, as `comity mirror --once` does.
 
-    By default it reads from the gateway's own address, as the participant in `[attachments.copy]`.
+    By default it reads from the gateway's own address, as the participant in `[attachments.copy]`. The state at the end
+    of each month is kept in DIRECTORY.states (see `comity state`).
     """
     from comity.nodes._doctor.machine import local_address
-    from comity.nodes.cli.archives.mirror import _Mirror, _StopRequest
     from comity.nodes.config import Address
 
     with exit_on_error(), _opened(config_path) as (config, place):
@@ -152,7 +155,9 @@ def backup_archive(
             address = local_address(Address(config.http_host, config.http_port))
             gateway = f"{'https' if config.public_tls else 'http'}://{address}"
         began_s = int(time.time())
-        mirror = _Mirror(directory, gateway, policy_path, None, participant_id, key, as_json)
+        mirror = _Mirror(
+            directory, gateway, policy_path, None, participant_id, key, as_json, recheck, keeps_states=True
+        )
         with closing(_StopRequest()) as stop_request:
             mirror.run(stop_request, every_s=0, once=True)
         if stop_request.stop:

@@ -183,6 +183,7 @@ def _of_the_log() -> Iterator[Question]:
     yield Question("/log/tile/entries/000.p/5", "of entries")
     yield Question("/v1/entries")
     yield Question("/v1/archive")
+    yield Question("/v1/state")
     yield Question("/v1/evidence")
     yield Question(f"/v1/evidence/{EVIDENCE.id}")
 

@@ -62,6 +62,24 @@ async def run(*arguments):
     return await asyncio.to_thread(subprocess.run, command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
 
+async def test_an_officer_exports_the_state_from_a_gateway_and_the_archive_confirms_it(border, tmp_path):
+    (tmp_path / "own.trust").write_bytes((await ask(border, OFFICER, "/log/trust")).content)
+    (tmp_path / "officer.key").write_bytes(border.keys[OFFICER].to_pem())
+    archive = (tmp_path / "archive", "--policy", tmp_path / "own.trust")
+    gateway = ("--gateway", border.running.url(KZ), "--as", OFFICER, "--key", tmp_path / "officer.key")
+    (tmp_path / "officer.key").chmod(0o600)
+    for command in (
+        ("state", "export", *archive, *gateway),
+        ("export", *archive, *gateway),
+        ("state", "verify", *archive),
+    ):
+        result = await run(*command)
+        assert result.returncode == 0, result.stdout
+    assert ".increment: valid, after block" in result.stdout
+    assert (await ask(border, CARRIER, "/v1/state")).status_code == 404
+    assert (await ask(border, OFFICER, "/v1/state", params={"size": 3})).status_code == 404
+
+
 async def test_the_downloaded_archive_of_the_history_passes_an_audit(border, tmp_path):
     zipfile.ZipFile(io.BytesIO((await ask(border, OFFICER, "/v1/archive")).content)).extractall(tmp_path)
     (tmp_path / "own.trust").write_bytes((await ask(border, OFFICER, "/log/trust")).content)

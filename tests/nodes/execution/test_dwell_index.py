@@ -11,17 +11,15 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from comity.contracts.queries import dwell
-from comity.ledger.archive.export import export_archive
 from comity.ledger.chain.chain import Chain
 from comity.ledger.statement import parse_statement
-from comity.ledger.store.interface import MemoryStore
-from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body
-from comity.ledger.tlog.note import Note, format_note
 from comity.nodes.execution import dwell_index as dwell_rows
 from comity.nodes.execution.dwell_index import TooManyIntervals, complete_blocks, measured_in
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.commands import run_command
+from tests.contracts.crossings import POLICY, crossed
+from tests.ledger.corridor import ORIGIN
+from tests.nodes.cli.archives.lookup_support import Validators
 from tests.nodes.execution.log_index_support import MRNS, WORLD, Ledger, plan
 
 OTHER_POST = {"exit_post": "KZ/DOSTYK@45250000,82480000"}
@@ -197,19 +195,12 @@ def test_a_query_with_too_many_intervals_is_refused() -> None:
 
 
 @pytest.fixture
-def archive(tmp_path: Path) -> tuple[Ledger, Path, Path]:
-    """A log of two passages, exported as an auditor gets it."""
-    ledger = Ledger(MemoryStore())
-    for mrn in MRNS:
-        pass_over(ledger, mrn)
-    chain = ledger.chain
-    checkpoint = Checkpoint(WORLD.genesis.origin, chain.size, chain.root)
-    lines = [line for name in ("kz-kgd-1", "cn-gacc-1") for line in WORLD.lines(name, checkpoint)]
-    note = format_note(Note(checkpoint_body(checkpoint), tuple(lines)))
-    policy = policy_text(WORLD.genesis, "kz-kgd").encode()
-    (tmp_path / "policy").write_bytes(policy)
-    export_archive(chain, tmp_path / "archive", policy, note)
-    return ledger, tmp_path / "archive", tmp_path / "policy"
+def archive(tmp_path: Path) -> tuple[Any, Path, Path]:
+    """A validator's view of a log with one passage, and that log as an auditor gets it."""
+    ledger = crossed()
+    (tmp_path / "policy").write_bytes(POLICY)
+    ledger.export(tmp_path / "archive")
+    return Validators(ledger), tmp_path / "archive", tmp_path / "policy"
 
 
 def test_the_command_gives_the_bytes_that_a_validator_gives(archive: tuple[Ledger, Path, Path]) -> None:
@@ -217,16 +208,15 @@ def test_the_command_gives_the_bytes_that_a_validator_gives(archive: tuple[Ledge
     for size in (ledger.chain.size, ledger.chain.size - 4):
         result = run_command("dwell", directory, "--policy", policy, "--json", "--size", size)
         assert result.exit_code == EXIT_OK
-        assert result.stdout_bytes == kept(ledger, size).replace(b'"o"', b'"comity.example/test"') + b"\n"
+        assert result.stdout_bytes == kept(ledger, size).replace(b'"o"', f'"{ORIGIN}"'.encode()) + b"\n"
     result = run_command("dwell", directory, "--policy", policy, "--json", "--utc-offset-min", 300)
     assert (
-        result.stdout_bytes
-        == kept(ledger, ledger.chain.size, "", 300).replace(b'"o"', b'"comity.example/test"') + b"\n"
+        result.stdout_bytes == kept(ledger, ledger.chain.size, "", 300).replace(b'"o"', f'"{ORIGIN}"'.encode()) + b"\n"
     )
     assert "(UTC+5:00 days)" in run_command("dwell", directory, "--policy", policy, "--utc-offset-min", 300).stdout
     shown = run_command("dwell", directory, "--policy", policy, "--post", "CNBKT")
     assert "CNBKT                destination  answer     all" in shown.stdout
-    assert "1.000 s" in shown.stdout
+    assert "0:01:01" in shown.stdout
     assert "KZ/" not in shown.stdout
     empty = run_command("dwell", directory, "--policy", policy, "--from", "2020-01-01", "--to", "2020-01-31")
     assert "no interval ended on these days" in empty.stdout
@@ -262,7 +252,7 @@ def test_nothing_is_shown_for_an_archive_that_differs_from_what_was_cosigned(
     bundle.write_bytes(data[:at] + b"CNTCS" + data[at + 5 :])
     result = run_command("dwell", directory, "--policy", policy)
     assert (result.exit_code, result.stdout) == (EXIT_FAILED, "")
-    assert "the entries hash to" in result.output
+    assert "not those of the cosigned checkpoint" in result.output
     (directory / "checkpoint").write_bytes(b"not one")
     assert run_command("dwell", directory, "--policy", policy).exit_code == EXIT_FAILED
 

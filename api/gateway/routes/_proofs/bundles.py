@@ -1,6 +1,7 @@
-"""Downloads of many files as one ZIP: the crossing certificates of a period, and the archive of the log.
+"""Bulk downloads: the crossing certificates of a period, the archive of the log, and the state.
 
-Both are streamed. A stream that breaks off lacks the ZIP's directory, so it cannot pass for a complete file.
+The first two are streamed as one ZIP file. A stream that breaks off lacks the ZIP's directory, so it cannot pass for a
+complete file.
 """
 
 from __future__ import annotations
@@ -27,6 +28,7 @@ from comity.api.problems import Problem
 from comity.contracts.proofs.certificate import SUFFIX
 from comity.ledger.archive import export
 from comity.ledger.errors import LedgerError
+from comity.ledger.merkle import MAX_TREE_SIZE
 from comity.ledger.tlog.checkpoint import parse_checkpoint
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import parse_policy
@@ -37,6 +39,7 @@ MAX_BUNDLED_PDFS = 200
 # A browser holds a download in memory until it is complete.
 MAX_ARCHIVE_ENTRIES = 1_000_000
 ZIP = "application/zip"
+_OCTETS = "application/octet-stream"
 
 router = APIRouter()
 
@@ -193,3 +196,46 @@ async def _archive(gateway: Gateway, size: int, head: dict[str, bytes]) -> Files
     for name, data in head.items():
         if data:
             yield f"archive/{name}", data
+
+
+@router.get(
+    "/v1/state",
+    tags=["log"],
+    operation_id="getState",
+    summary="All records of the state after one block, a page at a time",
+    description=(
+        "For customs and auditors; `comity state export --gateway` downloads and verifies it. A page has the number "
+        "of entries up to the end of the block, in eight bytes, and then records in the order of the SHA-256 of their "
+        "keys. Each is the length of the rest (four bytes), the length of the key (two), the key and the value. "
+        "Numbers are big-endian. The last page has no records. Ask for each page within two minutes of the previous "
+        "one, and trust none before all hash to the state root in the block's record."
+    ),
+    response_class=Response,
+    responses={
+        200: {
+            "description": "A page of the state",
+            "content": {_OCTETS: {"schema": {"type": "string", "format": "binary"}, "example": "(binary)"}},
+        },
+        **problems("bad_request", *AUTHENTICATION, "not_found", "overloaded", "validators_unreachable"),
+    },
+)
+async def _get_state(
+    gateway: GatewayDep,
+    caller: CallerDep,
+    size: Annotated[
+        int, Query(ge=0, le=MAX_TREE_SIZE, description="The number that the first page began with; 0 for that page.")
+    ] = 0,
+    after: Annotated[
+        str, Query(pattern="^([0-9a-f]{64})?$", description="The SHA-256 of the last key received, in hex.")
+    ] = "",
+) -> Response:
+    if not caller.sees_all:
+        raise Problem("not_found")
+    with gateway.attaching.downloading(caller):
+        page = await gateway.pool._state_page(size, bytes.fromhex(after))
+    if page is None:
+        expired = "the validators no longer hold this state: begin again"
+        raise Problem(
+            "not_found", expired if size else "no validator exports its state now: it may be of an earlier release"
+        )
+    return Response(page.size.to_bytes(8, "big") + page.records, media_type=_OCTETS)

@@ -2,54 +2,18 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
-from collections.abc import Iterable
 from pathlib import Path
-from typing import Any
 
 import pytest
 
-from comity.api.gateway._access.access import AccessControl, Principal
-from comity.api.gateway._records.lookup import LookupPosition, look_up, parse_queries
-from comity.nodes.cli.archives import archive_lookup
-from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.commands import run_command
 from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY, RealLedger, crossed
+from tests.contracts.crossings import POLICY, crossed
 from tests.contracts.timelines_support import ChainedPost
-from tests.ledger.corridor import ORIGIN
+from tests.nodes.cli.archives.lookup_support import Validators
 from tests.nodes.cli_support import run_light
-
-AUDITOR = Principal("kz/auditor", "kz-kgd", frozenset({"auditor"}), sees_all=True, kid=b"")
-
-
-class Validators:
-    """The index and the state of a validator, as a gateway's pool reaches them."""
-
-    def __init__(self, ledger: RealLedger) -> None:
-        self.chain = ledger.chain
-        self.index = LogIndex(ledger.chain._store, ledger.chain)
-        while self.index.catch_up():
-            pass
-
-    async def find(self, kind: str, identifier: str, after: bytes, limit: int) -> Any:
-        found, more = self.index.find(kind, identifier, limit=limit, after=after)
-        return archive_lookup.ArchiveMatchPage(found, more, self.chain.size)  # type: ignore[arg-type]
-
-    async def records(self, keys: Iterable[str]) -> dict[str, bytes]:
-        return {key: value for key in keys if (value := self.chain.state.get(key)) is not None}
-
-    def answer(self, text: str, kind: str = "") -> list[dict[str, Any]]:
-        questions = parse_queries({kind: text} if kind else {}, "" if kind else text)
-        access = AccessControl(ORIGIN, self.records)
-        found: list[dict[str, Any]] = []
-        at: LookupPosition | None = LookupPosition()
-        while at is not None:
-            page = asyncio.run(look_up(self, access, AUDITOR, questions, at, 100))
-            found, at = found + page.found, page.next
-        return found
 
 
 @pytest.fixture(scope="module")

@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from comity.ledger.archive import entries, proofs
+from comity.ledger.archive import proofs
 from comity.ledger.archive.export import export_archive
 from comity.ledger.merkle import leaf_hash
-from comity.nodes.exit_status import EXIT_OK, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_OK
 from tests.commands import run_command
 from tests.ledger.toy import World
 
@@ -50,12 +50,3 @@ def test_a_proof_is_built_from_the_extended_archive(
     )
     assert made.exit_code == EXIT_OK, made.output
     assert run_command("verify", tmp_path / "a.tlog-proof", *policy).exit_code == EXIT_OK
-
-
-def test_an_archive_that_grew_gives_no_figures_and_is_not_reported_as_invalid(
-    world: World, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(entries, "tile_path", growing_before(entries.tile_path, world, tmp_path / "archive"))
-    found = run_command("dwell", tmp_path / "archive", "--policy", tmp_path / "a.policy")
-    assert found.exit_code == EXIT_UNAVAILABLE
-    assert "has grown while it was read" in found.output

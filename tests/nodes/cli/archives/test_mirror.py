@@ -310,7 +310,8 @@ def test_evidence_that_did_not_fit_on_the_disk_is_saved_completely_on_the_next_r
     with monkeypatch.context() as full:
 
         def fail(_: int) -> None:
-            raise OSError(errno.ENOSPC, "no space left on device")
+            if (tmp_path / "mine.contradiction").exists():
+                raise OSError(errno.ENOSPC, "no space left on device")
 
         full.setattr("os.fsync", fail)
         result = run_command("mirror", tmp_path / "mine", *options)

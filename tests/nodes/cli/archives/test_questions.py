@@ -13,7 +13,6 @@ import pytest
 
 from comity.contracts.queries.dwell import DAY_MS
 from comity.ledger.time_format import DAY, time_text
-from comity.nodes.cli.archives import archive_lookup
 from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY
@@ -70,16 +69,13 @@ def _in_a_copy(month, tmp_path, monkeypatch):
     monkeypatch.chdir(shutil.copytree(month.folder, tmp_path / "copy"))
 
 
-def test_an_exporters_crossings_in_a_month(month, monkeypatch):
-    passes, read = [], archive_lookup.read_archive
-    monkeypatch.setattr(archive_lookup, "read_archive", lambda *arguments: passes.append(read(*arguments)))
+def test_an_exporters_crossings_in_a_month(month):
     replacements = {"kz/abai-agro": AGRO, "2027-01-01": month.days[0], "2027-01-31": month.days[1]}
     result = run_command(*command("Which crossings", replacements))
     files = sorted(f"crossings/{mrn}.crossing" for mrn in month.crossings)
     assert (result.exit_code, sorted(map(str, Path("crossings").iterdir()))) == (0, files)
     assert sorted(re.findall("certificate written to (.*)", result.stdout)) == files
     assert month.earlier not in result.stdout
-    assert len(passes) == 3, "to execute, to find the firm, and for all its declarations together"
 
 
 def test_find_names_its_files_in_json_and_says_when_there_are_none(month):

@@ -1,0 +1,242 @@
+"""Audits one period of an archive, and joins consecutive periods into a full audit.
+
+A period assumes one thing: that the state with which it begins is the right result of the entries before it. That state
+has the root in the block record before the period, which both authorities cosigned, and the audit of the previous
+period ends by computing that root. Its cost, after the state is loaded, does not depend on the rest of the log.
+
+Two things cannot be seen within a period: a statement or `cti` that repeats one from an earlier period, and files that
+do not belong to the archive. `join_periods` checks both, and so gives the verdict of a full audit.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from comity.ledger.algorithms import PublicKey, eddsa
+from comity.ledger.archive.proofs import ArchiveFolder
+from comity.ledger.audit._attention import Attention
+from comity.ledger.audit._periods.boundaries import Boundaries
+from comity.ledger.audit._periods.results import PeriodHeader, SavedPeriod, consecutive, write_period
+from comity.ledger.audit._periods.states import KeptStates
+from comity.ledger.audit._scope import AssumedState, JoinedPeriod, Period
+from comity.ledger.audit.archive_tree import ArchiveTree
+from comity.ledger.audit.files import FileCheck, _PeriodFiles
+from comity.ledger.audit.processes import ProcessRunner
+from comity.ledger.audit.replay import Replay
+from comity.ledger.audit.report import AuditCheck, AuditReport
+from comity.ledger.audit.run import (
+    AuditNotSaved,
+    BundleRunner,
+    Observer,
+    Progress,
+    SaveTarget,
+    _ArchiveView,
+    _Audit,
+    _Checks,
+)
+from comity.ledger.audit.state import AuditState
+from comity.ledger.errors import Malformed, Misuse, Untrue
+from comity.ledger.merkle import TILE_WIDTH, Frontier, leaf_hash, verify_consistency, verify_inclusion
+from comity.ledger.store.interface import StoreUnavailable
+from comity.ledger.tlog.checkpoint import Checkpoint
+from comity.ledger.tlog.entry import BlockRecord, Genesis
+
+# Returns the COSE_Keys in a participant's record.
+KeysOf = Callable[[bytes], Iterable[bytes]]
+# These compare the checkpoint's signatures with the state at its own size.
+_CHECKS_AT_THE_END = frozenset({AuditCheck.LOG_SIGNATURE, AuditCheck.SIGNATURE_LINES, AuditCheck.GENESIS})
+
+
+@dataclass(slots=True)
+class Start:
+    """The state with which an audit begins: by default the empty one. The audit uses it up."""
+
+    size: int = 0
+    record: BlockRecord | None = None
+    state: AuditState = field(default_factory=AuditState)
+    keys: dict[bytes, bytes] = field(default_factory=dict)
+
+
+def load_start(directory: Path, kept: KeptStates, size: int, keys_of: KeysOf) -> Start:
+    """Load the state after `size` entries. Raises WrongState, Malformed for the archive, Misuse and OSError."""
+    if not size:
+        return Start()
+    record = Boundaries(ArchiveFolder(directory), ArchiveTree(directory).checkpoint.size).record_before(size)
+    state, participants = kept.load(size, record)
+    try:
+        keys = {PublicKey.from_cose_key(key).kid: key for each in participants for key in keys_of(each)}
+    except Exception as error:  # the record that vouches for this state is itself verified only by the audit
+        state.close()
+        raise Malformed("bad_archive", f"the state after {size} entries has an invalid participant") from error
+    return Start(size, record, state, keys)
+
+
+def audit_period(
+    directory: Path,
+    policy: bytes,
+    replay: Replay,
+    start: Start,
+    end: int | None = None,
+    *,
+    spread: BundleRunner | None = None,
+    progress: Progress | None = None,
+    observe: Observer | None = None,
+    save: SaveTarget | None = None,
+) -> AuditReport:
+    """Audit the entries from `start` up to `end`, by default the archive's end. Raises what `audit_archive` does."""
+    eddsa.check_libsodium()
+    arguments = os.fspath(directory), policy, replay, spread or ProcessRunner(1), progress, observe, None, save, None
+    return _PeriodAudit(*arguments, start=start, end=end).run()
+
+
+def joined_size(periods: Iterable[SavedPeriod], kept: KeptStates) -> int:
+    """Return where a joined audit resumes: after the last period that ends with a kept state. Raises Misuse."""
+    return max({each.header.end for each in consecutive(periods)}.intersection(kept.sizes()), default=0)
+
+
+def join_periods(
+    directory: Path,
+    policy: bytes,
+    replay: Replay,
+    start: Start,
+    periods: Iterable[SavedPeriod],
+    *,
+    spread: BundleRunner | None = None,
+    progress: Progress | None = None,
+    observe: Observer | None = None,
+    save: SaveTarget | None = None,
+) -> AuditReport:
+    """Audit the whole archive, taking the entries before `start`, which is at `joined_size`, from saved periods."""
+    eddsa.check_libsodium()
+    earlier = [each for each in consecutive(periods) if each.header.end <= start.size]
+    if start.size != (earlier[-1].header.end if earlier else 0):
+        raise Misuse(f"no period ends after {start.size} entries")
+    arguments = os.fspath(directory), policy, replay, spread or ProcessRunner(1), progress, observe, None, save, None
+    return _JoinedAudit(*arguments, start=start, periods=earlier).run()
+
+
+def _require_prefix(tree: ArchiveTree, size: int, root: bytes, checkpoint: Checkpoint) -> None:
+    verify_consistency(size, root, checkpoint.size, checkpoint.root, tree.consistency_proof(size, checkpoint.size))
+
+
+@dataclass(slots=True)
+class _AuditFromState(_Audit):
+    start: Start = field(default_factory=Start)
+
+    def _resume_from_state(self, genesis: Genesis, checkpoint: Checkpoint, checks: _Checks) -> None:
+        """Prove that the state's block record is in the checkpoint, and continue after it."""
+        size, record, tree = self.start.size, self.start.record, ArchiveTree(self.directory)
+        if record is None:
+            return
+        for index, entry in ((0, genesis), (size - 1, record)):
+            proof = tree.inclusion_proof(index, checkpoint.size)
+            verify_inclusion(index, checkpoint.size, leaf_hash(entry.encode()), proof, checkpoint.root)
+        # These hashes need no proof of their own: the root that the audit computes at its end is built on them.
+        edge = Frontier.from_tiles(size // TILE_WIDTH * TILE_WIDTH, tree._tile)
+        checks.tree.resume(Frontier(size // TILE_WIDTH, edge.hashes))
+        checks.start_with(self.start.state, self.replay, self.faults)
+        checks.blocks.resume(genesis, size, record, size - record.height - 1, record.height)
+
+
+@dataclass(slots=True)
+class _PeriodAudit(_AuditFromState):
+    end: int | None = None
+
+    def run(self) -> AuditReport:
+        view = self._begin()
+        checks = _Checks(self, view.size, tuple(member.name for member in view.signers.joined))
+        try:
+            return self._run(view, checks)
+        finally:
+            checks.close()
+            self.start.state.close()
+
+    def _files(self) -> FileCheck:
+        return _PeriodFiles(self.directory, self.faults, self.start.size, self.end)
+
+    def _run(self, view: _ArchiveView, checks: _Checks) -> AuditReport:
+        checkpoint, first = view.signers.checkpoint, self.start.size
+        end = view.size if self.end is None else self.end
+        if checkpoint is not None and not first < end <= view.size:
+            raise Misuse(f"the period has no entries in this archive of {view.size}: it is from {first} to {end}")
+        # Bundles are hashed whole, so the tree is recomputed up to the end of the last one.
+        hashed = min(view.size, -(-end // TILE_WIDTH) * TILE_WIDTH)
+        try:
+            if checkpoint is None or view.genesis is None:
+                raise Untrue("not_continued", "the archive has no checkpoint or no genesis record")
+            self._resume_from_state(view.genesis, checkpoint, checks)
+            tree = ArchiveTree(self.directory)
+            roots = {size: checkpoint.root if size == view.size else tree.root_at(size) for size in (end, hashed)}
+            for size in roots:
+                _require_prefix(tree, size, roots[size], checkpoint)
+        except (Malformed, Misuse, Untrue) as error:
+            self.faults.add(AuditCheck.ROOT, f"the period cannot be tied to the checkpoint: {error}", entry=first)
+            return self._report(view, checks, None, 0, 0, Period(first, end, None))
+        tasks = self._tasks(view, first)
+        keys = self.start.keys | dict(view.keys) | self._collect_keys(tasks)
+        before = checks.blocks.statements, checks.blocks.blocks
+        entries = self._check_entries(checks, tasks, keys, first, end)
+        is_tied = checks.tree.finish(roots[hashed], size=hashed) == roots[hashed]
+        root = checkpoint.root if is_tied else None
+        checks.blocks.finish()
+        checks.unique.finish()
+        if end == view.size:
+            self._check_signers(view, checks, root)
+        self._complete(checkpoint, root, entries == end - first, checks.blocks)
+        left = frozenset({AuditCheck.NOTHING_ELSE}) | (_CHECKS_AT_THE_END if end < view.size else frozenset())
+        self.faults.completed -= left
+        record = self.start.record
+        period = Period(
+            first,
+            end,
+            None if record is None else AssumedState(record.height, record.time_ms, record.state_root),
+            statements=checks.blocks.statements - before[0],
+            blocks=checks.blocks.blocks - before[1],
+            last_time_ms=checks.blocks.place[1],
+            left_checks=tuple(sorted(map(int, left))),
+        )
+        report = self._report(view, checks, root, 0, entries, period)
+        if self.save is not None and report.holds:
+            attention = checks.blocks.attention.encode()
+            header = PeriodHeader(self.save.program, first, end, roots[end], period.statements, attention)
+            try:
+                write_period(self.save.path, header, checks.unique.numbers())
+            except OSError as error:
+                raise AuditNotSaved(report, error) from error
+        return self._unless_modified(view, report)
+
+
+@dataclass(slots=True)
+class _JoinedAudit(_AuditFromState):
+    periods: Sequence[SavedPeriod] = ()
+
+    def _start(self, view: _ArchiveView, checks: _Checks) -> tuple[int, dict[bytes, bytes]]:
+        checkpoint = view.signers.checkpoint
+        try:
+            if checkpoint is None or view.genesis is None:
+                raise Untrue("not_continued", "it has no checkpoint or no genesis record to compare")
+            tree = ArchiveTree(self.directory)
+            for each in self.periods:
+                _require_prefix(tree, each.header.end, each.header.root, checkpoint)
+            self._resume_from_state(view.genesis, checkpoint, checks)
+        except (Malformed, Misuse, Untrue) as error:
+            self.start.state.close()
+            message = f"the archive does not continue the saved periods, so it is audited from the beginning: {error}"
+            self.faults.add(AuditCheck.ROOT, message)
+            return 0, {}
+        for each in self.periods:
+            try:
+                for numbers in each.numbers():
+                    checks.unique.remember(*numbers)
+                checks.blocks.attention.extend(Attention.decode(each.header.attention))
+            except Malformed as error:
+                raise Misuse(f"{error}: audit that period again") from error
+            except OSError as error:
+                raise StoreUnavailable(f"{each.path}: {error.strerror or error}") from error
+        self.joined = tuple(
+            JoinedPeriod(each.header.first, each.header.end, each.header.program) for each in self.periods
+        )
+        return self.start.size, self.start.keys

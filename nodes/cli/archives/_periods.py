@@ -1,0 +1,170 @@
+"""The part of `comity audit` that checks one period, or joins saved ones: its options, and the words of its report."""
+
+from __future__ import annotations
+
+import datetime
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import click
+
+from comity.ledger.errors import LedgerError, Malformed, Misuse
+from comity.nodes.cli.offline import DAY, MONTH, stop
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
+
+if TYPE_CHECKING:
+    from comity.ledger.audit._periods.boundaries import Boundaries
+    from comity.ledger.audit._periods.states import KeptStates
+    from comity.ledger.audit.report import AuditReport
+
+_DAY_MS = 86_400_000
+_MAX_ENTRY_DIGITS = 12
+
+
+class Span(NamedTuple):
+    """A month or a day, in Unix milliseconds."""
+
+    from_ms: int
+    until_ms: int
+
+
+class _PlaceType(click.ParamType[Span | int]):
+    name = "MONTH|DAY|ENTRIES"
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Span | int:
+        from comity.ledger.audit._periods.boundaries import next_month_ms
+
+        text = str(value).strip()
+        if text.isascii() and text.isdigit() and len(text) <= _MAX_ENTRY_DIGITS:
+            return int(text)
+        for kind, end_ms in ((DAY, lambda from_ms: from_ms + _DAY_MS), (MONTH, next_month_ms)):
+            try:
+                from_ms = int(kind.convert(text, param, ctx).replace(tzinfo=datetime.UTC).timestamp()) * 1000
+            except click.BadParameter:
+                continue
+            return Span(from_ms, end_ms(from_ms))
+        expected = "a month such as 2027-01, a day such as 2027-01-31, or a number of entries"
+        raise click.BadParameter(f"expected {expected}, got {text[:40]!r}", ctx, param)
+
+
+PLACE = _PlaceType()
+
+
+def size_at(log: Boundaries, place: Span | int, *, is_end: bool) -> int:
+    """Return the number of entries before the beginning or the end of a month or day. Raises Malformed, Misuse."""
+    if isinstance(place, Span):
+        return log.size_before(place.until_ms if is_end else place.from_ms)
+    if place:
+        log.record_before(place)
+    return place
+
+
+def states_of(directory: Path, folder: Path | None) -> KeptStates:
+    from comity.ledger.audit._periods.states import KeptStates, default_folder
+
+    if folder is not None and folder.resolve().is_relative_to(directory.resolve()):
+        stop(
+            f"{folder} is inside the archive, which must contain no other files: choose a folder outside it", EXIT_USAGE
+        )
+    return KeptStates(folder or default_folder(directory))
+
+
+def enrolled_keys(record: bytes) -> list[bytes]:
+    from comity.contracts.registry.record import decode_participant
+
+    return [key.cose_key for key in decode_participant(record).keys]
+
+
+@contextmanager
+def exit_on_error(directory: Path | str, wrong_state_status: int = EXIT_USAGE) -> Iterator[None]:
+    from comity.ledger.audit._periods.states import WrongState
+    from comity.ledger.store.interface import StoreUnavailable
+
+    try:
+        yield
+    except WrongState as error:
+        advice = "`comity state verify` names the first wrong file. Replace it, or delete it and those after it"
+        stop(f"{error}. {advice}", wrong_state_status)
+    except Misuse as error:
+        stop(str(error), EXIT_USAGE)
+    except StoreUnavailable as error:
+        stop(str(error), EXIT_UNAVAILABLE)
+    except LedgerError as error:
+        stop(f"{directory}: {str(error).replace(f'{directory}: ', '')}", EXIT_FAILED)
+    except OSError as error:
+        stop(f"{error.filename or directory}: {error.strerror or error}", EXIT_UNAVAILABLE)
+
+
+def prepare_period(
+    directory: Path, folder: Path | None, first: Span | int | None, last: Span | int | None
+) -> Callable[..., AuditReport]:
+    """Load the state with which a period begins, and return `audit_period` for it."""
+    from comity.ledger.archive.proofs import ArchiveFolder
+    from comity.ledger.audit._periods.audit import audit_period, load_start
+    from comity.ledger.audit._periods.boundaries import Boundaries
+    from comity.ledger.audit.archive_tree import ArchiveTree
+
+    kept = states_of(directory, folder)
+    with exit_on_error(directory):
+        log = Boundaries(ArchiveFolder(directory), ArchiveTree(directory).checkpoint.size)
+        wanted = 0 if first is None else size_at(log, first, is_end=False)
+        end = None if last is None else size_at(log, last, is_end=True)
+        if wanted >= (log.size if end is None else end):
+            raise Misuse(f"{directory} has no block in that period")
+        size = kept.latest(wanted)
+        if size < wanted:
+            click.echo(
+                f"{kept.folder} has no state after {wanted} entries, so the audit begins earlier, at entry {size}. "
+                "Copy the states from your authority, or make them with `comity state export`",
+                err=True,
+            )
+        return partial(audit_period, start=load_start(directory, kept, size, enrolled_keys), end=end)
+
+
+def prepare_join(directory: Path, folder: Path | None, paths: Sequence[Path]) -> Callable[..., AuditReport]:
+    """Read saved periods, load the state after them, and return `join_periods` for them."""
+    from comity.ledger.audit._periods.audit import join_periods, joined_size, load_start
+    from comity.ledger.audit._periods.results import SavedPeriod
+
+    kept = states_of(directory, folder)
+    with exit_on_error(directory):
+        files = [each for path in paths for each in (sorted(path.glob("[!.]*")) if path.is_dir() else [path])]
+        try:
+            periods = [SavedPeriod(each) for each in files]
+        except Malformed as error:
+            raise Misuse(str(error)) from error
+        if not periods:
+            raise Misuse(f"--join: {paths[0]} has no files")
+        size = joined_size(periods, kept)
+        if size < max(each.header.end for each in periods):
+            click.echo(f"{kept.folder} has no state after the last period: executing from entry {size} on", err=True)
+        return partial(join_periods, start=load_start(directory, kept, size, enrolled_keys), periods=periods)
+
+
+def scope_sentences(report: AuditReport, language: str) -> Iterator[str]:
+    """Say what an audit assumed and what it re-executed, if that was not the whole log."""
+    from comity.api._messages import render
+    from comity.ledger.time_format import SHORT, time_text
+
+    def say(name: str, **params: object) -> str:
+        return render(language, f"audit_report.period.{name}", params)
+
+    for each in report.joined:
+        yield say("joined", first=each.first, last=each.end - 1, program=each.program)
+    period = report.period
+    if period is None:
+        return
+    if (state := period.assumed) is not None:
+        time = time_text(state.time_ms // 1000, SHORT)
+        yield say("assumed", count=period.first, height=state.height, time=time, root=state.state_root.hex())
+    if period.blocks:
+        time = time_text(period.last_time_ms // 1000, SHORT)
+        counts = {"statements": period.statements, "blocks": period.blocks}
+        yield say("executed", first=period.first, last=period.end - 1, time=time, **counts)
+    if period.end < report.size:
+        yield say("later", first=period.end)
+    if period.left_checks:
+        yield say("left", checks=", ".join(map(str, period.left_checks)))

@@ -1,0 +1,229 @@
+"""With an index, questions to an archive get the answers of a full execution, and read only new entries."""
+
+import json
+import shutil
+from contextlib import closing
+from functools import partial
+
+import pytest
+
+from comity.api.certificates.builder import certificate_of_archive
+from comity.contracts.queries import dwell, search, trade
+from comity.contracts.queries._figures.crossings import traffic_of, traffic_report
+from comity.contracts.queries._figures.posts import declarations_at
+from comity.contracts.queries._timeline_dwell import read_executing
+from comity.contracts.state_from_archive import ArchivedState
+from comity.ledger.archive._checked_store import CheckedStore
+from comity.ledger.archive.export import export_archive
+from comity.ledger.archive.proofs import ArchiveFolder
+from comity.ledger.tlog.checkpoint import Checkpoint
+from comity.nodes.cli.archives import _index
+from comity.nodes.cli.archives._index import IndexedArchive, index_path
+from comity.nodes.cli.archives.archive_lookup import open_archive
+from tests.commands import run_command
+from tests.contracts.crossings import COSIGNERS, POLICY, crossed
+from tests.contracts.timelines_support import ChainedPost, eventful_day
+from tests.ledger import corridor
+from tests.ledger.archives import edit, flip
+from tests.ledger.reading_support import counted_reads
+from tests.nodes.cli.archives.lookup_support import Validators
+
+DAY_MS, ALWAYS = 86_400_000, ("2000-01", "2099-12")
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+    monkeypatch.delenv("COMITY_INDEX")
+    (tmp_path / "a.policy").write_bytes(POLICY)
+    return tmp_path
+
+
+def export_at(book, archive, height):
+    record = book.chain.block(height)
+    size = record.first + record.count + 1
+    note = corridor.cosigned(Checkpoint(corridor.ORIGIN, size, book.chain.root_at(size)), *COSIGNERS)
+    export_archive(book.chain, archive, POLICY, note)
+    return size
+
+
+def ask(command, *options, archive="archive"):
+    source = ("--archive", archive) if command == "find" else (archive,)
+    result = run_command(command, *options, *source, "--policy", "a.policy", "--json")
+    assert result.exit_code == 0, result.output
+    return result
+
+
+def answers(mrn, *options):
+    asked = (("find", mrn), ("find", mrn[-5:]), ("dwell",), ("trade",), ("trade", "--goods"), ("traffic",))
+    return [json.loads(ask(*question, *options).stdout) for question in asked]
+
+
+def compare_with_execution(index, book, size):
+    entries, reader = list(book.chain.entries(0, size)), dwell.DwellLogReader([])
+    read_executing(reader, entries, size)
+    assert dwell.figures(index.figures.measurements(0, 2**62)) == dwell.figures(reader.measured)
+    with ArchivedState() as state:
+        state.read(entries, size)
+        movements, declarations = list(state.records("escort")), list(state.records("declaration"))
+    report = partial(traffic_report, first_day=0, last_day=10**5, utc_offset_min=-17)
+    assert report(index.figures.traffic(0, 2**62)) == report(traffic_of(movements))
+    for post in ("", *index.figures.used_posts()):
+        records = [each for each in declarations if not post or each.ucr in declarations_at(movements, post)]
+        for flow in (trade.BILATERAL, trade.TRANSIT):
+            assert index.figures.trade(*ALWAYS, flow, post) == trade.trade_of(records, *ALWAYS, flow)
+            assert index.figures.goods(*ALWAYS, flow, post) == trade.goods_of(records, *ALWAYS, flow, movements)
+
+
+@pytest.mark.parametrize("escort", [1, 5])
+def test_an_index_that_grows_block_by_block_has_the_figures_and_certificates_of_an_execution(folder, escort):
+    book = crossed() if escort == 1 else eventful_day(escort)[0].book
+    for height in (*range(1, book.chain.height, 3), book.chain.height):
+        size = export_at(book, folder / "archive", height)
+        with closing(IndexedArchive(folder / "archive", folder / "a.policy", None)) as archive:
+            if height % 33 == 1 or size == book.size:
+                archive.ask(partial(compare_with_execution, book=book, size=size))
+    mrns = [key.partition("/")[2] for key, _ in book.chain.state.items() if key.startswith("escort/")]
+    with open_archive(folder / "archive", folder / "a.policy") as lookup:
+        assert [lookup.certificate(mrn) for mrn in mrns] == [
+            certificate_of_archive(folder / "archive", POLICY, mrn) for mrn in mrns
+        ]
+        validators = Validators(book)
+        for text in (mrns[0], mrns[0][-4:], "declarant", "kz/declarant/agro", "agro"):
+            assert list(lookup.find(text)) == validators.answer(text) != [], text
+        for kind, text in (("participant", "kz/declarant/agro"), (search.TEXT, search.fold("agro"))):
+            whole, after = lookup.page(kind, text, b"", 1000).found, b""
+            for expected in whole:
+                page = lookup.page(kind, text, after, 1)
+                assert (page.found, page.more) == ([expected], expected != whole[-1])
+                after = expected.position
+            assert len(whole) > (escort > 1)
+
+
+@pytest.fixture
+def post(folder):
+    post = ChainedPost(5)
+    post.mrn = post.trip(post.declare(), "discharged")
+    post.book.export(folder / "archive")
+    return post
+
+
+def test_a_repeated_question_reads_no_entry_and_as_much_of_the_index_with_ten_times_the_history(folder, monkeypatch):
+    rows, row = [], CheckedStore._row
+    monkeypatch.setattr(CheckedStore, "_row", lambda *arguments: rows.append(row(*arguments)) or rows[-1])
+    post, read = ChainedPost(5), []
+    for trips in (3, 27):
+        for _ in range(trips):
+            post.trip(post.declare(), "discharged")
+        post.book.block([], step_ms=10 * DAY_MS)
+        mrn = post.trip(post.declare(), "discharged")
+        post.book.export(folder / "archive")
+        questions = (("find", mrn), ("dwell",), ("trade", "--goods"), ("traffic",))
+        first = [ask(*question).stdout for question in questions]
+        rows.clear()
+        with counted_reads("archive") as counted:
+            assert [ask(*question).stdout for question in questions] == first
+        assert (counted["bundles"], counted["listed"], counted["opened"]) == (0, 0, len(questions))
+        read.append(len(rows))
+    assert read[1] <= 2 * read[0], "the tree is one level deeper"
+    assert sum(map(len, rows)) < index_path(folder / "archive").stat().st_size / 2
+    post.declare()
+    post.book.export(folder / "archive")
+    with counted_reads("archive") as counted:
+        ask("trade")
+    assert 1 <= counted["bundles"] <= 2 < post.book.size // 256
+
+
+def other_history(folder, post):
+    other = ChainedPost(5)
+    other.trip(other.declare(70), "started")
+    shutil.rmtree(folder / "archive")
+    other.book.export(folder / "archive")
+    ask("trade")
+    shutil.rmtree(folder / "archive")
+    post.book.export(folder / "archive")
+
+
+def longer_history(folder, post):
+    shutil.copytree(folder / "archive", folder / "older")
+    post.trip(post.declare(), "discharged")
+    post.book.export(folder / "archive")
+    ask("trade")
+    shutil.rmtree(folder / "archive")
+    (folder / "older").rename(folder / "archive")
+
+
+def edited(change):
+    return lambda folder, post: edit(index_path(folder / "archive"), lambda data: change(data, post))
+
+
+MISHAPS = {
+    "another history": other_history,
+    "an older archive": longer_history,
+    "another user": lambda folder, post: edit(folder / "cache/comity/index.key", flip(3)),
+    "no database": edited(lambda data, post: b"nonsense" * 100),
+    "truncated": edited(lambda data, post: data[: len(data) // 2]),
+    "an altered record": edited(lambda data, post: data.replace(post.mrn.encode(), post.mrn[::-1].encode())),
+}
+
+
+@pytest.mark.parametrize("name", MISHAPS)
+def test_an_index_that_does_not_fit_is_built_anew(folder, post, name):
+    expected = answers(post.mrn, "--no-index")
+    assert not (folder / "cache").exists()
+    ask("trade")
+    MISHAPS[name](folder, post)
+    assert "building the index anew" in ask("find", post.mrn).stderr
+    assert answers(post.mrn) == expected
+
+
+def test_another_release_builds_its_own_index(post, monkeypatch):
+    ask("trade")
+    monkeypatch.setattr(_index, "program_id", lambda: "comity 99")
+    assert "building the index anew" in ask("trade").stderr
+
+
+def test_the_archive_is_only_read_and_a_cache_that_cannot_be_written_is_no_obstacle(folder, post):
+    def listing():
+        return {path: path.stat().st_mtime_ns for path in (folder / "archive").rglob("*")}
+
+    before, expected = listing(), ask("trade", "--index", "elsewhere").stdout
+    assert [path.stat().st_mode & 0o777 for path in (folder / "elsewhere").iterdir()] == [0o600]
+    shutil.rmtree(folder / "cache")
+    (folder / "cache").touch()
+    without = ask("trade")
+    assert (without.stdout, "no index is kept" in without.stderr) == (expected, True)
+    assert run_command("trade", "archive", "--policy", "a.policy", "--index", "archive/index").exit_code == 2
+    assert listing() == before
+
+
+def test_an_earlier_size_is_answered_without_losing_the_index(folder, post):
+    ask("trade")
+    kept = index_path(folder / "archive").read_bytes()
+    assert json.loads(ask("traffic", "--size", post.book.size // 2).stdout)["trucks"] == 0
+    assert index_path(folder / "archive").read_bytes() == kept
+
+
+def test_an_altered_new_entry_gives_no_answer_and_leaves_the_index_usable(folder, post):
+    ask("trade")
+    post.declare()
+    post.book.export(folder / "archive")
+    (bundle,) = (folder / "archive/tile/entries").glob("*.p/*")
+    for exit_code in (1, 0):
+        edit(bundle, flip(bundle.stat().st_size - 200))
+        result = run_command("trade", "archive", "--policy", "a.policy")
+        assert (result.exit_code, bool(result.stdout), "anew" in result.stderr) == (exit_code, not exit_code, False)
+
+
+def test_an_archive_that_grows_meanwhile_is_read_to_its_new_end(folder, post, monkeypatch):
+    tile = ArchiveFolder.tile
+
+    def growing(*arguments):
+        monkeypatch.setattr(ArchiveFolder, "tile", tile)
+        post.declare()
+        post.book.export(folder / "archive")
+        return tile(*arguments)
+
+    monkeypatch.setattr(ArchiveFolder, "tile", growing)
+    assert json.loads(ask("dwell").stdout)["size"] == post.book.size

@@ -1,0 +1,167 @@
+"""`comity state` and the audit of periods, with the real contracts."""
+
+import json
+import shutil
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from comity.api.client._state_export import download_state
+from comity.ledger.audit._periods.boundaries import next_month_ms
+from comity.ledger.audit._periods.states import KeptStates
+from comity.ledger.chain.store_keys import STATE
+from comity.ledger.errors import Malformed, Untrue
+from comity.ledger.state.statestream import state_chunks
+from comity.ledger.time_format import DAY, time_text
+from comity.ledger.tlog.checkpoint import Checkpoint
+from comity.nodes.cli.archives._states import add_due_state
+from tests.commands import run_command
+from tests.contracts.crossings import POLICY
+from tests.contracts.timelines_support import ChainedPost
+from tests.ledger.archives import edit, flip
+from tests.ledger.reading_support import counted_reads
+from tests.nodes.cli_support import run_light
+
+ARCHIVE = ("archive", "--policy", "my.trust")
+
+
+@pytest.fixture(scope="module")
+def quarter(tmp_path_factory):
+    folder, post, months, ends = tmp_path_factory.mktemp("quarter"), ChainedPost(5), [], []
+    for _ in range(3):
+        if months:
+            post.book.block([], step_ms=next_month_ms(post.now_ms) - post.now_ms)
+        post.trip(post.declare(), "discharged")
+        post.rule(post.trip(post.declare(), "started"), "delivered", breach="uncontrolled", goods_g=12_000_000)
+        months.append(time_text(post.now_ms // 1000, DAY)[:7])
+        ends.append(post.book.size)
+    post.book.export_for_audit(folder / "archive")
+    (folder / "my.trust").write_bytes(POLICY)
+    return SimpleNamespace(folder=folder, months=months, ends=ends, chain=post.book.chain)
+
+
+@pytest.fixture(autouse=True)
+def _in_a_copy(quarter, tmp_path, monkeypatch):
+    monkeypatch.chdir(shutil.copytree(quarter.folder, tmp_path / "copy"))
+
+
+def audit(*options, exit_code=0):
+    result = run_command("audit", *ARCHIVE, "--jobs", 1, *options)
+    assert result.exit_code == exit_code, result.output
+    return result
+
+
+def state(command, *options):
+    result = run_command("state", command, *ARCHIVE, *options, "--json")
+    assert result.exit_code == 0, result.output
+    return [row["entries"] for row in json.loads(result.stdout)["written" if command == "export" else "valid"]]
+
+
+def test_months_audited_by_different_releases_join_into_the_full_report(quarter, monkeypatch):
+    assert state("export") == state("verify") == quarter.ends[:2]
+    assert state("export") == []
+    Path("periods").mkdir()
+    for month, first, end in zip(quarter.months, (0, *quarter.ends), quarter.ends, strict=False):
+        monkeypatch.setattr("comity.nodes.cli.archives.audit.program_id", lambda month=month: f"comity {month}")
+        result = audit("--from", month, "--to", month, "--save", f"periods/{month}", "--json")
+        report = json.loads(result.stdout)
+        assert (report["period"]["first"], report["period"]["end"], report["entries"]) == (first, end, end - first)
+        assert (report["attention"]["rulings"]["count"], "begins earlier" in result.stderr) == (1, False)
+    joined, full = (json.loads(audit(*options, "--json").stdout) for options in (("--join", "periods"), ()))
+    assert [each["program"] for each in joined["joined_periods"]] == [f"comity {each}" for each in quarter.months[:2]]
+    assert joined | {"joined_periods": [], "audited_before": 0, "entries": full["entries"]} == full
+    assert f"checked by comity {quarter.months[0]}" in audit("--join", "periods", "--save", "whole").stdout
+    audit("--since", "whole")
+    Path("periods", quarter.months[1]).unlink()
+    assert f"--from {quarter.ends[0]} --to {quarter.ends[1]}" in audit("--join", "periods", exit_code=2).stderr
+
+
+def test_the_light_install_reports_what_it_assumed_and_what_it_executed(quarter):
+    assert run_light("state", "export", *ARCHIVE).returncode == 0
+    month, (first, end, _) = quarter.months[1], quarter.ends
+    result = run_light("audit", *ARCHIVE, "--from", month, "--to", month, "--html", "report.html")
+    assert (result.returncode, result.stdout.splitlines()[0]) == (0, "archive: the period holds"), result.stderr
+    for text in (result.stdout, Path("report.html").read_text()):
+        assert f"Assumed: the state after the first {first} entries" in text
+        assert quarter.chain.block_of(first - 1).state_root.hex() in text
+        assert f"Re-executed: entries {first} to {end - 1}," in text
+        assert f"Not audited: the entries from {end} on" in text
+        assert "these checks: 3, 5, 9, 16" in text
+    assert "The archive is valid" not in text
+
+
+def test_without_its_state_a_period_begins_earlier_and_says_so(quarter):
+    assert state("export", "--at", quarter.months[0], "--states", "given") == quarter.ends[:1]
+    result = audit("--from", quarter.months[2], "--states", "given", "--json")
+    assert json.loads(result.stdout)["period"]["first"] == quarter.ends[0]
+    assert f"begins earlier, at entry {quarter.ends[0]}" in result.stderr
+    audit("--states", "given")
+
+
+def test_a_wrong_state_is_named_and_not_blamed_on_the_archive(quarter):
+    state("export")
+    path = KeptStates(Path("archive.states")).path(quarter.ends[0])
+    edit(path, flip(500))
+    assert audit("--from", quarter.months[2], exit_code=2).stdout == ""
+    verified = run_command("state", "verify", *ARCHIVE)
+    assert (verified.exit_code, path.name in verified.stderr) == (1, True)
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        (("--from", "2099-01"), "no block in that period"),
+        (("--to", "2001-01"), "no block in that period"),
+        (("--from", "01.02.2027"), "such as 2027-01"),
+        (("--from", "3"), "no block ends after 3 entries"),
+        (("--to", "99999"), "within the log's"),
+        (("--from", "0", "--join", "my.trust"), "only one"),
+        (("--from", "0", "--tables", "tables"), "needs the whole archive"),
+        (("--join", "my.trust"), "not the saved audit of a period"),
+    ],
+)
+def test_usage_errors_say_what_is_expected(options, message):
+    assert message in audit(*options, exit_code=2).stderr
+
+
+def test_a_backup_adds_one_month_at_a_time_and_then_reads_almost_nothing(quarter, capsys):
+    kept, archive = KeptStates(Path("archive.states")), Path("archive")
+    add_due_state(archive, POLICY)
+    assert not kept.folder.exists()
+    for count in (1, 2):
+        add_due_state(archive, POLICY, create=count == 1)
+        assert kept.sizes() == quarter.ends[:count]
+    with counted_reads(archive) as counted:
+        add_due_state(archive, POLICY)
+    assert counted["opened"] <= 3
+    kept.path(quarter.ends[1]).unlink()
+    edit(kept.path(quarter.ends[0]), flip(500))
+    add_due_state(archive, POLICY)
+    assert "warning: archive is up to date, but its monthly state was not saved" in capsys.readouterr().err
+
+
+LIES = {
+    "none": lambda pages: pages,
+    "a changed value": lambda pages: [flip(len(pages[0]) - 1)(pages[0]), *pages[1:]],
+    "an early end": lambda pages: pages[:-1],
+    "a repeated page": lambda pages: [pages[0], *pages],
+    "a truncated page": lambda pages: [pages[0][:-3], *pages[1:]],
+}
+
+
+@pytest.mark.parametrize("name", [*LIES, "another block"])
+def test_a_gateways_state_is_kept_only_if_it_has_the_signed_root(quarter, name):
+    chain, kept = quarter.chain, KeptStates(Path("downloaded"))
+    size = quarter.ends[1] if name == "another block" else chain.size
+    pages = iter([*LIES.get(name, list)(list(state_chunks(chain._store, STATE, 2000))), b""])
+    driver = SimpleNamespace(octets=lambda path, authenticated: size.to_bytes(8, "big") + next(pages))
+    client = SimpleNamespace(_run=lambda page: page, _driver=driver, tile=chain.tile)
+    arguments = client, lambda: Checkpoint("log", chain.size, chain.root), kept, lambda *_: None
+    if name == "none":
+        download_state(*arguments)
+        assert state("verify", "--states", kept.folder) == [size]
+    else:
+        with pytest.raises((Untrue, Malformed)):
+            download_state(*arguments)
+        assert list(kept.folder.iterdir()) == []
