@@ -111,11 +111,11 @@ def join_periods(
 ) -> AuditReport:
     """Audit the whole archive, taking the entries before `start`, which is at `joined_size`, from saved periods."""
     eddsa.check_libsodium()
-    earlier = [each for each in consecutive(periods) if each.header.end <= start.size]
-    if start.size != (earlier[-1].header.end if earlier else 0):
+    ordered = consecutive(periods)
+    if start.size not in (0, *(each.header.end for each in ordered)):
         raise Misuse(f"no period ends after {start.size} entries")
     arguments = os.fspath(directory), policy, replay, spread or ProcessRunner(1), progress, observe, None, save, None
-    return _JoinedAudit(*arguments, start=start, periods=earlier).run()
+    return _JoinedAudit(*arguments, start=start, periods=ordered).run()
 
 
 def _require_prefix(tree: ArchiveTree, size: int, root: bytes, checkpoint: Checkpoint) -> None:
@@ -227,7 +227,8 @@ class _JoinedAudit(_AuditFromState):
             message = f"the archive does not continue the saved periods, so it is audited from the beginning: {error}"
             self.faults.add(AuditCheck.ROOT, message)
             return 0, {}
-        for each in self.periods:
+        earlier = [each for each in self.periods if each.header.end <= self.start.size]
+        for each in earlier:
             try:
                 for numbers in each.numbers():
                     checks.unique.remember(*numbers)
@@ -236,7 +237,5 @@ class _JoinedAudit(_AuditFromState):
                 raise Misuse(f"{error}: audit that period again") from error
             except OSError as error:
                 raise StoreUnavailable(f"{each.path}: {error.strerror or error}") from error
-        self.joined = tuple(
-            JoinedPeriod(each.header.first, each.header.end, each.header.program) for each in self.periods
-        )
+        self.joined = tuple(JoinedPeriod(each.header.first, each.header.end, each.header.program) for each in earlier)
         return self.start.size, self.start.keys

@@ -229,6 +229,8 @@ def test_periods_that_overlap_are_damaged_or_belong_to_another_history_are_not_j
     shutil.copy(tmp_path / name, other.folder / name)
     joined = other.join(other.spans[:1])
     assert ([fault.check for fault in joined.faults], joined.before) == ([AuditCheck.ROOT], 0)
+    shutil.rmtree(other.kept.folder)  # the period is executed again, and must still be of this history
+    assert [fault.check for fault in other.join(other.spans[:1]).faults] == [AuditCheck.ROOT]
     edit(tmp_path / name, flip(400))
     with pytest.raises(Misuse, match="damaged"):
         ledger.join(ledger.spans)
