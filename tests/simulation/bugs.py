@@ -604,6 +604,8 @@ def half_a_batch_is_a_batch() -> list[Patch]:
     "one ledger",
     "nothing twice",
     "nobody gives up without cause",
+    "reads never go back",
+    "reads agree",
     season="newcomers",
     liar="false_history",
     shape=PAIR,

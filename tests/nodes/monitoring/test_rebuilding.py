@@ -22,6 +22,7 @@ def test_an_operator_waits_for_both_indexes_and_sees_their_progress(monkeypatch)
             expiry=SimpleNamespace(nearing=list, releases_needed=list),
             keys_in_force=SimpleNamespace(to_do=list),
             keys_to_do=list,
+            snapshots=SimpleNamespace(backfill=SimpleNamespace(to_do=list)),
             transport=SimpleNamespace(unreachable=dict),
         )
     )
