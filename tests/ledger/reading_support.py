@@ -29,6 +29,7 @@ def counted_reads(folder):
             (builtins, "open", "opened"),
             (io, "open", "opened"),
             (os, "scandir", "listed"),
+            (os, "walk", "walked"),
             (os, "listdir", "listed"),
             (os, "stat", "looked_at"),
             (os, "lstat", "looked_at"),

@@ -36,6 +36,7 @@ def test_an_update_reads_the_same_with_ten_times_the_history(tmp_path):
         assert files(archive) == files(longer)
         counts.append(counted)
     assert counts[0] == counts[1]
+    assert not counts[0]["walked"]
     assert counts[0]["bundles"] == 2 + 3, "the slice, and a look whether each new one is there already"
 
 

@@ -28,7 +28,7 @@ from tests.commands import run_command
 from tests.contracts.rotated import OVERLAP_S, RotatedWorld
 from tests.ledger.archive.export_support import files
 from tests.ledger.archives import entries_of, flip, write_archive
-from tests.ledger.toy import ORIGIN, World
+from tests.ledger.toy import ORIGIN, Replay, World
 from tests.nodes.cli.archives.mirror_support import Gateway, answering, serve
 from tests.nodes.cli_support import run_light
 from tests.nodes.finality.extra_cosignatures_support import PQ, THIRD, further_policy
@@ -453,3 +453,23 @@ def test_a_corrupt_local_checkpoint_is_reported_without_blaming_the_gateway(
         assert f"{mine / 'checkpoint'} cannot be read" in refused.output
         assert url not in refused.output
     assert (mine / "checkpoint").read_bytes() == b"a shopping list\n"
+
+
+def test_each_run_repairs_one_slice_and_adds_a_finished_month(
+    gateway: Gateway, options: list[str], world: World, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("comity.contracts.replay.ContractReplay", Replay)
+    later = World()
+    later.grow(60, 9)
+    month_end, later.time_ms = later.chain.size, later.time_ms + 40 * 86_400_000
+    later.grow(1)
+    gateway.folder, mine = archive_at(later, tmp_path / "later", later.chain.height), tmp_path / "mine"
+    (tmp_path / "mine.states").mkdir()
+    assert run_command("mirror", mine, *options, "--once").exit_code == EXIT_OK
+    assert [path.name for path in (tmp_path / "mine.states").iterdir()] == [f"{month_end:012}.increment"]
+    for name in ("000", "001"):
+        (mine / "tile/entries" / name).write_bytes(b"")
+    for _ in range(2):
+        result = run_command("mirror", mine, *options, "--once", "--recheck", 1, "--json")
+        assert json.loads(result.stdout)["files_written"] == 1
+    assert files(mine) == files(gateway.folder)
