@@ -194,9 +194,10 @@ class StatusReport:
         """Return whether the validator is ready, and a text with its state and any actions that the operator must
         take.
         """
-        ready, _, state = self._readiness()
+        ready, code, state = self._readiness()
         near = self._sources.expiry.nearing()
-        ahead = self._rebuilding() + [str(each) for each in self._sources.expiry.releases_needed()]
+        ahead = [] if code == "halted" else self._rebuilding()
+        ahead += [str(each) for each in self._sources.expiry.releases_needed()]
         ahead += self._sources.keys_in_force.to_do() + self._sources.keys_to_do()
         ahead += self._sources.snapshots.backfill.to_do()
         if near:

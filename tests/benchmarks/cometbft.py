@@ -1,7 +1,8 @@
 """Compares our network with CometBFT's key-value store: same transaction size, same machine, alternating runs.
 
 It runs four validators of version 0.38 with the default configuration, built from the Go module proxy if Go is
-installed. The two systems do very different work per transaction.
+installed. The two systems do very different work per transaction. For the same work, `Peers` runs our executor as the
+application (`cometbft_application`).
 """
 
 from __future__ import annotations
@@ -10,9 +11,11 @@ import asyncio
 import base64
 import json
 import os
+import pickle
 import secrets
 import shutil
 import subprocess
+import sys
 import time
 from datetime import datetime
 from pathlib import Path
@@ -21,11 +24,12 @@ from typing import Any
 import httpx
 
 from comity.nodes.config import Address
-from comity.nodes.provisioning.rehearsal_network import free_ports
+from comity.nodes.provisioning.rehearsal_network import Network, free_ports
 from tests.benchmarks.machine import REPOSITORY, percentiles
 from tests.benchmarks.paced import Latencies, Request, run_paced
 from tests.benchmarks.raw_http import Answer, HttpConnection
 from tests.nodes.slow_link_support import SlowLink
+from tests.waiting import wait_until
 
 MODULE = "github.com/cometbft/cometbft/cmd/cometbft"
 VERSION = "v0.38.17"
@@ -37,6 +41,16 @@ BATCH = 10
 WARM_UP_S = 3.0
 READY_TIMEOUT_S = 60.0
 BLOCKS_AT_ONCE = 20
+# What a user would set for throughput: no pause between blocks, no second check of pending transactions, no index of
+# transactions beside the application's own, and larger requests. Without empty blocks, an idle network costs nothing.
+TUNED = {
+    "CMT_CONSENSUS_TIMEOUT_COMMIT": "0s",
+    "CMT_CONSENSUS_CREATE_EMPTY_BLOCKS": "false",
+    "CMT_MEMPOOL_RECHECK": "false",
+    "CMT_TX_INDEX_INDEXER": "null",
+    "CMT_RPC_MAX_REQUEST_BATCH_SIZE": "1000",
+}
+POLL_S = 0.02
 
 
 class NotAvailable(Exception):
@@ -59,13 +73,18 @@ def build() -> Path:
 
 
 class Peers:
-    """Four CometBFT validators running its bundled key-value store. A `line` separates two from the others."""
+    """Four CometBFT validators. A `line` separates two from the others.
 
-    def __init__(self, directory: Path, line: SlowLink | None = None) -> None:
+    They run the bundled key-value store, or with `network` our executor on that network's genesis.
+    """
+
+    def __init__(self, directory: Path, line: SlowLink | None = None, network: Network | None = None) -> None:
         self._line = line
+        self._has_executor = network is not None
         self._binary = build()
         self._homes = [directory / f"node{number}" for number in range(VALIDATORS)]
         self._run("testnet", "--v", str(VALIDATORS), "--o", str(directory), "--populate-persistent-peers=false")
+        (directory / "network.pickle").write_bytes(pickle.dumps(network))
         ports = free_ports(None, HOST)
         self.addresses = [Address(HOST, next(ports)) for _ in self._homes]
         self._peer_ports = [next(ports) for _ in self._homes]
@@ -78,13 +97,45 @@ class Peers:
         ids = [self._run("show-node-id", "--home", str(home)) for home in self._homes]
         for number, (home, address, port) in enumerate(zip(self._homes, self.addresses, self._peer_ports, strict=True)):
             everybody = ",".join(f"{each}@{self._route(number, other)}" for other, each in enumerate(ids))
-            command = [self._binary, "node", "--home", str(home), "--proxy_app=kvstore"]
+            command = [self._binary, "node", "--home", str(home), f"--proxy_app={self._application(home)}"]
             command += [f"--rpc.laddr=tcp://{address}", f"--p2p.laddr=tcp://{HOST}:{port}"]
             command += [f"--p2p.persistent_peers={everybody}"]
             if self._line is not None:
                 command += ["--p2p.pex=false"]  # or they would learn addresses that bypass the line
             with (home / "log").open("wb") as log:
-                self._processes.append(subprocess.Popen(command, stdout=log, stderr=log))
+                environment = {**os.environ, **(TUNED if self._has_executor else {})}
+                self._processes.append(subprocess.Popen(command, stdout=log, stderr=log, env=environment))
+
+    def _application(self, home: Path) -> str:
+        if not self._has_executor:
+            return "kvstore"
+        command = [sys.executable, "-m", "tests.benchmarks.cometbft_application", str(home)]
+        self._processes.append(subprocess.Popen(command, cwd=REPOSITORY))
+        wait_until((home / "abci").exists, "the application")
+        return f"unix://{home / 'abci'}"
+
+    async def send(self, lanes: list[list[bytes]]) -> None:
+        """Send each lane's statements, the next one as soon as the last is in a block, and wait for all of them."""
+        left = [[base64.b64encode(raw).decode() for raw in reversed(lane)] for lane in lanes]
+        pending: dict[str, list[str]] = {}
+        height, ready = await self.height(), left
+        async with httpx.AsyncClient(trust_env=False, timeout=READY_TIMEOUT_S) as http:
+            while ready or pending:
+                fresh = {lane.pop(): lane for lane in ready}
+                pending |= fresh
+                calls = [
+                    {"jsonrpc": "2.0", "id": number, "method": "broadcast_tx_async", "params": {"tx": each}}
+                    for number, each in enumerate(fresh)
+                ]
+                # Through one node of each authority, as our load goes through one gateway of each.
+                shares = zip(self.addresses[::2], (calls[::2], calls[1::2]), strict=True)
+                await asyncio.gather(*(http.post(f"http://{to}/", json=share) for to, share in shares if share))
+                height += 1
+                async with asyncio.timeout(READY_TIMEOUT_S):
+                    while await self.height() < height:  # noqa: ASYNC110
+                        await asyncio.sleep(POLL_S)
+                block = (await http.get(f"http://{self.addresses[0]}/block?height={height}")).json()["result"]["block"]
+                ready = [lane for each in block["data"]["txs"] if (lane := pending.pop(each))]
 
     def _route(self, source: int, target: int) -> Address:
         address, side = Address(HOST, self._peer_ports[target]), 2 * source // VALIDATORS

@@ -1,8 +1,9 @@
-"""Saturated throughput against release 0.2.0: `python -m tests.benchmarks.throughput`.
+"""Saturated throughput with a reader, beside CometBFT: `python -m tests.benchmarks.throughput`.
 
-A shared machine's speed drifts by a third within minutes, which is more than the difference to be measured. So three
-networks run side by side, and get the same load in turns of a few seconds: the release, this commit with the release's
-contracts, and this commit with its own. The first two differ by the engine, the last two by the contracts.
+A shared machine's speed drifts by a third within minutes, which is more than the difference to be measured. So the
+networks run side by side, and get the same load in turns of a few seconds. One is ours, and takes every other turn
+with an officer's queue being read at each gateway. The other is CometBFT with our executor as its application.
+CometBFT's bare key-value store, which does far less for each transaction, is measured at the end.
 """
 
 import argparse
@@ -11,88 +12,114 @@ import json
 import sys
 import tempfile
 import time
-from contextlib import AsyncExitStack
+from collections import defaultdict
 from pathlib import Path
 
-from tests.benchmarks import baseline, line
+from comity.api.tokens import sign_token
+from comity.ledger.algorithms import PrivateKey
+from comity.nodes.provisioning.rehearsal_network import init_network
+from tests.benchmarks import cometbft, line
 from tests.benchmarks.machine import describe_commit, describe_machine
+from tests.benchmarks.processes import AUTHORITIES, ORIGIN
+from tests.benchmarks.raw_http import HttpConnection
 from tests.benchmarks.saturated import LoadFailed, drive_all
 from tests.benchmarks.unlimited import lift_limits
 from tests.benchmarks.workload import Workload
 
-RELEASED_CONTRACTS = {"registry": 3, "declaration": 2, "escort": 3, "governance": 3}
 WINDOW = 800
+# A console's queue asks less often than this.
+READ_EVERY_S = 1.0
+STATEMENT_BYTES = 295
+WITH_READER, SAME_WORK = "Comity, with readers", "CometBFT with our executor"
 
 
-class Contender:
-    """A running network with its workload, and the statements and seconds of each turn."""
-
+class Ours:
     def __init__(self, network, lanes):
-        self.addresses = [gateway.grpc_address for gateway in network.gateways]
-        self.workload = Workload(network, lanes, seed=1)
-        self.turns = []
+        self.network, self.workload, self.pages_read = network, Workload(network, lanes, seed=1), 0
 
     async def send(self, lanes):
-        count, began_s = sum(map(len, lanes)), time.perf_counter()
-        tally = await drive_all(self.addresses, lanes, WINDOW)
-        if tally.final != count:
-            raise LoadFailed(f"expected {count} final statements, got {dict(tally.outcomes)}")
-        return count, time.perf_counter() - began_s
+        tally = await drive_all([gateway.grpc_address for gateway in self.network.gateways], lanes, WINDOW)
+        if tally.final != sum(map(len, lanes)):
+            raise LoadFailed(f"expected only final statements, got {dict(tally.outcomes)}")
 
-    async def set_up(self):
-        for waves in (self.workload.enrolments(), self.workload.to_their_places()):
-            for wave in waves:
-                await self.send([[statement] for statement in wave])
+    async def send_while_reading(self, lanes):
+        async with asyncio.TaskGroup() as group:
+            readers = [group.create_task(self._read_queue(gateway)) for gateway in self.network.gateways]
+            await self.send(lanes)
+            for reader in readers:
+                reader.cancel()
 
-    async def take_turn(self, steps):
-        self.turns.append(await self.send(await asyncio.to_thread(self.workload.lanes, steps)))
+    async def _read_queue(self, gateway):
+        authority = next(each for each in self.network.authorities if each.name == gateway.authority)
+        key = PrivateKey.from_pem(authority.key("system").read_bytes())
+        token = sign_token(key, issuer=f"{authority.name}/system", origin=self.network.origin, now_s=int(time.time()))
+        connection = await HttpConnection.open(gateway.http_address.host, gateway.http_address.port)
+        try:
+            while True:
+                answer = await connection.request(
+                    "GET", "/v1/work?limit=50", headers=f"Authorization: Bearer {token}\r\n"
+                )
+                if answer.status != 200:
+                    raise LoadFailed(f"the queue was not served: {answer.body[:300]}")
+                self.pages_read += 1
+                await asyncio.sleep(READ_EVERY_S)
+        finally:
+            await connection.close()
 
-    @property
-    def final_per_s(self):
-        return sum(count for count, _ in self.turns) / sum(seconds for _, seconds in self.turns)
+
+async def set_up(workload, send):
+    for waves in (workload.enrolments(), workload.to_their_places()):
+        for wave in waves:
+            await send([[statement] for statement in wave])
 
 
-async def measure(directory, lanes, steps, turns):
-    release = directory / "release"
-    baseline.check_out(line.RELEASE, release)
-    line.make_runnable(release)
-    networks = {
-        line.RELEASE: line.running(release, directory / "baseline", lambda _: None),
-        "this commit, released contracts": line.running(None, directory / "engine", lift_limits, RELEASED_CONTRACTS),
-        "this commit": line.running(None, directory / "own", lift_limits),
-    }
-    contenders = {}
-    async with AsyncExitStack() as stack:
-        for name, network in networks.items():
-            sys.stderr.write(f"setting up {name}\n")
-            contenders[name] = Contender((await stack.enter_async_context(network)).network, lanes)
-            await contenders[name].set_up()
+async def measure(directory, lanes, steps, turns, store_s):
+    other = init_network(directory / "keys", origin=ORIGIN, authorities=AUTHORITIES)
+    spent = defaultdict(list)
+    async with (
+        line.running(None, directory / "own", lift_limits) as ledger,
+        cometbft.Peers(directory / "executor", network=other) as peers,
+    ):
+        ours, theirs = Ours(ledger.network, lanes), Workload(other, lanes, seed=1)
+        await set_up(ours.workload, ours.send)
+        await set_up(theirs, peers.send)
+        contenders = [
+            (WITH_READER, ours.workload, ours.send_while_reading),
+            (SAME_WORK, theirs, peers.send),
+            ("Comity, without readers", ours.workload, ours.send),
+        ]
         for turn in range(turns):
             sys.stderr.write(f"turn {turn + 1} of {turns}\n")
             # There and back, so that a steady drift favours nobody.
-            for contender in list(contenders.values())[:: -1 if turn % 2 else 1]:
-                await contender.take_turn(steps)
-    return {
+            for name, workload, send in contenders[:: -1 if turn % 2 else 1]:
+                signed = await asyncio.to_thread(workload.lanes, steps)
+                began_s = time.perf_counter()
+                await send(signed)
+                spent[name].append(time.perf_counter() - began_s)
+    rates = {name: turns * lanes * steps / sum(seconds) for name, seconds in spent.items()}
+    async with cometbft.Peers(directory / "store") as peers:
+        rates["CometBFT's key-value store"] = await cometbft.saturated(peers, STATEMENT_BYTES, store_s)
+    systems = {
         name: {
-            "final_per_s": round(each.final_per_s),
-            "to_release": round(each.final_per_s / contenders[line.RELEASE].final_per_s, 2),
-            "by_turn": [round(count / seconds) for count, seconds in each.turns],
+            "per_s": round(rate),
+            "to_same_work": round(rate / rates[SAME_WORK], 2),
+            "by_turn": [round(lanes * steps / seconds) for seconds in spent.get(name, ())],
         }
-        for name, each in contenders.items()
+        for name, rate in rates.items()
     }
+    return {"systems": systems, "pages_read": ours.pages_read}
 
 
 def main():
     parser = argparse.ArgumentParser(prog="python -m tests.benchmarks.throughput", description=__doc__)
     parser.add_argument("--lanes", type=int, default=1000, help="trucks that cross at a time")
-    parser.add_argument("--steps", type=int, default=5, help="statements of each truck in a turn")
-    parser.add_argument("--turns", type=int, default=8)
+    parser.add_argument("--steps", type=int, default=8, help="statements of each truck in a turn")
+    parser.add_argument("--turns", type=int, default=4)
+    parser.add_argument("--seconds", type=int, default=20, help="of the key-value store")
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="comity-bench-") as folder:
-        found = asyncio.run(measure(Path(folder), arguments.lanes, arguments.steps, arguments.turns))
-    sys.stdout.write(
-        json.dumps({"machine": describe_machine(), **describe_commit(), "systems": found}, indent=2) + "\n"
-    )
+        found = asyncio.run(measure(Path(folder), arguments.lanes, arguments.steps, arguments.turns, arguments.seconds))
+    sys.stdout.write(json.dumps({"machine": describe_machine(), **describe_commit(), **found}, indent=2) + "\n")
 
 
 if __name__ == "__main__":

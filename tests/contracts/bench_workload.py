@@ -15,13 +15,12 @@ from hashlib import sha256
 from comity.contracts.catalogue import default_versions
 from comity.contracts.execute import BlockExecution
 from tests.benchmarks import workload
-from tests.benchmarks.throughput import RELEASED_CONTRACTS
 from tests.contracts import corridor as c
 
 NAMES = ("kz-kgd", "cn-gacc")
 LANES, PASSES = 40, 8
 VERSIONS = {
-    "0.2.0": RELEASED_CONTRACTS,
+    "0.2.0": {"registry": 3, "declaration": 2, "escort": 3, "governance": 3},
     "0.3.0": {**default_versions(), "escort": 4, "declaration": 3, "document": 1},
     "newest": default_versions(),
 }

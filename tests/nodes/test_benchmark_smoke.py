@@ -101,11 +101,19 @@ def test_a_short_run_of_what_a_gateway_serves_reports_every_stage(tmp_path: Path
 
 
 @pytest.mark.soak
+def test_a_short_run_of_the_growth_benchmark_reports_every_cost():
+    report = report_of("growth", "--crossings", "48", "--polls", "2", "--hours", "2")
+    assert report["long"]["statements"] > 8 * report["short"]["statements"]
+    assert len(report["costs"]) == 10
+    assert min(each["ratio"] for each in report["costs"].values()) > 0
+
+
+@pytest.mark.soak
 @pytest.mark.processes
 def test_every_network_gets_every_turn_of_the_throughput_comparison():
-    systems = report_of("throughput", "--lanes", "20", "--steps", "2", "--turns", "2")["systems"]
-    assert [len(each["by_turn"]) for each in systems.values()] == [2, 2, 2]
-    assert systems["3ab2e4ef"]["to_release"] == 1
+    report = report_of("throughput", "--lanes", "20", "--steps", "2", "--turns", "2", "--seconds", "10")
+    assert [len(each["by_turn"]) for each in report["systems"].values()] == [2, 2, 2, 0]
+    assert min(each["per_s"] for each in report["systems"].values()) > 0
 
 
 @pytest.mark.soak
