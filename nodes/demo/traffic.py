@@ -542,7 +542,8 @@ class Trip:
         if not self.traffic.scenario.records_findings or any(record["decisions"].values()):
             kind, terms = "escort.resolve", dict[str, Any](decision="handed_over")
         else:
-            times_ms = [each["terms"]["happened_ms"] for each in proposed.values()] or [int(time.time() * 1000)]
+            now_ms = int(self.traffic.now_s() * 1000)
+            times_ms = [each["terms"]["happened_ms"] for each in proposed.values()] or [now_ms]
             kind, terms = "escort.rule", {"result": "handed_over", "happened_ms": times_ms[0]}
         await self.traffic.say(side.officer, side.name, kind, self.mrn, {**terms, "reason": "checked"})
 

@@ -22,10 +22,10 @@ from comity.contracts.proofs.certificate import parse_certificate
 from comity.contracts.proofs.crossing_pass import parse_pass
 from comity.contracts.proofs.pass_code import decode_pass_code
 from comity.ledger.algorithms import ES256, PrivateKey
-from comity.nodes.demo import _clerks
+from comity.nodes.demo import _clerks, _history
 from comity.nodes.demo.authoring.custom_stories import recognition_of
 from comity.nodes.demo.processes import comity_command
-from comity.nodes.demo.traffic import TrafficTiming, Trip
+from comity.nodes.demo.traffic import DIFFERS, TrafficTiming, Trip
 from comity.nodes.demo.up import demonstration
 from tests.waiting import PATIENCE_S, until
 
@@ -36,8 +36,12 @@ OFFICER, CARRIER, DECLARANT = f"{KZ}/officer", "kz/zhetysu-trans", "kz/abai-agro
 
 @pytest_asyncio.fixture(scope="module", loop_scope="module")
 async def border(tmp_path_factory):
-    async with demonstration(tmp_path_factory.mktemp("history"), TrafficTiming(step_s=0), history_days=3) as started:
-        yield started
+    folder = tmp_path_factory.mktemp("history")
+    with pytest.MonkeyPatch.context() as patch:
+        # Three days would otherwise have no dispute, whose ruling must carry the simulated time.
+        patch.setattr(_history, "_INCIDENTS", (*_history._INCIDENTS, *[DIFFERS] * 8))
+        async with demonstration(folder, TrafficTiming(step_s=0), history_days=3) as started:
+            yield started
 
 
 async def ask(border, who, path, method="GET", **request):
