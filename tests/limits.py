@@ -52,6 +52,7 @@ SUBJECTS: dict[str, str] = {
     "HTTP": "api.gateway._server.http api.gateway._server.connections api.gateway.routes._log.statements",
     "gRPC": "api.gateway._server.grpc_service:REQUEST_MAX_STATEMENTS,MESSAGE_MAX_BYTES",
     "heavy requests (customs have as many imports and documents again)": "api.gateway._work_queues",
+    "trial execution": "api.gateway.routes._records.trials api.gateway.routes._remote_state",
     "token": "api.tokens",
     "queries": "api.gateway.routes._records.records api.gateway.routes._network.reference"
     " api.gateway.routes._records.contracts contracts.identify",

@@ -23,6 +23,7 @@ from comity.contracts.kernel.machine import OFFICER, REGISTRAR, SYSTEM
 MAX_CONCURRENT_IMPORTS = 1
 MAX_CONCURRENT_DOCUMENTS = 2
 MAX_CONCURRENT_PASS_CODES = 2
+MAX_CONCURRENT_TRIALS = 2
 MAX_OPEN_FRESHNESS_REQUESTS = 32
 _CUSTOMS_ROLES = frozenset({OFFICER, REGISTRAR, SYSTEM})
 
@@ -62,6 +63,7 @@ class WorkQueues:
         # What is built from the ledger: certificates, exports, drafts, comparisons.
         self.documents = WorkQueue(MAX_CONCURRENT_DOCUMENTS, reserved_for_customs=MAX_CONCURRENT_DOCUMENTS)
         self.pass_codes = WorkQueue(MAX_CONCURRENT_PASS_CODES)
+        self.trials = WorkQueue(MAX_CONCURRENT_TRIALS, reserved_for_customs=MAX_CONCURRENT_TRIALS)
         # Files that anybody presents without a key. They are checked one at a time, and delay no participant.
         self.freshness = WorkQueue(1)
         self.open_freshness_requests = SlotCounter()

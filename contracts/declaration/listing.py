@@ -10,6 +10,9 @@ from comity.contracts.kernel.listing import Listing, Summary, Task
 from comity.contracts.kernel.plain_view import task_of
 from comity.contracts.kernel.working_set import WorkingSet
 
+_ROUTINE = ("register", "accept", "release")
+_STEPS = (*_ROUTINE, "clear")
+
 
 def _summary(record: Declaration) -> Summary:
     return Summary(record.status, max(record.since_ms, record.recognition.since_ms), record.lodged_ms)
@@ -18,7 +21,8 @@ def _summary(record: Declaration) -> Summary:
 def _tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
     # A released declaration is cleared when its goods have left: until then it waits for trucks, not for people.
     goods_have_left = bool(record.exits) and not record.movements_open
-    for pending in declaration_pending(record):
+    # The declarant's requests come first: what the next step decides on depends on the answers.
+    for pending in sorted(declaration_pending(record), key=lambda each: each["event"] in _STEPS):
         if pending["event"] != "clear" or goods_have_left:
             yield task_of(pending)
 
@@ -26,4 +30,4 @@ def _tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
 # A sealed field is not in the payload, which has only its commitment. So it never reaches the index.
 _NAMES = ("consignor", "consignee", "parties.name", "parties.other_name", "documents.number", "goods.description")
 
-LISTING = Listing(_summary, _tasks, names=tuple(f"content.{name}" for name in _NAMES))
+LISTING = Listing(_summary, _tasks, names=tuple(f"content.{name}" for name in _NAMES), routine=_ROUTINE)

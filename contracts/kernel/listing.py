@@ -60,6 +60,7 @@ class Listing:
     - `prioritises`: why a record is served before others, or "", by contract name.
     - `ignores`: record fields that change often and affect no list.
     - `states`: the states of summaries with their descriptions, if they are not those of the first machine.
+    - `routine`: events that one sender ordinarily signs in a row, as one decision.
     """
 
     summary: Callable[[Any], Summary]
@@ -69,3 +70,4 @@ class Listing:
     prioritises: Mapping[str, PrioritySource] = field(default_factory=dict)
     ignores: tuple[str, ...] = ()
     states: Mapping[str, str] = field(default_factory=dict)
+    routine: tuple[str, ...] = ()

@@ -1162,6 +1162,16 @@ class GeneralStatement(Record):
     payload: dict[str, str]
 
 
+class FollowingEvent(Record):
+    """A kind of statement that ordinarily follows another at once.
+
+    - `schema`: Path at this gateway: the JSON Schema of its payload.
+    """
+
+    kind: str
+    schema: str
+
+
 class PossibleEvent(Record):
     """A kind of statement that the caller may sign about a record now.
 
@@ -1169,6 +1179,7 @@ class PossibleEvent(Record):
     - `to`: The states to which it can lead.
     - `refused`: Why the ledger would reject it now, with any content; null if it would not.
     - `superseded_by`: What to sign instead, if this kind is accepted only for the sake of earlier programs.
+    - `followed_by`: The further steps of the same decision, which may be signed with it.
     """
 
     kind: str
@@ -1176,6 +1187,7 @@ class PossibleEvent(Record):
     to: list[str]
     refused: Refusal | None
     superseded_by: list[GeneralStatement] | None
+    followed_by: list[FollowingEvent] | None
 
 
 class Work(Record):

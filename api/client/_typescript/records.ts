@@ -1028,6 +1028,13 @@ export interface GeneralStatement {
   payload: Record<string, string>;
 }
 
+/** A kind of statement that ordinarily follows another at once. */
+export interface FollowingEvent {
+  kind: string;
+  /** Path at this gateway: the JSON Schema of its payload. */
+  schema: string;
+}
+
 /** A kind of statement that the caller may sign about a record now. */
 export interface PossibleEvent {
   kind: string;
@@ -1039,6 +1046,8 @@ export interface PossibleEvent {
   refused: Refusal | null;
   /** What to sign instead, if this kind is accepted only for the sake of earlier programs. */
   superseded_by?: Array<GeneralStatement>;
+  /** The further steps of the same decision, which may be signed with it. */
+  followed_by?: Array<FollowingEvent>;
 }
 
 /** A record that needs an action by the caller. */

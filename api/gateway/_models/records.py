@@ -452,6 +452,13 @@ class GeneralStatement(Model):
     payload: dict[str, str]
 
 
+class FollowingEvent(Model):
+    """A kind of statement that ordinarily follows another at once."""
+
+    kind: str
+    schema_: str = Field(alias="schema", description="Path at this gateway: the JSON Schema of its payload.")
+
+
 class PossibleEvent(Model):
     """A kind of statement that the caller may sign about a record now."""
 
@@ -464,6 +471,9 @@ class PossibleEvent(Model):
     superseded_by: list[GeneralStatement] = Field(
         default_factory=list,
         description="What to sign instead, if this kind is accepted only for the sake of earlier programs.",
+    )
+    followed_by: list[FollowingEvent] = Field(
+        default_factory=list, description="The further steps of the same decision, which may be signed with it."
     )
 
 

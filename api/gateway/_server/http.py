@@ -44,7 +44,9 @@ from comity.api.gateway.routes._proofs import freshness as _freshness
 from comity.api.gateway.routes._records import any_contract as _any_contract
 from comity.api.gateway.routes._records import citations as _citations
 from comity.api.gateway.routes._records import contracts, formats, gates, inbound, lookup, profiles, records, work
+from comity.api.gateway.routes._records import firms as _firms
 from comity.api.gateway.routes._records import fleet as _fleet
+from comity.api.gateway.routes._records import trials as _trials
 from comity.api.gateway.routes._reports import mirror as _mirror
 from comity.api.gateway.routes._reports import statistics
 from comity.api.gateway.routes._reports import traffic as _traffic
@@ -55,6 +57,8 @@ from comity.contracts.queries._names import suggestion
 # In matching order.
 ROUTES = (
     statements,
+    _trials,
+    _firms,
     attachments,
     _wanted_attachments,
     erasures,

@@ -7,6 +7,7 @@ from typing import TypeVar
 
 from comity.api.gateway._access.viewers import RECORDS_PER_QUERY
 from comity.api.gateway.core import Gateway
+from comity.api.problems import Problem
 from comity.contracts.kernel.parameters import (
     Parameters,
     encode_parameter,
@@ -14,7 +15,9 @@ from comity.contracts.kernel.parameters import (
     parameter_key,
     read_parameters,
 )
-from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.kernel.working_set import StateView, WorkingSet
+
+MAX_FETCH_ROUNDS = 64
 
 _T = TypeVar("_T")
 # They stand in for parameter records that have not been fetched yet.
@@ -35,20 +38,30 @@ class _PartialState:
 
 
 async def evaluate(gateway: Gateway, function: Callable[[WorkingSet, Parameters], _T]) -> _T:
+    """Run a function on the validators' records and parameters."""
+
+    def run(state: StateView) -> _T:
+        return function(WorkingSet(state), read_parameters(lambda key: state.get(key) or _DEFAULTS.get(key)))
+
+    return await evaluate_on_snapshot(gateway, run)
+
+
+async def evaluate_on_snapshot(gateway: Gateway, function: Callable[[StateView], _T]) -> _T:
     """Run a function on the validators' state, again and again until it has read only records that were fetched.
 
-    Each run asks for many keys at once, so a declaration that cites a thousand numbers needs only a few.
+    Each run asks for many keys at once, so a declaration that cites a thousand numbers needs only a few. As long as all
+    keys fit in one query, they are read again together, and so come from one block's state.
     """
     state = _PartialState()
-    while True:
+    for _ in range(MAX_FETCH_ROUNDS):
         try:
-            result = function(WorkingSet(state), read_parameters(lambda key: state.get(key) or _DEFAULTS.get(key)))
+            result = function(state)
             if not state.wanted:
                 return result
         except Exception:  # a record that has not been fetched yet looks absent, which the contracts rule out
             if not state.wanted:
                 raise
-        keys, state.wanted = sorted(state.wanted), set()
-        for start in range(0, len(keys), RECORDS_PER_QUERY):
-            batch = keys[start : start + RECORDS_PER_QUERY]
-            state.values |= dict.fromkeys(batch) | await gateway.pool.records(batch)
+        everything = state.wanted | state.values.keys()
+        keys, state.wanted = sorted(everything if len(everything) <= RECORDS_PER_QUERY else state.wanted), set()
+        state.values |= dict.fromkeys(keys) | await gateway.pool.records(keys)
+    raise Problem("validators_unreachable", "the answer depends on too many records", retry_after_ms=1_000)

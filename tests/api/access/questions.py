@@ -123,6 +123,7 @@ def _of_records() -> Iterator[Question]:
     yield Question(f"/v1/movements/{s.WAITING_MRN}", "that waits for a terminal of departure")
     yield Question(f"/v1/movements/{s.MRN}/certificate", found=_certified)
     yield Question(f"/v1/participants/{s.DECLARANT}")
+    yield Question(f"/v1/firms/{s.DECLARANT}")
     yield Question(f"/v1/participants/{s.DECLARANT}/status-proof")
     for contract, subject in (("declaration", s.UCR), ("escort", s.MRN), ("registry", s.DECLARANT)):
         yield Question(f"/v1/records/{contract}/{subject}", f"of `{contract}`")
@@ -216,6 +217,8 @@ def _of_attachments(story: s.Story[Any]) -> Iterator[Question]:
 def _of_writers(story: s.Story[Any]) -> Iterator[Question]:
     """Return the requests that upload or delete something. None of them changes any state."""
     yield Question("/v1/statements", "", "POST", story.last("escort.accept", s.MRN).raw, COSE)
+    trial = {"statements": [{"kind": "escort.start", "subject": s.MRN, "payload": {}}]}
+    yield Question("/v1/trials", "", "POST", json.dumps(trial).encode(), "application/json")
     yield Question("/v1/membership", "", "POST", b"good", "text/plain")
     yield Question("/v1/enrolments", "", "POST", b"{}", "application/json")
     yield Question("/v1/enrolments", sided=True)

@@ -45,10 +45,11 @@ from comity.api.problems import Problem
 from comity.contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
 from comity.contracts.execute import contract_key
 from comity.contracts.kernel.identifiers import IdentifierError
+from comity.contracts.kernel.machine import Contract
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.queries._figures.posts import concerns_post
 from comity.contracts.queries._figures.trade import BILATERAL, trade_share
-from comity.contracts.queries.allowed_actions import AllowedAction, allowed_actions
+from comity.contracts.queries.allowed_actions import AllowedAction, allowed_actions, schema_name
 from comity.contracts.queries.lists import (
     _AT_POST,
     _SHARES,
@@ -86,6 +87,7 @@ _POSSIBLE = {
     "to": ["started", "at_border", "offered", "handed_over"],
     "refused": {"outcome_code": 302, "outcome": "movement_transition_not_allowed"},
     "superseded_by": [],
+    "followed_by": [],
 }
 _COUNTS = {"movements": {"started": 63, "held": 1}, "declarations": {"lodged": 4}, "counted_to": COUNT_LIMIT}
 _MOVEMENT = {"mrn": EXAMPLE_MRN, "state": "held", "pending": [{"event": "resume or abort", "by": "kz-kgd"}]}
@@ -389,18 +391,23 @@ class _AllowedActions:
         contract = contract_of(name, self._versions.get(name))
         if contract is None:
             return []
-        return [
-            _document(each) for each in allowed_actions(contract, record, self._issuer, time.time_ns() // 1_000_000)
-        ]
+        actions = allowed_actions(contract, record, self._issuer, time.time_ns() // 1_000_000)
+        return [_document(contract, each) for each in actions]
 
 
-def _document(each: AllowedAction) -> dict[str, Any]:
+def _document(contract: Contract, each: AllowedAction) -> dict[str, Any]:
+    steps, event = LISTINGS[contract.name].routine if contract.name in LISTINGS else (), each.kind.partition(".")[2]
+    following = steps[steps.index(event) + 1 :] if event in steps else ()
     return {
         "kind": each.kind,
         "schema": f"/v1/schemas/{each.schema}",
         "to": list(each.to),
         "refused": None if each.refused is None else _refusal(each.refused),
         "superseded_by": [{"kind": form.kind, "payload": dict(form.values)} for form in each.superseded_by],
+        "followed_by": [
+            {"kind": f"{contract.name}.{step}", "schema": f"/v1/schemas/{schema_name(contract, step)}"}
+            for step in following
+        ],
     }
 
 

@@ -1,0 +1,144 @@
+"""A trial says what the ledger then does, changes nothing, and tells nobody about records that they may not see."""
+
+import json
+from types import SimpleNamespace
+
+import pytest
+
+from comity.api.gateway.routes._records.trials import MAX_TRIAL_BYTES, MAX_TRIAL_STATEMENTS, TrialResults
+from comity.contracts.official_documents.ids import document_id
+from comity.contracts.reference.json_schema import as_json
+from tests.api.access.network import both_gateways
+from tests.contracts import corridor as c
+from tests.contracts.escort.v4.post_support import AGRO, KZ, KZ_REGISTRAR
+from tests.contracts.timelines_support import ChainedPost
+
+CARRIER, RIVAL, AGENCY = "kz/carrier/steppe", "kz/declarant/rival", "kz/agency/plants"
+FREE_UCR = c.make_ucr(900)
+
+
+@pytest.fixture
+def post():
+    post = ChainedPost(6)
+    post.enrol(RIVAL, "declarant", "carrier", "agency")
+    return post
+
+
+def lodging(post):
+    return {"home": "kz-kgd", "partner": "cn-gacc", "content": post.content(30)}
+
+
+async def ask(post, folder, who, *bodies, path="/v1/trials"):
+    folder.mkdir(exist_ok=True)
+    async with both_gateways(SimpleNamespace(book=post.book), folder) as gateways:
+        gateway = gateways["kz-kgd"]
+        token = who and gateway.token(who)
+        return [await gateway.ask("POST" if body else "GET", path, token, body, "application/json") for body in bodies]
+
+
+def body_of(*statements):
+    listed = [{"kind": kind, "subject": subject, "payload": as_json(payload)} for kind, subject, payload in statements]
+    return json.dumps({"statements": listed}).encode()
+
+
+async def tried(post, folder, who, *trials):
+    answers = await ask(post, folder, who, *(body_of(*each) for each in trials))
+    assert [each.status for each in answers] == [200] * len(trials), answers
+    for each in answers:
+        TrialResults.model_validate_json(each.body)
+    return [json.loads(each.body)["results"] for each in answers]
+
+
+async def test_each_statement_of_a_sequence_sees_those_before_it_and_none_is_recorded(post, tmp_path):
+    post.do("declaration.lodge", AGRO, FREE_UCR, lodging(post))
+    steps = [
+        ("declaration.register", FREE_UCR, {}),
+        ("declaration.accept", FREE_UCR, {"number": c.make_kz_number(900)}),
+        ("declaration.release", FREE_UCR, {"version": 1}),
+    ]
+    whole, again, out_of_order = await tried(post, tmp_path, KZ, steps, steps, steps[::-1])
+    for results in (whole, again):
+        assert [each["after"]["summary"]["state"] for each in results] == ["registered", "accepted", "released"]
+    assert [each.get("outcome") for each in out_of_order] == [*["declaration_transition_not_allowed"] * 2, None]
+
+
+async def test_a_trial_finds_what_the_ledger_finds(post, tmp_path):
+    mrn = post.trip(post.declare(), "offered")
+    reading = post.weighed(mrn, 59.6)
+    ((result,),) = await tried(post, tmp_path, KZ, [("escort.read", mrn, reading)])
+    post.do("read", KZ, mrn, reading)
+
+    def facts(record):
+        return record["state"], [(each["kind"], each["expected"], each["seen"]) for each in record["finding_details"]]
+
+    assert facts(result["after"]["record"]) == facts(post.view(mrn))
+    assert post.open(mrn) == ["mass", "excess"]
+
+
+async def test_a_hidden_record_and_a_missing_one_give_the_same_answer(post, tmp_path):
+    hidden = post.declare()
+    mrn, certificate = post.trip(hidden, "started"), document_id("phytosanitary", "KZ", "7")
+    post.do("registry.assign_kinds", KZ_REGISTRAR, RIVAL, {"document_kinds": ["phytosanitary"], "reason": "order 7"})
+
+    def probes(ucr, mrn):
+        issue = {"number": "7", "partner": "cn-gacc", "mass_g": 1000, "ucr": ucr}
+        return (
+            [("declaration.request_invalidation", ucr, {"reason": "mine"})],
+            [("escort.consent", mrn, {})],
+            [("document.issue", certificate, issue), ("document.withdraw", certificate, {"reason": "wrong"})],
+            [("declaration.lodge", ucr, lodging(post))],
+        )
+
+    *existing, taken = await tried(post, tmp_path / "a", RIVAL, *probes(hidden, mrn))
+    *missing, free = await tried(post, tmp_path / "b", RIVAL, *probes(FREE_UCR, c.make_mrn(900)))
+    assert existing == missing
+    assert {result["result"] for results in existing for result in results} == {"undisclosed"}
+    assert taken[0]["after"]["record"]["declarant"] == free[0]["after"]["record"]["declarant"] == RIVAL
+    assert taken[0]["after"]["summary"] == free[0]["after"]["summary"]
+    (own,) = await tried(post, tmp_path / "c", AGRO, probes(hidden, mrn)[-1])
+    assert own[0]["outcome"] == "declaration_already_lodged"
+
+
+async def test_only_a_fault_of_the_payload_is_explained_to_a_party(post, tmp_path):
+    wrong_type = [("declaration.lodge", FREE_UCR, {**lodging(post), "home": 1})]
+    content = post.content(30, net_mass_g=40_000_000)
+    wrong_sum = [("declaration.lodge", FREE_UCR, {**lodging(post), "content": content})]
+    (of_schema,), (of_guard,) = await tried(post, tmp_path, AGRO, wrong_type, wrong_sum)
+    assert of_schema["detail"].startswith("home")
+    assert (of_guard["result"], of_guard["detail"]) == ("rejected", None)
+
+
+async def test_a_trial_is_made_with_the_callers_own_roles(post, tmp_path):
+    ucr = post.declare()
+    steps = [("declaration.clear", ucr, {}), ("nothing.known", ucr, {})]
+    (results,) = await tried(post, tmp_path, AGRO, steps)
+    assert [each["outcome"] for each in results] == ["role_not_allowed", "kind_unknown"]
+
+
+async def test_a_request_that_is_too_large_or_malformed_is_refused(post, tmp_path):
+    step = ("declaration.register", FREE_UCR, {})
+    bodies = (
+        b" " * (MAX_TRIAL_BYTES + 1),
+        body_of(*[step] * (MAX_TRIAL_STATEMENTS + 1)),
+        body_of(),
+        b"[" * 5000,
+        body_of(("no kind", FREE_UCR, {})),
+        body_of(("declaration.note", "сабж", {})),
+        body_of(("declaration.note", FREE_UCR, {"note": "x" * 40_000})),
+        *(body_of(step).replace(b"{}", b'{"a": %s}' % each) for each in (b"1.5", b"9" * 30, b'{"hex": "z"}')),
+        body_of(step).replace(b"{}", b'{"a":' * 100 + b"1" + b"}" * 100),
+    )
+    answers = await ask(post, tmp_path / "a", KZ, *bodies)
+    assert [each.status for each in answers] == [413, *[400] * (len(bodies) - 1)]
+    assert (await ask(post, tmp_path / "b", "", body_of(step)))[0].status == 401
+
+
+async def test_an_agency_reads_the_name_of_a_firm_and_of_nobody_else(post, tmp_path):
+    post.enrol(AGENCY, "agency")
+    asked = ((AGENCY, AGRO), (AGENCY, KZ), (AGENCY, "kz/nobody"), (CARRIER, AGRO))
+    answers = [
+        (await ask(post, tmp_path / str(at), who, b"", path=f"/v1/firms/{firm}"))[0]
+        for at, (who, firm) in enumerate(asked)
+    ]
+    assert [each.status for each in answers] == [200, 404, 404, 404]
+    assert json.loads(answers[0].body).keys() == {"id", "name"}
