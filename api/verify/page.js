@@ -94,6 +94,9 @@ function showPolicy() {
     ...otherLedgers.map(({ text }) => make("p", "", t("journey.trust", { text }))),
   );
   element("policy-source").hidden = policy !== null;
+  // Whoever serves this page already decides what it says, so its own trust file adds no risk. A copy has no gateway.
+  element("policy-download").hidden = policy !== null || !location.pathname.endsWith("/verify/");
+  element("policy-download").firstElementChild.textContent = t("verify.policyDownload", { host: location.host });
   element("keep").hidden = policy === null;
   element("remember").checked = localStorage.getItem(POLICY_KEY) !== null;
 }

@@ -123,11 +123,32 @@ def speak(page: Page, language: str) -> None:
     expect(page.locator("html")).to_have_attribute("lang", language)
 
 
-def sign(page: Page, until: str = "final") -> None:
-    """Review the open form, sign it, and wait for the statement to reach a state."""
-    page.click("[data-review]")
+_LAST_RESULT = """async () => {
+  const { outbox } = await import("./core/outbox.js");
+  const { get, subjectPath } = await import("./core/gateway.js");
+  const [{ kind, subject, outcome }] = outbox.value;
+  if (outcome) return outcome;
+  return (await get(`v1/view/${kind.split(".")[0]}/${subjectPath(subject)}`)).summary.state;
+}"""
+
+
+def confirm(page: Page, until: str = "final") -> None:
+    """Sign the open review, and wait for its statements to reach a state. The ledger must do what was predicted."""
+    prediction = page.locator(".prediction")
+    is_settled = until in ("final", "refused")
+    if is_settled:
+        expect(prediction).not_to_have_attribute("data-result", "pending")
+    predicted = prediction.get_attribute("data-outcome") or prediction.get_attribute("data-state")
     page.click("[data-sign]")
     expect(page.locator(".progress")).to_have_attribute("data-state", until)
+    if is_settled:
+        assert page.evaluate(_LAST_RESULT) == predicted
+
+
+def sign(page: Page, until: str = "final") -> None:
+    """Review the open form, and confirm it."""
+    page.click("[data-review]")
+    confirm(page, until)
 
 
 def upload(page: Page, selector: str, name: str, data: bytes) -> None:

@@ -13,12 +13,14 @@ from playwright.sync_api import expect
 
 from comity.nodes.demo.authoring.story import positions_along
 from comity.nodes.demo.traffic import DIFFERS, Trip
+from tests.browser import scenes
 from tests.browser.console_support import Computers, browsing, go, settled
 from tests.browser.corridor import Corridor
 from tests.docs.tutorial_support import DOCS, steps, terminals
 
 PICTURE = DOCS / "console.png"
 DECLARATION_PICTURE = DOCS / "start" / "tutorial-console.png"
+DECISION_PICTURE = DOCS / "console-decision.png"
 CERTIFICATE_PICTURE = DOCS / "certificate.png"
 HISTORY_DAYS = 14
 POINTS = 40
@@ -61,12 +63,24 @@ def lively_border() -> Iterator[tuple[Corridor, list[Trip]]]:
 
 def take_picture(corridor: Corridor, computers: Computers) -> None:
     link = {"to": "overview", "name": "Head of post"}
-    page = computers.enter(corridor, link=link, viewport={"width": 1440, "height": 960})
+    page = computers.enter(corridor, link=link, viewport={"width": 1440, "height": 1040})
     expect(page.locator(".chart canvas")).to_have_count(2)
     expect(page.locator(".map-truck.trouble")).to_have_count(2)
     expect(page.locator(".stat-value", has_text="—")).to_have_count(0)
     page.mouse.move(0, 0)
     page.screenshot(path=PICTURE)
+    page.close()
+
+
+def take_decision_picture(corridor: Corridor, computers: Computers) -> None:
+    link = {"to": f"sign/declaration.register/{scenes.lodged(corridor)}", "name": "Officer"}
+    page = computers.enter(corridor, link=link, viewport={"width": 1440, "height": 1040})
+    page.fill("[name=number]", "57608/011125/0004711")
+    page.click("[data-review]")
+    expect(page.locator(".prediction")).to_have_attribute("data-state", "released")
+    page.evaluate("document.activeElement.blur(); scrollTo(0, 0)")
+    page.mouse.move(0, 0)
+    page.screenshot(path=DECISION_PICTURE)
     page.close()
 
 
@@ -93,9 +107,10 @@ def main() -> int:
     with browsing() as browser:
         with lively_border() as (corridor, _):
             take_picture(corridor, Computers(browser))
+            take_decision_picture(corridor, Computers(browser))
         with tempfile.TemporaryDirectory(prefix="comity-picture-") as folder:
             take_tutorial_pictures(Path(folder), Computers(browser))
-    sys.stdout.write(f"written: {PICTURE}, {DECLARATION_PICTURE}, {CERTIFICATE_PICTURE}\n")
+    sys.stdout.write(f"written: {PICTURE}, {DECISION_PICTURE}, {DECLARATION_PICTURE}, {CERTIFICATE_PICTURE}\n")
     return 0
 
 

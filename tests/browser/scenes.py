@@ -79,6 +79,16 @@ def lodge_wheat(corridor: Corridor, ucr: str, invoice: Document | None = None) -
     return ucr
 
 
+def lodged(corridor: Corridor) -> str:
+    """Return the reference of a declaration of wheat that customs has not touched yet."""
+    ucr, content = (
+        f"KZ26-WHEAT-{corridor.serial()}",
+        {name: each for name, each in wheat().items() if name != "original"},
+    )
+    say(corridor, DECLARANT, "declaration.lodge", ucr, lodging(content))
+    return ucr
+
+
 def request_new_price(corridor: Corridor, ucr: str) -> None:
     """The declarant of the wheat asks to double the price of its item, and forgets the invoice total."""
     content = {name: value for name, value in wheat().items() if name != "original"}

@@ -146,6 +146,7 @@ def steps_without_an_address(computers: Computers, corridor: Corridor) -> Iterat
     page.close()
     page = computers.open(corridor.running.console(KZ) + address("sign", "escort.abort", trip.mrn))
     page.fill("[name=name]", "Ерлан Садыков")
+    page.select_option("[name=role]", "customs.officer")
     page.fill("[name=id]", f"{KZ}/officer-{corridor.serial()}")
     for name in ("pin", "again"):
         page.fill(f"[name={name}]", "704913")
@@ -155,6 +156,7 @@ def steps_without_an_address(computers: Computers, corridor: Corridor) -> Iterat
     yield "errors", page
     give_reason(page, "vehicle_fault", "Поломка двигателя")
     page.click("[data-review]")
+    expect(page.locator(".prediction")).to_have_attribute("data-result", "accepted")
     yield "review", page
     page.click("[data-sign]")
     expect(page.locator(".progress")).to_have_attribute("data-state", "final")
@@ -170,6 +172,36 @@ def steps_without_an_address(computers: Computers, corridor: Corridor) -> Iterat
     page.click("#change-user")
     expect(page.locator("#new-person")).to_be_visible()
     yield "people", page
+    page.close()
+
+
+def predictions(computers: Computers, corridor: Corridor) -> Iterator[tuple[str, Page]]:
+    """One decision in several steps, a review that warns, the other actions, and a clock that is wrong."""
+    ucr, trip, disputed = scenes.lodged(corridor), corridor.offered(), corridor.disputed()
+    page = computers.enter(corridor, link={"to": f"sign/declaration.register/{ucr}"})
+    page.fill("[name=number]", "1")
+    yield "release", page
+    page.click("[data-review]")
+    expect(page.locator(".prediction")).to_have_attribute("data-result", "rejected")
+    yield "release-rejected", page
+    page.click("[data-sign]")
+    expect(page.locator(".progress")).to_have_attribute("data-state", "refused")
+    yield "release-partly", page
+    go(page, address("movement", disputed.mrn))
+    page.click("#next-step summary")
+    yield "other-actions", page
+    page.add_init_script("{ const now = Date.now; Date.now = () => now() + 3 * 3_600_000; }")
+    page.reload()
+    expect(page.locator("#try-again")).to_be_visible()
+    yield "wrong-clock", page
+    page.close()
+    page = computers.enter(corridor, authority=CN, link={"to": f"sign/escort.accept/{trip.mrn}"})
+    page.fill("[name=mass_g]", str(trip.mass_g // 1000 + 14_600))
+    for intact in page.locator("input[value=intact]").all():
+        intact.check()
+    page.click("[data-review]")
+    expect(page.locator(".prediction")).to_have_attribute("data-result", "accepted")
+    yield "review-warning", page
     page.close()
 
 
@@ -215,6 +247,9 @@ def dialogs_and_files(computers: Computers, corridor: Corridor) -> Iterator[tupl
     page.close()
 
     page = computers.enter(corridor, "declarant", link={"to": "lodge"})
+    upload(page, "#import", "ask.csv", b"HS code;Description;Net weight;Amount\n100199;Wheat;20,000;4760")
+    expect(page.locator(".readings").first).to_be_visible()
+    yield "lodge-questions", page
     upload(page, "#import", "goods.csv", b"HS code;Description;Net weight, kg\n020230;Beef;12000\n02O442;Mutton;many")
     expect(page.locator(".goods-row.faulty")).to_be_visible()
     yield "lodge-faulty", page
@@ -284,7 +319,7 @@ def every_screen(computers: Computers, corridor: Corridor, pattern: str = "") ->
     for role, link, addresses in screens_by_role(corridor):
         if chosen := {name: each for name, each in addresses.items() if wanted(name)}:
             yield from screens_of(computers, corridor, role, link, chosen)
-    for steps in (steps_without_an_address, dialogs_and_files, designed_forms):
+    for steps in (steps_without_an_address, predictions, dialogs_and_files, designed_forms):
         yield from ((name, page) for name, page in steps(computers, corridor) if wanted(name))
 
 

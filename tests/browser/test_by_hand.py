@@ -10,18 +10,13 @@ from comity.contracts.catalogue import default_versions
 from comity.contracts.escort._special_cases import GENERAL_FORMS
 from comity.nodes.demo.pictures import picture
 from comity.nodes.provisioning import rehearsal_network
-from tests.browser.console_support import PHONE, downloaded, give_reason, go, sign
+from tests.browser.console_support import PHONE, confirm, downloaded, give_reason, go, sign
 from tests.browser.corridor import CN, Corridor
 from tests.browser.scenes import address
 
 COUNT_CLICKS = "() => { window.clicks = 0; addEventListener('pointerdown', () => { clicks += 1; }, true); }"
 HISTORY = """async (mrn) =>
   (await (await import("./screens/records/profiles.js")).fetchView("escort", mrn)).history"""
-
-
-def confirm(page):
-    page.click("[data-sign]")
-    expect(page.locator(".progress")).to_have_attribute("data-state", "final")
 
 
 def type_into(page, name, text):

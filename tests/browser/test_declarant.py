@@ -154,7 +154,7 @@ def test_a_sheets_question_is_answered_and_a_column_corrected_once_for_the_suppl
     sheet = b"Description,HS code,CTNS,T.G.W.,Amount (USD)\nKettle,851679,50,610,3000\nToaster,851672,20,300,1600\n"
     page = computers.enter(corridor, "declarant", link={"to": "lodge"})
     upload(page, "#import", "march.csv", sheet + b"TOTAL,,70,910,4600\n")
-    expect(page.locator(".readings li").last).to_contain_text("Gross mass 910000 kg")
+    expect(page.locator(".readings li").last).to_contain_text("Gross mass 910,000 kg")
     expect(page.locator(".goods-row [name$=hs]")).to_have_value("")
     page.locator(".readings").get_by_role("button", name="kg").click()
     expect(page.locator("[data-total=gross_mass] td")).to_have_text(["910 kg"] * 3)

@@ -47,6 +47,7 @@ def choose_pin(page, pin):
 
 
 def make_key(page, participant, pin=None):
+    page.select_option("[name=role]", "customs.officer")
     page.fill("[name=id]", participant)
     if pin:
         choose_pin(page, pin)
@@ -88,6 +89,7 @@ def test_two_shifts_share_a_computer_and_each_signs_in_their_own_name(computers,
     page = computers.open(console_by_name(corridor) + address("sign", "escort.abort", first.mrn))
     verify_user = add_authenticator(page)
 
+    page.select_option("[name=role]", "customs.officer")
     page.fill("[name=id]", day)
     choose_pin(page, "123456")
     expect(page.locator(".error-summary")).to_contain_text("too easy to guess")
@@ -269,6 +271,10 @@ def test_a_computer_whose_clock_is_wrong_is_told_so_and_not_sent_to_the_registra
     page.reload()
     expect(page.locator("main")).to_contain_text("The clock of this computer is wrong.")
     expect(page.locator("main")).not_to_contain_text("registrar")
+    own, gateways = page.locator("main dd").all_inner_texts()
+    assert own != gateways
+    page.evaluate("Date.now = () => new Date().getTime(); document.querySelector('#try-again').click()")
+    expect(page.locator("h1")).to_have_text("Work queue")
 
 
 def test_only_the_button_signs_and_the_keyboard_alone_can_reach_it(computers, corridor):
@@ -278,7 +284,7 @@ def test_only_the_button_signs_and_the_keyboard_alone_can_reach_it(computers, co
     expect(page.locator("#work")).to_contain_text(trip.mrn)
     # A Russian layout has "о" on the key of "j".
     page.dispatch_event("main", "keydown", {"key": "о", "code": "KeyJ"})
-    while page.evaluate("document.activeElement.innerText") != trip.mrn:
+    while page.evaluate("document.activeElement.hash") != address("movement", trip.mrn):
         assert page.evaluate("document.activeElement.matches('.record-link')")
         page.keyboard.press("j")
     page.keyboard.press("Enter")
@@ -298,6 +304,7 @@ def test_only_the_button_signs_and_the_keyboard_alone_can_reach_it(computers, co
 
     if not page.is_visible(".review"):
         page.click("[data-review]")
+    expect(page.locator("[data-sign]")).to_be_visible()
     page.focus(".review")
     page.keyboard.press("Tab")
     page.keyboard.press("Enter")

@@ -36,6 +36,7 @@ def test_the_head_of_a_post_sees_the_border_and_follows_each_figure_to_its_entry
     page.click(".stat:has-text('Needs attention')")
     expect(page.locator("tr.tone-danger", has_text=stopped.mrn)).to_contain_text("Seal broken")
 
+    page.click("nav a[href='#/overview']")
     page.click("nav a[href='#/post']")
     page.click(".segments button:has-text('7 days')")
 

@@ -170,7 +170,10 @@ def test_an_officer_acting_for_a_gate_signs_only_the_readings_and_mass_entered(c
     go(page, address("sign", "escort.accept", trip.mrn))
     page.click("[data-review]")
     expect(page.locator(".error-summary li")).to_have_text(
-        [f"Not filled in: {each}" for each in (*(f"Seal {seal}" for seal in seals), "Mass")]
+        [
+            f"Not filled in: {each}"
+            for each in (*(f"Seal {seal}" for seal in seals), "Mass of the goods, without the truck")
+        ]
     )
     page.wait_for_selector("input[value=intact]")
     for intact in page.locator("input[value=intact]").all():

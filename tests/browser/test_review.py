@@ -15,7 +15,7 @@ from comity.contracts.reference.json_schema import payload_schema
 
 # Renders each payload as its screen does, and returns the text that a person can see without unfolding anything.
 VISIBLE_TEXTS = """async ([statements, screen]) => {
-  const modules = ["vendor/preact", "ui/index", "core/i18n", "screens/lodging/review", "screens/lodging/content",
+  const modules = ["vendor/preact", "ui/index", "core/i18n", "screens/lodging/review", "core/bytes",
     "screens/registrar/enrol", "screens/erasures/index"];
   const [{ render }, { html, StatementSummary }, { untranslated }, { contentAids }, { withBytes }, { Rows },
     { Confirmation }] = await Promise.all(modules.map((name) => import(`./${name}.js`)));

@@ -10,6 +10,7 @@ from tests.browser.screens import (
     SIZES,
     designed_forms,
     dialogs_and_files,
+    predictions,
     screens_by_role,
     screens_of,
     steps_without_an_address,
@@ -75,6 +76,10 @@ def test_signing_in_and_signing_are_finished_and_accessible(computers, corridor)
     check(steps_without_an_address(computers, corridor))
 
 
+def test_predictions_and_decisions_of_several_steps_are_finished_and_accessible(computers, corridor):
+    check(predictions(computers, corridor))
+
+
 def test_dialogs_and_imported_files_are_finished_and_accessible(computers, corridor):
     check(dialogs_and_files(computers, corridor))
 
@@ -112,6 +117,6 @@ class TestInEveryLanguageAndSize:
     def test_the_screens_of_a_role(self, computers, corridor, by_role, role, language):
         check_in_every_size(screens_of(computers, corridor, role, *by_role[role]), language)
 
-    @pytest.mark.parametrize("steps", [steps_without_an_address, dialogs_and_files, designed_forms])
+    @pytest.mark.parametrize("steps", [steps_without_an_address, predictions, dialogs_and_files, designed_forms])
     def test_steps_dialogs_and_forms(self, computers, corridor, steps, language):
         check_in_every_size(steps(computers, corridor), language)

@@ -125,3 +125,10 @@ def test_every_result_of_a_citation_has_a_translation() -> None:
     expected = [f"citation.result.{each}" for each in get_args(Citations.model_fields["result"].annotation)]
     expected += [f"citation.reason.{each}" for each in REASONS] + [f"journey.{each}" for each in DIFFERENCES]
     assert [key for key in expected if key not in WORDS] == []
+
+
+def test_a_movement_is_never_called_a_trip() -> None:
+    # A road permit counts trips, whatever movements they belong to.
+    of_permits = {"certificate.trips", "field.trips"}
+    other_word = re.compile(r"\btrips?\b|\bрейс", re.IGNORECASE)
+    assert {key for key, said in WORDS.items() if any(map(other_word.search, said))} == of_permits

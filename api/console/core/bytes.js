@@ -94,3 +94,30 @@ export function payloadOf(statement) {
   const [, , payload] = decode(fromBase64(statement).subarray(1), MAX_STATEMENT_BYTES);
   return asObjects(decode(payload, MAX_STATEMENT_BYTES));
 }
+
+/**
+ * @param {any} value
+ * @param {(value: any) => unknown} convert returns undefined for what it leaves to its parts
+ * @returns {any}
+ */
+function mapValues(value, convert) {
+  const converted = convert(value);
+  if (converted !== undefined) return converted;
+  if (Array.isArray(value)) return value.map((each) => mapValues(each, convert));
+  if (!value || typeof value !== "object") return value;
+  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, mapValues(each, convert)]));
+}
+
+/**
+ * In the gateway's JSON, bytes are `{ hex }`.
+ * @param {unknown} json
+ */
+export const withBytes = (json) =>
+  mapValues(json, (each) => (typeof each?.hex === "string" ? fromHex(each.hex) : undefined));
+
+/** @param {unknown} payload */
+export const withHex = (payload) =>
+  mapValues(payload, (each) => {
+    if (typeof each === "bigint" && Number.isSafeInteger(Number(each))) return Number(each);
+    return each instanceof Uint8Array ? { hex: hex(each) } : undefined;
+  });

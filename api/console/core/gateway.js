@@ -30,14 +30,15 @@ export class GatewayError extends Error {
   /**
    * @param {string} code
    * @param {string} detail
-   * @param {{ status?: number, problem?: any }} [response]
+   * @param {{ status?: number, problem?: any, time_ms?: number }} [response] `time_ms` is the gateway's time
    */
-  constructor(code, detail, { status = 0, problem = {} } = {}) {
+  constructor(code, detail, { status = 0, problem = {}, time_ms = 0 } = {}) {
     super(detail || code);
     /** @type {string} */
     this.code = code;
     this.status = status;
     this.problem = problem;
+    this.time_ms = time_ms;
   }
 
   /** Whether to retry: failures of the gateway or a proxy, timeouts and rate limits, but not a full disk. */
@@ -120,7 +121,8 @@ export async function request(path, options = {}) {
   const named = String(problem.type).match(PROBLEM_TYPE)?.[1].replaceAll("-", "_");
   const code = named ?? (response.status === 413 ? "too_large" : "away");
   const detail = problem.detail ?? problem.title ?? `HTTP ${response.status}`;
-  throw new GatewayError(code, detail, { status: response.status, problem });
+  const time_ms = Date.parse(response.headers.get("Date") ?? "") || 0;
+  throw new GatewayError(code, detail, { status: response.status, problem, time_ms });
 }
 
 /**

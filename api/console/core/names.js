@@ -38,7 +38,8 @@ async function load({ path, member }) {
   const names = known;
   const before = names.get(path)?.text ?? "";
   try {
-    const text = (await get(path)).record[member] ?? "";
+    const answer = await get(path);
+    const text = (answer.record ?? answer)[member] ?? "";
     names.set(path, { text, retry_ms: Date.now() + REFRESH_MS });
     return text !== before;
   } catch (error) {
@@ -78,8 +79,11 @@ function lookUp(path, member) {
  */
 export function participantName(id) {
   const { caller } = session.value;
-  if (!id || !(caller?.seesAll || caller?.id === id)) return id ?? "";
-  const name = lookUp(`v1/participants/${subjectPath(id)}`, "description");
+  const mayRead = caller?.seesAll || caller?.id === id;
+  if (!id || !(mayRead || caller?.roles.includes("agency"))) return id ?? "";
+  const name = mayRead
+    ? lookUp(`v1/participants/${subjectPath(id)}`, "description")
+    : lookUp(`v1/firms/${subjectPath(id)}`, "name");
   return ledgerText(name) || name || id;
 }
 

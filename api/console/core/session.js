@@ -5,6 +5,7 @@ import { DAY_MS, HOUR_MS, MINUTE_MS } from "./format.js";
 import { authenticate, GatewayError, get, request, subjectPath, tokensInAdvance, tokensOf } from "./gateway.js";
 import { generateKey, people, savePerson, signingKey, updatePerson, wrappedKeyOf } from "./keyring.js";
 import { Observable } from "./observable.js";
+import { closings } from "./store.js";
 
 /**
  * @typedef {import("./keyring.js").Person} Person
@@ -25,6 +26,7 @@ import { Observable } from "./observable.js";
  * @property {SigningKey} [key]
  * @property {OpenLock | null} [lock]
  * @property {GatewayError} [refusal] why the session is pending
+ * @property {string} [lost] the participant whose key has disappeared from the browser's storage
  * @property {number | null} [expires_ms] set when the key expires within days
  */
 
@@ -136,7 +138,7 @@ async function check(id, lock) {
   // Another tab may have removed the key, or changed its lock.
   const next = person && (await identify(person, lock).catch(() => null));
   if (started !== generation) return;
-  if (!next?.key) return end();
+  if (!next?.key) return end(person ? undefined : session.value.person?.participant);
   authenticate(tokensOf(next.key), person);
   session.set(next);
   const isUnknown = next.refusal?.code === "token_untrusted" && !keyOutcome(next.refusal).startsWith("key_");
@@ -192,12 +194,13 @@ export async function renewKey(lock) {
   await check(person.id, lock);
 }
 
-function end() {
+/** @param {string} [lost] */
+function end(lost) {
   generation += 1;
   clearTimeout(checkTimer);
   sessionStorage.removeItem(DEMO_STORAGE_KEY);
   authenticate(null);
-  session.set({ phase: "signed_out" });
+  session.set({ phase: "signed_out", lost });
 }
 
 /** Sign out in every tab. */
@@ -246,6 +249,7 @@ export async function startSession() {
   for (const type of ["pointerdown", "keydown", "wheel"]) {
     addEventListener(type, noteActivity, { capture: true, passive: true });
   }
+  closings.subscribe(() => recheck());
   setInterval(lockIfIdle, PENDING_CHECK_MS);
   const demo = (await people()).find(({ id }) => id === sessionStorage.getItem(DEMO_STORAGE_KEY));
   if (demo) await signIn(demo, null);

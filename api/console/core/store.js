@@ -1,11 +1,23 @@
 // Browser storage for people's keys, signed statements that are not final yet, and drafts.
 
+import { Observable } from "./observable.js";
+
 /** @typedef {"keys" | "outbox" | "drafts"} StoreName */
 
 const STORES = ["keys", "outbox", "drafts"];
+const OPEN_ATTEMPTS = 5;
+const REOPEN_PAUSE_MS = 250;
 
 /** @type {Promise<IDBDatabase> | undefined} */
 let database;
+
+/** Counts how often the browser has closed the database, as it may after sleep, and does when its data is cleared. */
+export const closings = new Observable(0);
+
+function forget() {
+  database = undefined;
+  closings.set(closings.value + 1);
+}
 
 function open() {
   database ??= new Promise((resolve, reject) => {
@@ -13,10 +25,30 @@ function open() {
     opening.onupgradeneeded = () => {
       for (const name of STORES) opening.result.createObjectStore(name);
     };
-    opening.onsuccess = () => resolve(opening.result);
+    opening.onsuccess = () => {
+      opening.result.onclose = forget;
+      resolve(opening.result);
+    };
     opening.onerror = () => reject(opening.error);
   });
   return database;
+}
+
+/**
+ * Not every browser announces that it has closed the connection, and none opens a database while it deletes it.
+ * @param {StoreName[]} names
+ * @param {IDBTransactionMode} mode
+ */
+async function begin(names, mode) {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return (await open()).transaction(names, mode, { durability: "strict" });
+    } catch (error) {
+      database = undefined;
+      if (attempt === OPEN_ATTEMPTS) throw error;
+      await new Promise((resume) => setTimeout(resume, (attempt - 1) * REOPEN_PAUSE_MS));
+    }
+  }
 }
 
 /**
@@ -27,7 +59,7 @@ function open() {
  * @returns {Promise<any>}
  */
 export async function transact(names, mode, work) {
-  const transaction = (await open()).transaction(names, mode, { durability: "strict" });
+  const transaction = await begin(names, mode);
   return new Promise((resolve, reject) => {
     const request = work(...names.map((name) => transaction.objectStore(name)));
     transaction.oncomplete = () => resolve(request ? request.result : undefined);

@@ -12,7 +12,7 @@ import { href, navigate, route } from "../core/router.js";
 import { callerOf, lockDesk, session, signOut } from "../core/session.js";
 import { authorityName } from "../core/terms.js";
 import { FOLDERS } from "../screens/index.js";
-import { Button, classes, Empty, html, Icon, Menu, Notice, Page } from "../ui/index.js";
+import { Button, classes, Empty, html, Icon, Menu, Notice, Page, Tabs } from "../ui/index.js";
 import { useErrorBoundary, useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
 import { Avatar, Brand, LanguageSelect } from "./parts.js";
 import { usePreloading } from "./preloading.js";
@@ -25,7 +25,7 @@ import { demoLink, Welcome } from "./welcome.js";
  * @property {string} screen
  * @property {string} label the key of a translation
  * @property {string} icon
- * @property {"work" | "reports" | "administration" | "personal"} group
+ * @property {"work" | "movements" | "reports" | "administration" | "personal"} group see `SECTIONS`
  * @property {number} order a user's first item is their home screen
  * @property {(caller: Caller) => boolean} [shown]
  * @property {boolean} [isRestricted] those to whom it is not shown get their home screen instead
@@ -33,7 +33,12 @@ import { demoLink, Welcome } from "./welcome.js";
  * @property {import("../core/observable.js").Observable<number>} [count]
  */
 
-const GROUPS = ["work", "reports", "administration", "personal"];
+// The screens of each of these groups have one entry in the menu, and are the tabs of one page.
+const SECTIONS = {
+  movements: { label: "nav.movements", icon: "truck" },
+  reports: { label: "nav.group.reports", icon: "chart-column" },
+  administration: { label: "nav.group.administration", icon: "settings" },
+};
 // Operators need no key to see the network's status.
 const PUBLIC_SCREEN = "network";
 const NOBODY = callerOf({ id: "", authority: "", roles: [] });
@@ -69,19 +74,38 @@ function Count({ observable }) {
   return count > 0 && html`<span class="count tone-info">${count}</span>`;
 }
 
+/** The items that share a page with this one, itself included. */
+const tabsOf = (item, items) => (item.group in SECTIONS ? items.filter(({ group }) => group === item.group) : [item]);
+
 function Navigation({ items, current }) {
-  const link = ({ screen, label, icon, also = [], count }) => html`
-    <a href=${href(screen)} aria-current=${[screen, ...also].includes(current) ? "page" : undefined}>
-      <${Icon} name=${icon} /><span>${t(label)}</span>${count && html`<${Count} observable=${count} />`}
-    </a>
-  `;
-  const group = (name) => {
-    const members = items.filter((item) => item.group === name);
-    const title =
-      name !== "work" && name !== "personal" && html`<span class="nav-title">${t(`nav.group.${name}`)}</span>`;
-    return members.length > 0 && html`<div class="nav-group ${name}">${title}${members.map(link)}</div>`;
+  const link = (item) => {
+    const tabs = tabsOf(item, items);
+    const { label, icon } = tabs.length > 1 ? SECTIONS[item.group] : item;
+    const isCurrent = tabs.some(({ screen, also = [] }) => [screen, ...also].includes(current));
+    return (
+      tabs[0] === item &&
+      html`
+        <a href=${href(item.screen)} aria-current=${isCurrent ? "page" : undefined}>
+          <${Icon} name=${icon} /><span>${t(label)}</span>${item.count && html`<${Count} observable=${item.count} />`}
+        </a>
+      `
+    );
   };
-  return html`<nav aria-label=${t("menu")}>${GROUPS.map(group)}</nav>`;
+  const links = (isPersonal) => items.filter(({ group }) => (group === "personal") === isPersonal).map(link);
+  return html`<nav aria-label=${t("menu")}><div class="nav-group">${links(false)}</div><div class="nav-group personal">${links(true)}</div></nav>`;
+}
+
+function SectionTabs({ items, current }) {
+  const item = items.find(({ screen }) => screen === current);
+  const tabs = (item ? tabsOf(item, items) : []).map(({ screen, label }) => ({
+    label: t(label),
+    href: href(screen),
+    current: screen === current,
+  }));
+  return (
+    tabs.length > 1 &&
+    html`<div class="section-tabs no-print"><${Tabs} label=${t(SECTIONS[item.group].label)} tabs=${tabs} /></div>`
+  );
 }
 
 function UserMenu({ person, caller }) {
@@ -195,6 +219,7 @@ function Workspace({ caller, person, expires_ms }) {
         </header>
         <main id="page" tabindex="-1" ref=${main} data-screen=${current}>
           ${person && html`<${Banners} person=${person} expires_ms=${expires_ms} />`}
+          <${SectionTabs} items=${items} current=${current} />
           <${Screen} key=${path} component=${SCREENS.get(current)} params=${current === name ? params : []} query=${query} caller=${caller} />
         </main>
       </div>

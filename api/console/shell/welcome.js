@@ -1,12 +1,13 @@
 // Everything before the workspace: choosing a person, unlocking, making a key, and waiting for the registrar.
 
+import { zonedDateTime } from "../core/format.js";
 import { countryOf, health } from "../core/gateway.js";
 import { pair, t, word } from "../core/i18n.js";
 import { newPerson, openLockOf, people, removePerson, wrappedKeyOf } from "../core/keyring.js";
 import { useObservable } from "../core/observable.js";
 import { PARTICIPANT_ID } from "../core/parse.js";
 import { href, navigate, route } from "../core/router.js";
-import { keyOutcome, register, renewKey, session, signIn, signOut } from "../core/session.js";
+import { keyOutcome, recheck, register, renewKey, session, signIn, signOut } from "../core/session.js";
 import { authorityName } from "../core/terms.js";
 import {
   ActionButton,
@@ -15,6 +16,7 @@ import {
   Button,
   Dialog,
   ErrorNotice,
+  Facts,
   Form,
   html,
   Icon,
@@ -67,7 +69,7 @@ function Demo({ link: { try: role, as: id, name = "", to = "" }, everybody }) {
 }
 
 function NewKey({ onBack }) {
-  const form = useForm({ role: ROLES[0], method: "pin" });
+  const form = useForm({ method: "pin" });
   const create = async (values) => {
     const details = { participant: values.id.trim().toLowerCase(), role: values.role, name: values.name?.trim() ?? "" };
     const lock = await newLock(values, details);
@@ -175,6 +177,20 @@ export function Renew({ person, lock }) {
   `;
 }
 
+/** A token error that concerns this computer, such as its clock. */
+function ComputerFault({ refusal }) {
+  const clocks = refusal.code === "token_expired" &&
+    refusal.time_ms > 0 && [
+      [t("clock.own"), zonedDateTime(Date.now())],
+      [t("clock.gateway"), zonedDateTime(refusal.time_ms)],
+    ];
+  return html`
+    <${ErrorNotice} error=${refusal} />
+    ${clocks && html`<${Facts} items=${clocks} /><p class="muted">${t("clock.advice")}</p>`}
+    <div><${ActionButton} id="try-again" variant="primary" action=${recheck}>${t("clock.try_again")}<//></div>
+  `;
+}
+
 /** Explains why the gateway does not accept the key: it is not enrolled yet, is suspended, or has ended. */
 function Pending({ person, lock, refusal }) {
   const outcome = keyOutcome(refusal);
@@ -186,8 +202,7 @@ function Pending({ person, lock, refusal }) {
     <p class="muted">${t("enter.waiting")}</p>
   `;
   if (refusal.code !== "token_untrusted" && !refusal.isTemporary) {
-    // Other token errors concern this computer, such as its clock.
-    [title, content] = [t("session.sign_in"), html`<${ErrorNotice} error=${refusal} />`];
+    [title, content] = [t("session.sign_in"), html`<${ComputerFault} refusal=${refusal} />`];
   } else if (hasEnded && !person.next) {
     [title, content] = [word("outcome", outcome), html`<${Renew} person=${person} lock=${lock} />`];
   } else if (isPaused) {
@@ -225,15 +240,30 @@ function Step() {
   return html`<${People} everybody=${everybody} onChoose=${choose} onNew=${() => choose("new")} />`;
 }
 
+const Introduction = () => html`
+  <section class="introduction stack">
+    <p class="introduction-lead">${t("welcome.what")}</p>
+    <p class="muted">${t("welcome.visitor")}</p>
+    <div><${Button} id="to-verifier" icon="shield-check" href="../verify/">${t("nav.verify")}<//></div>
+  </section>
+`;
+
 export function Welcome() {
+  const { phase, lost } = session.value;
   const { status } = useObservable(health);
   return html`
     <div class="welcome">
       <header><${Brand} note=${authorityName(status?.authority ?? "")} /><${LanguageSelect} /></header>
-      <main id="page" class="welcome-card stack"><${Step} /></main>
+      <main id="page" class="welcome-main">
+        ${phase === "signed_out" && html`<${Introduction} />`}
+        <div class="welcome-card stack">
+          ${lost && html`<${Notice} tone="danger" role="alert" title=${t("session.key_lost")}>${t("session.key_lost.about", { name: lost })}<//>`}
+          <${Step} />
+        </div>
+      </main>
       <footer>
         <a href=${href("network")}>${t("nav.network")}</a>
-        <a href="../verify/">${t("nav.verify")}</a>
+        ${phase !== "signed_out" && html`<a href="../verify/">${t("nav.verify")}</a>`}
       </footer>
     </div>
   `;

@@ -7,6 +7,7 @@ export * from "./form.js";
 export * from "./message.js";
 export * from "./page.js";
 export * from "./payload.js";
+export { outlooks } from "./prediction.js";
 export * from "./sign.js";
 export * from "./status.js";
 export * from "./table.js";

@@ -47,6 +47,7 @@ const TIME_UNITS = [
 const UNIT_IN_LABEL =
   /(, |，|（)(kg|кг|千克|minutes|минут\S*|мин|分钟|millionths|миллион.*|百万分之一度|degrees|градус\S*|度)）?$/;
 const MICRODEGREES = 1e6;
+const KM_H_PER_MM_S = 0.0036;
 
 /** The files that are at hand, by the hashes that name them. They are shown in place of those hashes. */
 export const KnownFiles = createContext(/** @type {Map<string, Blob>} */ (new Map()));
@@ -127,7 +128,8 @@ function numberText(name, value) {
   if (name.endsWith("_g")) return mass(value);
   if (name.endsWith("_udeg")) return `${number(value / MICRODEGREES, 6)}°`;
   if (name.endsWith("_ms") && value > 1e11 && value < 1e14) return zonedDateTime(value);
-  return name.endsWith("_s") && !name.endsWith("_mm_s") ? exactDuration(value) : decimal(value);
+  if (name.endsWith("_mm_s")) return t("unit.km_h", { n: number(value * KM_H_PER_MM_S, 4) });
+  return name.endsWith("_s") ? exactDuration(value) : decimal(value);
 }
 
 /**
@@ -151,6 +153,8 @@ function Bytes({ name, digits }) {
   const start = html`<span class="mono muted" title=${digits}>${digits.slice(0, 16)}…</span>`;
   if (/statement$|^(amendment|denies)$/.test(name))
     return html`<${EntryLink} id=${digits}>${t("entry.open")}<//> ${start}`;
+  if (name === "sha256" || name === "attachments")
+    return html`<span><${Icon} name="paperclip" /> ${t("documents.file")} ${start}</span>`;
   if (name === "kid" || name === "replaces") return html`<span class="mono">${thumbprint(digits)}</span>`;
   // Keys of one algorithm all begin alike.
   return digits.length > 64 ? html`<span class="mono muted small">${digits}</span>` : start;

@@ -6,13 +6,14 @@ import { html } from "../core/html.js";
 import { t } from "../core/i18n.js";
 import { participantLabel } from "../core/names.js";
 import { useObservable } from "../core/observable.js";
-import { outbox, submit } from "../core/outbox.js";
+import { isUnsettled, outbox, submit } from "../core/outbox.js";
 import { session } from "../core/session.js";
-import { actionName, errorText, fieldName, outcomeText } from "../core/terms.js";
+import { actionName, errorText, fieldName } from "../core/terms.js";
 import { useLayoutEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
-import { Button, ErrorNotice, Facts, Notice, Steps, useAction } from "./basics.js";
+import { Badge, Button, ErrorNotice, Facts, Notice, Steps, useAction } from "./basics.js";
 import { Form, FormError } from "./form.js";
 import { KnownFiles, Payload } from "./payload.js";
+import { isRejected, Prediction, rejectionText, useTrial } from "./prediction.js";
 
 /**
  * @import { Content } from "../core/html.js"
@@ -21,15 +22,20 @@ import { KnownFiles, Payload } from "./payload.js";
  *
  * @typedef {object} ReviewAids What helps a person to read a statement. None of it is signed, and none removes a field.
  * @property {string} [title] the record's name, if people do not know it by its subject
+ * @property {[string, string]} [party] a label, and the plate or the firm that the record is about
+ * @property {string} [action] the name of the whole decision, if it has several statements
  * @property {number} [version] the record's version, for a payload that does not name one
  * @property {Record<string, unknown>} [spelled] by field: its value in words, such as a finding in place of its number
  * @property {Record<string, Content>} [opened] by field: its value with the sealed parts opened, shown at full width
  * @property {[string, File][]} [sealedFiles] the readable file behind each hash of a sealed one
  *
- * @typedef {Statement & ReviewAids} Reviewed
+ * @typedef {Statement & ReviewAids & { following?: Statement[] }} Reviewed `following` are signed with it, in order.
  */
 
 const STEPS = ["signed", "recorded", "final"];
+
+/** @param {Reviewed} statement */
+const stepsOf = (statement) => [statement, ...(statement.following ?? [])];
 
 /** Move the focus to an element when it appears, so that it is read out and no button keeps the focus. */
 function useFocus() {
@@ -40,57 +46,46 @@ function useFocus() {
 
 /**
  * The only control that signs. It ignores the second half of a double click, and a key that is held down.
- * @param {{ onSign: () => unknown, busy?: boolean, danger?: boolean, children: Content }} props
+ * @param {{ onSign: () => unknown, busy?: boolean, danger?: boolean, doubtful?: boolean, children: Content }} props
  */
-export function SignButton({ onSign, busy, danger, children }) {
+export function SignButton({ onSign, busy, danger, doubtful, children }) {
   return html`
-    <${Button} variant=${danger ? "danger" : "primary"} icon="pen-line" data-sign aria-busy=${busy}
+    <${Button} variant=${doubtful ? undefined : danger ? "danger" : "primary"} icon="pen-line" data-sign aria-busy=${busy}
       onKeyDown=${(/** @type {KeyboardEvent} */ event) => event.repeat && event.preventDefault()}
       onClick=${(/** @type {MouseEvent} */ event) => event.detail <= 1 && onSign()}>${children}<//>
   `;
 }
 
 /**
- * Show what will be signed and by whom, with the button that signs it.
+ * Show what will be signed, by whom and with what result, and the button that signs it. A statement that the trial
+ * rejects can still be signed, because it may rest on one that is on its way.
  * @param {object} props
  * @param {string} props.action
+ * @param {Statement[]} [props.statements] those to try
  * @param {() => Promise<unknown>} props.onSign
  * @param {() => void} props.onBack
  * @param {string} [props.back]
  * @param {boolean} [props.danger]
  * @param {Content} [props.children]
  */
-export function Review({ action, onSign, onBack, back = t("review.change"), danger, children }) {
+export function Review({ action, statements = [], onSign, onBack, back = t("review.change"), danger, children }) {
   const { run, busy, error } = useAction(onSign);
+  const trial = useTrial(statements);
   const { person } = session.value;
   const signer = person?.name ? `${person.name} (${person.participant})` : person?.participant;
   return html`
     <div class="review" tabindex="-1" ref=${useFocus()} role="group" aria-label=${t("review.title")}>
       <p class="review-title">${t("review.title")}</p>
       <div class="review-content">${children}</div>
+      ${statements.length > 0 && html`<${Prediction} statements=${statements} trial=${trial} />`}
       <p class="muted">${t("review.signer", { name: signer })}</p>
       <${ErrorNotice} error=${error} />
       <div class="actions">
-        <${SignButton} onSign=${run} busy=${busy} danger=${danger}>${t("sign.button", { do: action })}<//>
-        <${Button} data-back onClick=${onBack}>${back}<//>
+        ${trial.maySign && html`<${SignButton} onSign=${run} busy=${busy} danger=${danger} doubtful=${isRejected(trial)}>${t("sign.button", { do: action })}<//>`}
+        <${Button} variant=${isRejected(trial) ? "primary" : undefined} data-back onClick=${onBack}>${back}<//>
       </div>
     </div>
   `;
-}
-
-/**
- * Name the field that a refusal is about. The ledger gives its path, such as `seals[0].id`.
- * @param {string} outcome
- * @param {string} detail
- */
-function refusedField(outcome, detail) {
-  const path = outcome.startsWith("payload_") && detail.match(/\b([a-z][\w.[\]]*): /)?.[1];
-  if (!path) return "";
-  const steps = path.split(".").map((step) => step.split(/[[\]]/));
-  const names = steps.map(
-    ([name, at], depth) => fieldName(name, steps[depth - 1]?.[0]) + (at ? ` ${Number(at) + 1}` : ""),
-  );
-  return ` (${names.join(", ")})`;
 }
 
 /**
@@ -99,29 +94,46 @@ function refusedField(outcome, detail) {
  */
 export function failureText({ state, outcome, detail }) {
   if (state === "given_up") return t("sign.given_up");
-  if (state !== "refused" || outcome === null) return "";
-  if (outcomeText(outcome)) return outcomeText(outcome) + refusedField(outcome, detail);
-  return errorText({ code: outcome, message: detail });
+  return state === "refused" && outcome !== null ? rejectionText(outcome, detail) : "";
+}
+
+/** @param {{ entry: OutboxEntry }} props */
+function Standing({ entry }) {
+  const failure = failureText(entry);
+  const tone = failure ? "danger" : entry.state === "final" ? "success" : "info";
+  return html`
+    <li data-kind=${entry.kind} data-state=${entry.state}>
+      <strong>${actionName(entry.kind)}</strong> <${Badge} tone=${tone}>${t(`sign.step.${failure ? "refused" : entry.state}`)}<//>
+      ${failure && html`<div>${failure}</div>`}
+    </li>
+  `;
 }
 
 /**
- * Follow a signed statement. `children` are shown once it is final; `onRetry` is offered if it is refused.
- * @param {{ id: string, onRetry?: () => void, children?: Content }} props
+ * Follow the statements of one decision. `children` are shown once they are settled and one of them stands; `onRetry` is
+ * offered if none does.
+ * @param {{ ids: string[], onRetry?: () => void, children?: Content }} props
  */
-export function Progress({ id, onRetry, children }) {
-  const entry = useObservable(outbox).find((each) => each.id === id);
+export function Progress({ ids, onRetry, children }) {
+  const stored = useObservable(outbox);
+  const entries = ids.flatMap((id) => stored.filter((each) => each.id === id));
   const element = useFocus();
+  // The statement that is furthest behind stands for all.
+  const entry = entries.findLast(isUnsettled) ?? entries.find(failureText) ?? entries[0];
   if (!entry) return null;
   const failure = failureText(entry);
+  const isAnyFinal = entries.some(({ state }) => state === "final");
   const retry = onRetry && html`<${Button} data-retry onClick=${onRetry}>${t("sign.again")}<//>`;
   const steps = STEPS.map((step) => t(`sign.step.${step}`));
   return html`
     <div class="progress stack" role="status" tabindex="-1" ref=${element} data-state=${entry.state}>
-      ${failure && html`<${Notice} tone="danger" title=${t("sign.refused")}>${failure}<//><div>${retry}</div>`}
+      ${failure && !isAnyFinal && html`<${Notice} tone="danger" title=${t("sign.refused")}>${failure}<//><div>${retry}</div>`}
+      ${failure && isAnyFinal && html`<${Notice} tone="warning" title=${t("sign.partly")} />`}
       ${!failure && html`<${Steps} steps=${steps} reached=${STEPS.indexOf(entry.state) + 1} />`}
+      ${entries.length > 1 && html`<ol class="standing">${entries.map((each) => html`<${Standing} entry=${each} />`)}</ol>`}
       ${entry.state === "signed" && html`<p class="muted">${t("sign.waits")}</p>`}
       ${entry.photo_refused && html`<${Notice} tone="warning" title=${t("sign.no_photo")}>${errorText(entry.photo_refused)}<//>`}
-      ${entry.state === "final" && children}
+      ${isAnyFinal && !isUnsettled(entry) && children}
     </div>
   `;
 }
@@ -131,21 +143,30 @@ export function Progress({ id, onRetry, children }) {
  * @param {{ statement: Reviewed, children?: Content }} props
  */
 export function StatementSummary({ statement, children }) {
-  const { kind, subject, payload, title, version, spelled, opened, files, sealedFiles } = statement;
+  const { kind, subject, title, party, version, spelled, opened, sealedFiles } = statement;
   const known = useMemo(() => {
-    const photos = (files ?? []).map(({ hash, type, bytes }) => [hex(hash), new Blob([bytes], { type })]);
+    const photos = (statement.files ?? []).map(({ hash, type, bytes }) => [hex(hash), new Blob([bytes], { type })]);
     return new Map(/** @type {[string, Blob][]} */ ([...photos, ...(sealedFiles ?? [])]));
-  }, [files, sealedFiles]);
-  const fields = Object.entries({ version, ...payload })
-    .filter(([name]) => !opened?.[name])
-    .map(([name, value]) => [name, spelled?.[name] ?? value]);
+  }, [statement.files, sealedFiles]);
+  const record = [t("review.subject"), title ?? (kind.startsWith("registry.") ? participantLabel(subject) : subject)];
+  const steps = stepsOf(statement);
+  /** @type {(step: Statement, at: number) => Content} */
+  const describe = (step, at) => {
+    const fields = Object.entries(step.payload)
+      .filter(([name]) => !opened?.[name])
+      .map(([name, value]) => [name, spelled?.[name] ?? value]);
+    const label = steps.length > 1 ? t("review.step", { n: at + 1 }) : t("review.action");
+    return html`
+      <div class="review-step">
+        <${Facts} items=${[[label, html`<strong>${actionName(step.kind)}</strong>`]]} />
+        <${Payload} value=${Object.fromEntries(fields)} contract=${kind.split(".")[0]} />
+      </div>
+    `;
+  };
   return html`
     <${KnownFiles.Provider} value=${known}>
-      <${Facts} items=${[
-        [t("review.action"), html`<strong>${actionName(kind)}</strong>`],
-        [t("review.subject"), title ?? (kind.startsWith("registry.") ? participantLabel(subject) : subject)],
-      ]} />
-      <${Payload} value=${Object.fromEntries(fields)} contract=${kind.split(".")[0]} />
+      <${Facts} items=${[party, record, !steps.some(({ payload }) => payload.version) && [fieldName("version"), version]]} />
+      ${steps.map(describe)}
       ${children}
       ${Object.values(opened ?? {})}
     <//>
@@ -167,14 +188,14 @@ export function StatementSummary({ statement, children }) {
  * @param {Content} [props.children] the fields
  */
 export function SignForm({ form, build, review, aids, beforeSign, done, onSigned, cancel, danger, children }) {
-  const [{ statement, id }, setStep] = useState(/** @type {{ statement?: Statement, id?: string }} */ ({}));
-  if (statement && id) {
+  const [{ statement, ids }, setStep] = useState(/** @type {{ statement?: Reviewed, ids?: string[] }} */ ({}));
+  if (statement && ids) {
     const retry = () => {
       form.save();
       onSigned?.(false);
       setStep({});
     };
-    return html`<${Progress} id=${id} onRetry=${retry}>${done?.(statement)}<//>`;
+    return html`<${Progress} ids=${ids} onRetry=${retry}>${done?.(statement)}<//>`;
   }
   if (statement) {
     const sign = async () => {
@@ -186,14 +207,16 @@ export function SignForm({ form, build, review, aids, beforeSign, done, onSigned
         form.fail(error);
         return;
       }
-      const entry = await submit(statement);
+      const signed = [];
+      for (const step of stepsOf(statement)) signed.push((await submit(step)).id);
       onSigned?.(true);
-      setStep({ statement, id: entry.id });
+      setStep({ statement, ids: signed });
       await form.discard();
     };
+    const reviewed = { ...statement, ...aids?.(statement) };
     return html`
-      <${Review} action=${actionName(statement.kind)} danger=${danger} onSign=${sign} onBack=${() => setStep({})}>
-        <${StatementSummary} statement=${{ ...statement, ...aids?.(statement) }}>${review?.(statement)}<//>
+      <${Review} action=${reviewed.action ?? actionName(statement.kind)} statements=${stepsOf(statement)} danger=${danger} onSign=${sign} onBack=${() => setStep({})}>
+        <${StatementSummary} statement=${reviewed}>${review?.(statement)}<//>
       <//>
     `;
   }

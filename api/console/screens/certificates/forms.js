@@ -9,7 +9,7 @@ import { session } from "../../core/session.js";
 import { outcomeText } from "../../core/terms.js";
 import { FileField, FormError, html, ListField, MassField, Notice, SelectField, TextField } from "../../ui/index.js";
 import { checkFile, sealFile } from "../lodging/sealing.js";
-import { FirmField, ROLES_OF_FIELD } from "../records/named-fields.js";
+import { FirmField, findFirm, ROLES_OF_FIELD } from "../records/named-fields.js";
 import { SchemaField } from "../records/schema-fields.js";
 import { Inspection } from "./inspection.js";
 import { documentId, kindTitle, useKinds } from "./kinds.js";
@@ -80,6 +80,10 @@ const findDocument = (id) =>
 const idOf = (number, { form, caller }) => documentId(form.get("#kind"), countryOf(caller.authority), number);
 
 async function completeIssue(payload, context) {
+  for (const [at, id] of (payload.holders ?? []).entries()) {
+    if ((await findFirm(id).catch(() => undefined)) === null)
+      throw new FormError(t("firm.unknown", { name: id }), `holders.${at}`);
+  }
   if (await findDocument(await idOf(payload.number, context)))
     throw new FormError(outcomeText("document_already_issued"), "number");
   const number = context.form.get("#replaces")?.trim();

@@ -109,6 +109,7 @@ function Body({ view: { record } }) {
 profiles.set("document", {
   title: (subject, view) => `${kindTitle(subject.split("/")[0])} ${view?.record.number ?? documentNumber(subject)}`,
   list: () => ({ href: href("certificates"), label: t("contract.document") }),
+  party: ({ holders }) => [t("field.holders"), (holders ?? []).map(participantName).join(", ")],
   Body,
   headline({ tasks, record }) {
     const alert = tasks.find(({ event }) => event === "acknowledge");

@@ -31,6 +31,14 @@ function pathLabel(path) {
   return steps.join(" · ");
 }
 
+/** A document's file is also listed among the attachments. It is one change, so it is shown once. */
+function withFilesOnce(content) {
+  const digits = (hash) => hash?.hex ?? hash;
+  const named = [content.original, ...(content.documents ?? [])].map((each) => digits(each?.sha256));
+  const attachments = content.attachments?.filter((hash) => !named.includes(digits(hash)));
+  return { ...content, attachments: attachments?.length ? attachments : undefined };
+}
+
 function ChangesTable({ before, after }) {
   const side = (name) => ({
     title: t(`amendment.${name}`),
@@ -39,7 +47,7 @@ function ChangesTable({ before, after }) {
   });
   const columns = [{ title: t("change.what"), cell: ({ path }) => pathLabel(path) }, side("before"), side("after")];
   const unchanged = html`<p class="card-section muted">${t("lodge.unchanged")}</p>`;
-  return html`<${Table} plain label=${t("lodge.changes")} columns=${columns} rows=${changesOf(before, after)} empty=${unchanged} pageSize=${PAGE_CHANGES} />`;
+  return html`<${Table} plain label=${t("lodge.changes")} columns=${columns} rows=${changesOf(withFilesOnce(before), withFilesOnce(after))} empty=${unchanged} pageSize=${PAGE_CHANGES} />`;
 }
 
 /** Follow a history: return the statement with each version's content, and the last version that was recognised. */

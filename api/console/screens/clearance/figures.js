@@ -50,6 +50,12 @@ function massConcerns({ goods, gross_mass_g: gross_g, net_mass_g: stated_g }) {
   ];
 }
 
+function packagesConcern({ goods, packages: total }) {
+  const sum = sumOf(goods, (item) => item.packages);
+  const isWrong = total > 0 && (goods.every((item) => item.packages) ? sum !== total : sum > total);
+  return isWrong && t("concern.packages", { sum: decimal(sum), total: decimal(total) });
+}
+
 const ofItem = (at, text) => text && t("concern.item", { n: at + 1, text });
 
 /** Compare two `{ value, mass_g, gross_mass_g }` by a mass that both state. */
@@ -74,9 +80,12 @@ function priceConcerns(before, after) {
 
 /** Return a sentence for each thing that deserves a look. `before` is the content that this one replaces. */
 export const concernsOf = (content, before) =>
-  [invoiceConcern(content), ...massConcerns(content), ...(before ? priceConcerns(before, content) : [])].filter(
-    Boolean,
-  );
+  [
+    invoiceConcern(content),
+    ...massConcerns(content),
+    packagesConcern(content),
+    ...(before ? priceConcerns(before, content) : []),
+  ].filter(Boolean);
 
 export function Concerns({ content, before }) {
   const found = concernsOf(content, before);

@@ -58,11 +58,21 @@ function LegalBasis({ form, schema, record }) {
   return html`<${SchemaField} form=${form} name="legal_basis" schema=${schema.properties.legal_basis} />`;
 }
 
-function NationalNumber({ form, schema }) {
+function NationalNumber({ form, schema, isNeeded = false }) {
   const example = exampleNumber(useFormats().data ?? [], ownCountry());
-  return html`<${TextField} form=${form} name="number" label=${t("declaration.own_number")} optional=${!schema.required.includes("number")}
+  if (!schema.properties.number) return null;
+  return html`<${TextField} form=${form} name="number" label=${t("declaration.own_number")} optional=${!isNeeded && !schema.required.includes("number")}
     hint=${example && t("form.example", { text: example })} />`;
 }
+
+/** The answer to an amendment gives the declaration its number, if it has none yet. */
+const NumberOnAcceptance = (context) =>
+  !Object.values(context.record.numbers)[0] && html`<${NationalNumber} ...${context} isNeeded />`;
+
+const RestOfGoods = ({ form, schema: { properties }, record }) =>
+  properties.rest &&
+  record.consignment?.to_come_g > 0 &&
+  html`<${SchemaField} form=${form} name="rest" schema=${properties.rest} optional />`;
 
 const openImports = (/** @type {Declaration} */ record) => record.imports.filter(({ state }) => state !== "cancelled");
 
@@ -94,16 +104,17 @@ const withAmendment = { evidence: async ({ view }) => ({ changes: await loadChan
 const withNewVersion = {
   evidence: async ({ view }) => (view.record.version > 1 ? { changes: await loadChanges(view, false) } : {}),
 };
+const acceptance = { opensAt: /** @type {const} */ ("typing"), fields: { number: NationalNumber, note: {} } };
 const recognition = { fields: { reason: {}, legal_basis: LegalBasis } };
 
 /** @type {Record<string, import("../records/profiles.js").FormDesign>} */
 export const FORMS = {
-  register: { fields: { note: {} } },
-  accept: { fields: { number: NationalNumber, note: {} } },
+  register: acceptance,
+  accept: acceptance,
   control: { fields: { control: {}, note: {} } },
   control_result: { fields: { result: {}, content: CorrectedContent, note: {} } },
   release: { intro: notice("declaration.release.about"), fields: { note: {} } },
-  clear: { fields: { note: {} } },
+  clear: { fields: { rest: RestOfGoods, note: {} } },
   recognise: {
     ...withNewVersion,
     intro: notice("declaration.recognise.about"),
@@ -113,9 +124,12 @@ export const FORMS = {
   suspend_recognition: recognition,
   resume_recognition: recognition,
   withdraw_recognition: recognition,
-  accept_amendment: { ...withAmendment, fields: { note: {} } },
+  accept_amendment: { ...withAmendment, fields: { number: NumberOnAcceptance, note: {} } },
   // A request whose envelope never arrives must still be refusable.
-  refuse_amendment: { evidence: (context) => withAmendment.evidence(context).catch(() => ({})) },
+  refuse_amendment: {
+    fields: { number: NumberOnAcceptance, reason: {} },
+    evidence: (context) => withAmendment.evidence(context).catch(() => ({})),
+  },
   request_invalidation: { omit: ["declarant"] },
   declare_import: { fields: { number: NationalNumber, note: {} }, omit: ["receipt"] },
   amend_import: aboutImport(),

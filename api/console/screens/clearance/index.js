@@ -3,13 +3,29 @@
 import { mass, money } from "../../core/format.js";
 import { pair, t } from "../../core/i18n.js";
 import { participantLabel } from "../../core/names.js";
+import { readReason } from "../../core/reasons.js";
 import { href } from "../../core/router.js";
 import { authorityName, countryName, errorText } from "../../core/terms.js";
-import { Button, Card, EntryLink, Facts, html, Notice, plainLabel, RecordLink, Status, Time } from "../../ui/index.js";
+import {
+  Button,
+  Card,
+  EntryLink,
+  Facts,
+  html,
+  Notice,
+  outlooks,
+  plainLabel,
+  RecordLink,
+  Status,
+  stateName,
+  Time,
+  valueName,
+} from "../../ui/index.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { NextLeg, PreviousLeg } from "../journeys/index.js";
-import { Comparison, inOrder, Reason } from "../records/parts.js";
-import { eventsOfTasks, preloadRecord, profiles } from "../records/profiles.js";
+import { loadSteps } from "../records/decision.js";
+import { Comparison, declarantOf, inOrder, nextText, Reason } from "../records/parts.js";
+import { actionsOf, eventOf, preloadRecord, profiles } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
 import { Changes, ChangesCard } from "./changes.js";
 import { Consignment } from "./content.js";
@@ -145,18 +161,31 @@ function goodsText({ goods, goods_list: list }) {
   return count > 1 ? t("declaration.items", { items: count }) : pair(t("field.hs"), goods[0]?.hs);
 }
 
-function headline({ record, tasks }) {
-  if (record.amendment) return t("amendment.title");
-  if (record.invalidation_requested) return t("declaration.withdrawal_asked");
-  const isRecognition = tasks.some(({ mine, event }) => mine && event.includes("recogni"));
-  const from = isRecognition && t("declaration.from", { name: authorityName(record.home) });
+/** Why the declaration waits: the reason for its main button, or for whoever is to act. */
+function headline(view) {
+  const { record, tasks } = view;
+  const event = eventOf(actionsOf(view).main?.kind ?? ".") || (tasks[0]?.event ?? "");
+  const { state, reason, reason_code: code } = record.recognition;
+  if (event.includes("amendment")) return t("amendment.title");
+  if (event.includes("invalidat")) return t("declaration.withdrawal_asked");
+  if (event === "control_result")
+    return pair(stateName("declaration", record.status), valueName("control", record.control));
+  if (event === "clear" && hasGoodsLeft(record))
+    return pair(t("declaration.to_come"), mass(record.consignment.to_come_g));
+  const why = readReason(code ?? reason ?? "").translated;
+  if (event.includes("resume_recognition") && why) return pair(stateName("recognition", state), why);
+  const from = event.includes("recogni") && t("declaration.from", { name: authorityName(record.home) });
   return [from, goodsText(record.content), mass(record.content.gross_mass_g)].filter(Boolean).join(" · ");
 }
 
-// The contract names only the step that goes forward. These are what an officer weighs it against.
-const ALTERNATIVES = { register: ["reject"], accept: ["reject"], release: ["control", "refuse"] };
-
-const suggested = (view) => eventsOfTasks(view).flatMap((event) => [event, ...(ALTERNATIVES[event] ?? [])]);
+outlooks.set("declaration", ({ record, tasks }) => ({
+  lines: [
+    record.recognition.state !== "none" && stateName("recognition", record.recognition.state),
+    record.amendment && t("amendment.title"),
+    record.invalidation_requested && t("declaration.withdrawal_asked"),
+    nextText(tasks),
+  ],
+}));
 
 profiles.set("declaration", {
   title: (subject) => `${t("declaration")} ${subject}`,
@@ -170,8 +199,17 @@ profiles.set("declaration", {
   Side,
   Actions,
   headline,
-  suggested,
-  preload: ({ subject, record }) => Promise.all([loadBasis(record.partner), preloadCoverage("declarations", subject)]),
+  party: declarantOf,
+  // Once the goods have left, a request to withdraw can only be refused, and that is its answer.
+  suggested: (_, awaited) =>
+    awaited.flatMap((events) => (events[0] === "invalidate" ? [events, events.slice(1)] : [events])),
+  alternatives: { register: ["reject"], accept: ["reject"], release: ["control", "refuse"] },
+  preload: ({ subject, record, possible }) =>
+    Promise.all([
+      loadBasis(record.partner),
+      preloadCoverage("declarations", subject),
+      loadSteps(possible.flatMap(({ followed_by = [] }) => followed_by)),
+    ]),
   forms: FORMS,
   elsewhere: { lodge: "lodge", request_amendment: "amend", correct: "correct", attach: "attach" },
 });

@@ -99,7 +99,7 @@ function Board({ fleet: { trips, corridors, complete }, filter, text, caller }) 
 
 function LiveBoard({ filter, query, caller }) {
   return html`
-    <${Page} title=${t(caller.seesAll ? "fleet.title.customs" : "fleet.title")} subtitle=${t("fleet.about")} actions=${html`<${Actions} caller=${caller} />`}>
+    <${Page} title=${t("fleet.title")} subtitle=${t("fleet.about")} actions=${html`<${Actions} caller=${caller} />`}>
       <${Loaded} result=${useFleet()}>${(fleet) => html`<${Board} fleet=${fleet} filter=${filter} text=${query.q} caller=${caller} />`}<//>
     <//>
   `;

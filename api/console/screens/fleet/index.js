@@ -2,6 +2,7 @@
 
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
+import { vehicleName } from "../../ui/map.js";
 import { profiles } from "../records/profiles.js";
 import { Fleet, preloadTrips, Trips } from "./board.js";
 import { Pass } from "./pass.js";
@@ -17,6 +18,7 @@ profiles.set("trip", {
   title: (subject) => `${t("search.type.trip")} ${subject}`,
   list: () => ({ href: href("requests"), label: t("requests.title") }),
   headline: ({ record: { terms } }) => terms.declarations?.join(", ") ?? t("plan.empty"),
+  party: ({ terms }) => [t("movement.vehicle"), vehicleName(terms.vehicle)],
   Body: RequestBody,
   // The answer that goes forward is a plan, so declining is not put first.
   suggested: () => [],
@@ -25,18 +27,25 @@ profiles.set("trip", {
   elsewhere: { request: "request" },
 });
 
-const board = { screen: "trucks", icon: "truck", group: "work", order: 200, also: ["movement", "pass", "plan"] };
+const board = {
+  screen: "trucks",
+  label: "fleet.title",
+  icon: "truck",
+  group: "movements",
+  order: 200,
+  also: ["movement", "pass", "plan"],
+};
 export const navigation = [
-  { ...board, label: "fleet.title", count: troubleCount, shown: (caller) => !caller.seesAll },
-  { ...board, label: "fleet.title.customs", shown: (caller) => caller.seesAll },
+  { ...board, count: troubleCount, shown: (caller) => !caller.seesAll },
+  { ...board, shown: (caller) => caller.seesAll },
   {
     screen: "requests",
     label: "requests.title",
     icon: "send",
-    group: "work",
+    group: "movements",
     order: 210,
     also: ["request"],
     shown: (caller) => caller.isCarrier || caller.isOfficer,
   },
-  { screen: "trips", label: "trips.title", icon: "history", group: "reports", order: 420 },
+  { screen: "trips", label: "trips.title", icon: "history", group: "movements", order: 215 },
 ];

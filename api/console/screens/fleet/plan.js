@@ -132,7 +132,7 @@ function Vehicle({ form, trips, children }) {
   const suggest = (name) => unique(trips.map((trip) => trip[name])).sort();
   const drivers = [
     { value: "unmanned", label: t("role.truck") },
-    { value: "manned", label: t("plan.manned") },
+    { value: "manned", label: t("field.manned") },
   ];
   // A vehicle that has travelled before brings its on-board computer.
   const chooser = form.intercepted({
@@ -268,7 +268,7 @@ export function Plan({ query, caller }) {
   };
   const result = useData(withQuery("plan", { request: query.request }), { load });
   return html`
-    <${Page} title=${t("movement.do.plan")} subtitle=${query.request && t("plan.from_request", { reference: query.request })} back=${{ href: href("trucks"), label: t("fleet.title.customs") }}>
+    <${Page} title=${t("movement.do.plan")} subtitle=${query.request && t("plan.from_request", { reference: query.request })} back=${{ href: href("trucks"), label: t("fleet.title") }}>
       <div class="narrow"><${Loaded} result=${result}>${(choices) => html`<${PlanForm} choices=${choices} isEmpty=${Boolean(query.empty)} caller=${caller} />`}<//></div>
     <//>
   `;

@@ -25,6 +25,7 @@ import {
   useForm,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
+import { declarantOf } from "../records/parts.js";
 import { findingsOf, resultText, TONES } from "./describe.js";
 import { CITATION_KIND } from "./onward.js";
 
@@ -95,11 +96,13 @@ function AnswerForm({ found: present }) {
     subject: found.subject,
     payload: { kind: "remark", sha256: fromHex(found.digest), note },
   });
+  const record = useData(`v1/declarations/${subjectPath(found.subject)}`).data?.record;
+  const aids = () => ({ party: record && declarantOf(record) });
   return html`
     <${Card} class="narrow" title=${resultText(found)}>
       <div class="stack">
         <${Findings} found=${found} />
-        <${SignForm} form=${form} build=${build} cancel=${href("declaration", found.subject)}>
+        <${SignForm} form=${form} build=${build} aids=${aids} cancel=${href("declaration", found.subject)}>
           <${TextField} form=${form} name="note" label=${t("citation.note")} hint=${t("form.lasting")} maxLength=${200} />
         <//>
       </div>

@@ -1,8 +1,9 @@
 // Converts between a declaration's content and the values of its form. Fields that the form does not show, such as
 // those of a national file, stay as they are.
 
-import { fromHex, hex, randomBytes } from "../../core/bytes.js";
+import { hex, randomBytes } from "../../core/bytes.js";
 import { currencyDigits } from "../../core/format.js";
+import { sumOf } from "../clearance/figures.js";
 import { CITATION_KIND } from "../journeys/onward.js";
 
 export const DEFAULT_CURRENCY = "USD";
@@ -29,20 +30,6 @@ const HEAD_FIELDS =
 export const newReference = (country) =>
   `${country}${new Date().getUTCFullYear() % 100}-${hex(randomBytes(5)).toUpperCase()}`;
 
-function mapValues(value, convert) {
-  const converted = convert(value);
-  if (converted !== undefined) return converted;
-  if (Array.isArray(value)) return value.map((each) => mapValues(each, convert));
-  if (!value || typeof value !== "object") return value;
-  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, mapValues(each, convert)]));
-}
-
-/** In the gateway's JSON, bytes are `{ hex }`. */
-export const withBytes = (json) =>
-  mapValues(json, (each) => (typeof each?.hex === "string" ? fromHex(each.hex) : undefined));
-export const withHex = (payload) =>
-  mapValues(payload, (each) => (each instanceof Uint8Array ? { hex: hex(each) } : undefined));
-
 export const currencyOf = (content) =>
   (content.value ?? content.goods?.find(({ value }) => value)?.value)?.currency ?? DEFAULT_CURRENCY;
 
@@ -59,6 +46,39 @@ export function withCurrency(values, currency) {
     return { ...holder, value: { amount: kept ? String(amount / 10 ** currencyDigits(own)) : exact, currency } };
   };
   return { ...values, currency, content: { ...change(values.content), goods: values.content.goods.map(change) } };
+}
+
+/** The items' sum of each total, where every item that has been begun states its part. */
+function sumsOfItems({ content, currency }) {
+  const goods = content.goods.filter((item) => Object.keys(item).length);
+  const sum = (figure) =>
+    goods.length && goods.every((item) => typeof figure(item) === "number") ? sumOf(goods, figure) : undefined;
+  const own = content.value?.currency ?? currency;
+  return {
+    gross_mass_g: sum((item) => item.gross_mass_g),
+    net_mass_g: sum((item) => item.mass_g),
+    packages: sum((item) => item.packages),
+    "value.amount": sum(({ value }) => (value?.currency ?? currency) === own && value?.amount),
+  };
+}
+
+/**
+ * Return the totals that follow a change of the items, by their paths in the content. A total follows as long as it is
+ * their sum: one that somebody has typed differently is a statement of its own. While a cell is empty or unreadable
+ * there is no sum, so the total stays, and `summed` remembers what it stood for.
+ */
+export function followingTotals(before, after) {
+  const [old, now] = [sumsOfItems(before), sumsOfItems(after)];
+  const follows = (path) => {
+    const total = path.split(".").reduce((value, step) => value?.[step], before.content);
+    if (total === undefined) return path === "gross_mass_g";
+    return total === (old[path] ?? before.summed?.[path]);
+  };
+  const paths = Object.keys(now).filter(follows);
+  return {
+    totals: paths.filter((path) => now[path] !== undefined).map((path) => [path, now[path]]),
+    summed: Object.fromEntries(paths.map((path) => [path, now[path] ?? old[path] ?? before.summed?.[path]])),
+  };
 }
 
 /** Remove an item. Documents refer to items by their numbers, so those change. */

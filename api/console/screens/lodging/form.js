@@ -42,6 +42,7 @@ import {
   currencyOf,
   DEFAULT_CURRENCY,
   DOCUMENT_KINDS,
+  followingTotals,
   imported,
   newReference,
   withCurrency,
@@ -199,6 +200,18 @@ function Documents({ form, field, canSeal }) {
   `;
 }
 
+/** The form as the goods editor sees it: whatever changes an item also changes the totals that follow it. */
+function withFollowingTotals(form) {
+  const set = (name, value) => {
+    const before = form.values;
+    form.set(name, value);
+    const { totals, summed } = followingTotals(before, form.values);
+    for (const [path, total] of totals) form.fill(`content.${path}`, total);
+    form.set("summed", summed);
+  };
+  return form.intercepted({ set });
+}
+
 /** Keep what the gateway has objected to, for as long as each field has the same value. */
 function useRefusals(form) {
   const refused = useRef(new Map());
@@ -246,6 +259,7 @@ function DeclarationForm({ kind, initial, draftName, head, headFields, before, n
   const earlier = useData(isOwn ? "declarations/recent" : null, { load: () => loadDeclarations({}) }).data?.rows;
   const carriers = [...new Set(earlier?.map(({ carrier }) => carrier).filter(Boolean))];
   const remembered = useMemo(() => rememberedGoods(earlier ?? []), [earlier]);
+  const goodsForm = useMemo(() => withFollowingTotals(form), [form]);
   const signed = (value) => {
     setSigned(value);
     onSigned?.(value);
@@ -265,7 +279,7 @@ function DeclarationForm({ kind, initial, draftName, head, headFields, before, n
         review=${(statement) => html`<${DeclarationReview} statement=${statement} remarks=${form.values.remarks} before=${before} />`}>
         <${FromFile} form=${form} kind=${kind} />
         <${Consignment} form=${form} kind=${kind} field=${field} carriers=${carriers}>${headFields?.(form)}<//>
-        <${Card} title=${t("declaration.goods")} flush><${GoodsEditor} form=${form} refusal=${refusal} remembered=${remembered} /><//>
+        <${Card} title=${t("declaration.goods")} flush><${GoodsEditor} form=${goodsForm} refusal=${refusal} remembered=${remembered} /><//>
         <${Totals} form=${form} field=${field} />
         <${Terms} form=${form} field=${field} />
         <${Documents} form=${form} field=${field} canSeal=${canSeal} />

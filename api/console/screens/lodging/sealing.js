@@ -1,10 +1,10 @@
 // Has the gateway check a declaration and seal it with its files, and returns the statement to sign.
 
-import { payloadOf } from "../../core/bytes.js";
+import { payloadOf, withBytes, withHex } from "../../core/bytes.js";
 import { get, ifRefused, query, subjectPath } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { FormError, messageText } from "../../ui/index.js";
-import { contentOf, withBytes, withHex } from "./content.js";
+import { contentOf } from "./content.js";
 import { listsOf } from "./lists.js";
 
 export const LODGE = "declaration.lodge";

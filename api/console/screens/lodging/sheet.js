@@ -1,7 +1,8 @@
 // Shows how a file was read: its control totals, and for a spreadsheet the open questions and each column's meaning.
 
+import { decimal } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
-import { Button, Card, html, messageSentence, messageText, Notice } from "../../ui/index.js";
+import { Button, Card, classes, html, messageSentence, messageText, Notice } from "../../ui/index.js";
 
 const storageKey = (layout) => `comity.sheet.${layout}`;
 
@@ -26,17 +27,21 @@ export function saveAnswers(layout, layouts) {
 
 const sentence = (message) => messageSentence(message, message.text);
 
+const FIGURE = /\d+(\.\d+)?/g;
+
 function Question({ question, answer, busy }) {
+  // Totals help to choose only if their figures differ, which those of two currencies do not.
+  const areTelling = new Set(question.readings.map(({ totals }) => String(totals?.text.match(FIGURE)))).size > 1;
   const reading = ({ label, totals, answers }) => html`
     <li>
       <${Button} small disabled=${busy} onClick=${() => answer(answers)}>${messageText(label, label.text)}<//>
-      ${totals && html`<span class="small">${sentence(totals)}</span>`}
+      ${totals && areTelling && html`<span class="small">${sentence(totals).replace(FIGURE, (figure) => decimal(figure))}</span>`}
     </li>
   `;
   return html`
     <${Notice} tone="warning">
-      <p><strong>${question.path}</strong> ${sentence(question)}</p>
-      <ul class="readings">${question.readings.map(reading)}</ul>
+      <p><strong>${sentence(question)}</strong> <span class="small muted">${question.path}</span></p>
+      <ul class=${classes("readings", !areTelling && "actions")}>${question.readings.map(reading)}</ul>
     <//>
   `;
 }

@@ -82,16 +82,15 @@ function SealReadings({ form, schema, record }) {
   `;
 }
 
-/** The ledger wants a mass, or the reason why there is none. */
+/** The ledger wants a mass, or the reason why there is none. It subtracts the truck's own mass only if it knows it. */
 function Weighing({ form, schema, record, kind }) {
   const maySkip = !schema.properties.not_weighed || (record.empty && !/\.(offer|accept)$/.test(kind));
-  if (maySkip) return html`<${MassField} form=${form} name="mass_g" label=${plainLabel("mass_g")} min=${1} optional />`;
+  const isWithTruck = record.empty || record.tare_g || form.get("tare_g");
+  const hint = !isWithTruck && schema.properties.tare_g && t("weighing.hint");
+  const weighed = html`<${MassField} form=${form} name="mass_g" label=${t(isWithTruck ? "weighing.with_truck" : "weighing.goods")} hint=${hint} min=${1} optional=${maySkip} />`;
+  if (maySkip) return weighed;
   return html`
-    ${
-      form.get("#unweighed")
-        ? html`<${TextField} form=${form} name="not_weighed" label=${t("field.not_weighed")} multiline maxLength=${500} />`
-        : html`<${MassField} form=${form} name="mass_g" label=${plainLabel("mass_g")} min=${1} />`
-    }
+    ${form.get("#unweighed") ? html`<${TextField} form=${form} name="not_weighed" label=${t("field.not_weighed")} multiline maxLength=${500} />` : weighed}
     <${CheckboxField} form=${form} name="#unweighed" label=${t("movement.not_weighed")} />
   `;
 }

@@ -4,7 +4,7 @@ import { getCached, preload, useSource } from "../../core/data.js";
 import { download, openPdf } from "../../core/files.js";
 import { dateTime, duration, mass, money } from "../../core/format.js";
 import { query } from "../../core/gateway.js";
-import { LANGUAGES, language, t, word } from "../../core/i18n.js";
+import { LANGUAGES, language, pair, t, word } from "../../core/i18n.js";
 import { documentNumber, participantName } from "../../core/names.js";
 import { href } from "../../core/router.js";
 import { session } from "../../core/session.js";
@@ -18,6 +18,7 @@ import {
   Facts,
   html,
   Notice,
+  outlooks,
   RecordLink,
   Status,
   Steps,
@@ -30,9 +31,10 @@ import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { DangerNotice, Documents, declarationPath, GoodsTable, useContent } from "../clearance/goods.js";
 import { mayPass, secondLanguage } from "../fleet/pass.js";
 import { CitationNotices } from "../journeys/movement.js";
-import { eventsOfTasks, preloadRecord, profiles } from "../records/profiles.js";
+import { nextText } from "../records/parts.js";
+import { preloadRecord, profiles } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
-import { capitalised, movementHeadline, whereabouts } from "./describe.js";
+import { capitalised, movementHeadline, openFindings, whereabouts } from "./describe.js";
 import { Account, Amendments, Findings, Obstacles, Rulings, Sides } from "./evidence.js";
 import { disputeText, FORMS } from "./forms.js";
 
@@ -117,7 +119,7 @@ function Cargo({ declaration, caller }) {
 function Body({ view, caller }) {
   const { record, history } = view;
   const declarations = useSource(declarationsSource(record), DECLARATIONS_MAX_AGE_MS).data ?? [];
-  const breach = ({ kind, subject }) => html`<div>${capitalised(word("finding", kind))} ${subject}</div>`;
+  const breach = (each) => html`<div>${breachText(each)}</div>`;
   return html`
     <${DangerNotice} contents=${declarations.map(({ content }) => content)} />
     ${record.breaches.length > 0 && html`<${Notice} tone="danger" icon="shield-alert" title=${t("timeline.breaches")}>${record.breaches.map(breach)}<//>`}
@@ -154,6 +156,7 @@ function Papers(/** @type {{ record: Movement }} */ { record }) {
         </select>
         <${ActionButton} id="save-certificate" icon="download" action=${save}>${t("paper.proof_file")}<//>
       </div>
+      <p class="small muted verify-hint">${t("paper.verify.about")} <a href="../verify/">${t("nav.verify")}</a></p>
     <//>
   `;
 }
@@ -185,22 +188,48 @@ function stepsOfDevices({ record, tasks }) {
   const own = [session.value.caller?.authority, record.truck];
   const events = tasks
     .filter(({ by, roles }) => own.includes(by) && (roles.includes("terminal") || roles.includes("truck")))
-    .flatMap(({ event }) => event.split(/[^a-z_]+/));
+    .map(({ event }) => event.split(/, | or /));
   // An offer needs no report from the border before it, and one made at the same moment would tell nothing.
-  return events.includes("reach_border") ? ["offer", ...events] : events;
+  return events.flat().includes("reach_border") ? [["offer"], ...events] : events;
 }
 
-/** What the user should do next, the usual decision first. */
-function suggested(view) {
-  const { record, tasks } = view;
-  const mine = eventsOfTasks(view);
-  const isRoutine = mine.every((event) => event === "reach_border");
-  const events = isRoutine ? stepsOfDevices({ record, tasks }) : mine;
-  const first = record.proposed_rulings.some(({ event }) => event === "rule")
-    ? "rule"
-    : ["resolve", "resume", "rule"].find((each) => events.includes(each));
-  return [...new Set([...events.filter((each) => each === first), ...events])];
+/** The user's tasks, with the one first that settles most: a ruling or a new seal also answers the findings. */
+function suggested(view, awaited) {
+  if (awaited.flat().every((event) => event === "reach_border")) return stepsOfDevices(view);
+  const isRuled = view.record.proposed_rulings.some(({ event }) => event === "rule");
+  const first = [isRuled && "rule", "resolve", "resume", "rule"].find((each) => awaited.flat().includes(each));
+  // A note about the recovery of duties moves nothing on.
+  const tasks = awaited.map((events) => events.filter((event) => event !== "note"));
+  return [...tasks.filter(([step]) => step === first), ...tasks];
 }
+
+/** In a review: the truck's way and its seals. */
+function About({ view }) {
+  const { exit_post, entry_post, seals, goods_g } = view.record;
+  const intact = seals.filter(({ state }) => state === "intact").map(({ id }) => id);
+  const facts = [
+    [t("movement.route"), `${postName(exit_post)} → ${postName(entry_post)}`],
+    [t("review.recorded_seals"), intact.join(", ")],
+    [t("review.recorded_goods"), mass(goods_g)],
+  ];
+  return html`<${Facts} items=${facts} /><${CitationNotices} view=${view} />`;
+}
+
+const breachText = ({ kind, subject }) => `${capitalised(word("finding", kind))} ${subject ?? ""}`;
+
+outlooks.set("escort", (after) => {
+  const { state, breaches } = after.record;
+  const isStopped = ["held", "disputed"].includes(state);
+  return {
+    title: isStopped ? t(`trial.${state}`) : undefined,
+    isTrouble: openFindings(after.record).length + breaches.length > 0,
+    lines: [
+      movementHeadline(after),
+      breaches.length > 0 && pair(t("timeline.breaches"), breaches.map(breachText).join("; ")),
+      nextText(after.tasks),
+    ],
+  };
+});
 
 /** A withdrawn certificate is acknowledged on its own page. */
 function Alerts({ view: { record, tasks } }) {
@@ -221,12 +250,42 @@ profiles.set("escort", {
   title: (subject) => `${t("movement")} ${subject}`,
   list: () => ({ href: href("trucks"), label: t("nav.movements") }),
   Body,
-  About: CitationNotices,
+  About,
+  party: ({ vehicle }) => [t("movement.vehicle"), vehicleName(vehicle)],
   Side,
   Actions,
   Advice: Alerts,
   headline: movementHeadline,
   suggested,
+  purposes: {
+    "purpose.report": ["read", "incident", "note", "reach_border", "control", "seen", "discrepancy"],
+    "purpose.proceed": [
+      "load",
+      "seal",
+      "start",
+      "offer",
+      "accept",
+      "accept_with_differences",
+      "arrive",
+      "unload",
+      "resume",
+      "forward",
+      "take_back",
+      "consent",
+    ],
+    "purpose.correct": ["answer", "amend", "reroute", "rule", "resolve", "resolve_overdue", "undo", "free_documents"],
+    "purpose.end": [
+      "refuse_handover",
+      "send_back",
+      "end",
+      "refuse_start",
+      "turn_back",
+      "abort",
+      "give_up",
+      "recover",
+      "discharge",
+    ],
+  },
   // A decision cannot be undone once something has followed it, and only trucks report positions.
   offers: ({ record }, { kind }) =>
     kind === "escort.undo" ? Boolean(record.can_be_undone) : kind !== "escort.position",

@@ -75,18 +75,28 @@ function Removals({ form, schema }) {
   `;
 }
 
+/** A declaration's entries for the goods on the vehicle: one for each item, if the record has the mass of each. */
+function byItem(entries, { items = [] }) {
+  const total_g = (parts) => parts.reduce((sum, { mass_g }) => sum + mass_g, 0);
+  const [{ ucr, status }] = entries;
+  const own = items.filter((item) => item.ucr === ucr && item.hs && item.mass_g > 0);
+  return total_g(own) === total_g(entries) ? own.map(({ hs, mass_g }) => ({ ucr, hs, mass_g, status })) : entries;
+}
+
 /** The recorded account, with the goods that are on the vehicle where the ruling has it. */
-function recordedAccount({ form, record }) {
+export function recordedAccount({ form, record }) {
   const onVehicle = STATUS_BY_RESULT[form.get("result")] ?? "crossed";
-  return record.account
-    .filter(({ status }) => status !== "missing")
-    .map(({ ucr, status, mass_g, crossed, undeclared }) => ({
-      ucr,
-      mass_g,
-      status: ON_BOARD.includes(status) ? onVehicle : status,
-      ...(undeclared && { hs: undeclared }),
-      ...(crossed && status !== "crossed" && { abroad: true }),
-    }));
+  const entryOf = ({ ucr, status, mass_g, crossed, undeclared }) => ({
+    ucr,
+    mass_g,
+    status: ON_BOARD.includes(status) ? onVehicle : status,
+    ...(undeclared && { hs: undeclared }),
+    ...(crossed && status !== "crossed" && { abroad: true }),
+  });
+  const isAboard = ({ status }) => ON_BOARD.includes(status) || status === "crossed";
+  const aboard = Map.groupBy(record.account.filter(isAboard).map(entryOf), ({ ucr, status }) => `${ucr} ${status}`);
+  const others = record.account.filter((each) => !isAboard(each) && each.status !== "missing");
+  return [...[...aboard.values()].flatMap((entries) => byItem(entries, record)), ...others.map(entryOf)];
 }
 
 /** The form for the choices on which the recorded account depends. Entries made for another result would be wrong. */

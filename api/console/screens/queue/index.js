@@ -5,13 +5,12 @@ import { useData } from "../../core/data.js";
 import { age, duration } from "../../core/format.js";
 import { getAll, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
-import { participantName } from "../../core/names.js";
 import { useObservable } from "../../core/observable.js";
 import { isUnsettled, outbox } from "../../core/outbox.js";
 import { usePost, withPost } from "../../core/post.js";
 import { sound } from "../../core/preferences.js";
 import { href } from "../../core/router.js";
-import { actionName, authorityName } from "../../core/terms.js";
+import { authorityName } from "../../core/terms.js";
 import {
   Badge,
   Button,
@@ -23,7 +22,6 @@ import {
   Loaded,
   Page,
   RecordLink,
-  Stat,
   stateName,
   Table,
   Tabs,
@@ -32,12 +30,11 @@ import { vehicleName } from "../../ui/map.js";
 import { PostPicker } from "../../ui/post.js";
 import { useState } from "../../vendor/hooks.js";
 import { kindTitle } from "../certificates/kinds.js";
-import { MOVING, wayOf } from "../fleet/trips.js";
+import { wayOf } from "../fleet/trips.js";
 import { CitationQueue } from "../journeys/queue.js";
 import { movementHeadline, whereabouts } from "../movement/describe.js";
-import { actionHref, actionsOf, contractName, profileOf } from "../records/profiles.js";
+import { actionHref, actionsOf, contractName, offerName, profileOf } from "../records/profiles.js";
 import { StateBadges } from "../records/record.js";
-import { CrossedToday, HeadlineWait } from "../reports/figures.js";
 import { Gates } from "./gates.js";
 import { hasQueue, isUrgent, work, workCount } from "./work.js";
 
@@ -64,30 +61,15 @@ function AlertControls() {
   `;
 }
 
-function Figures({ items }) {
-  const now = useData(query("v1/statistics/now", { post: usePost() }), { every_ms: 10_000 }).data;
-  const stopped = items.filter((item) => item.contract === "escort" && isUrgent(item)).length;
-  return html`
-    <div class="stats">
-      <${Stat} icon="triangle-alert" label=${t("queue.stopped")} href=${href("decide", "escort")} value=${stopped} tone=${stopped > 0 && "danger"} />
-      <${Stat} icon="truck" label=${t("decide.moving")} href=${href("trucks", "moving")}
-        value=${now ? MOVING.reduce((sum, state) => sum + now.movements[state], 0) : "—"} />
-      <${CrossedToday} />
-      <${HeadlineWait} />
-    </div>
-  `;
-}
-
+/** People know a truck by its plate and a declaration by its firm. The record's number comes second. */
 function Subject({ item }) {
   const { contract, subject, summary, record } = item;
-  const note =
-    contract === "document"
-      ? kindTitle(summary.category)
-      : vehicleName(summary.vehicle) || participantName(record.declarant);
+  const party = profileOf(contract).party?.(record)[1];
+  const number = contract === "document" ? `${kindTitle(summary.category)} ${summary.title}` : summary.title || subject;
   return html`
     <div class="queue-subject tone-${isUrgent(item) ? "danger" : "neutral"}">
       <span class="queue-icon"><${Icon} name=${ICONS[contract] ?? "clipboard-check"} /></span>
-      <span><${RecordLink} contract=${contract} subject=${subject}>${summary.title || subject}<//><span class="small muted">${note}</span></span>
+      <span><${RecordLink} contract=${contract} subject=${subject}>${party || number}<//><span class="small muted">${party && number}</span></span>
     </div>
   `;
 }
@@ -97,11 +79,12 @@ function RowActions({ item }) {
   if (isSigned) return html`<${Badge} tone="info">${t("queue.signed")}<//>`;
   const { QueueAction } = profileOf(item.contract);
   if (QueueAction) return html`<${QueueAction} small variant="" view=${item} />`;
-  const [first] = actionsOf(item).due;
-  return (
-    first &&
-    html`<${Button} small data-action=${first.kind} href=${actionHref(first.kind, item.subject)}>${actionName(first.kind)}<//>`
-  );
+  const { main, due } = actionsOf(item);
+  // Letting a stopped truck go on is no foregone conclusion, so its alternative stands beside it.
+  const offers = main ? due.slice(0, isUrgent(item) ? 2 : 1) : [];
+  const button = (offer) =>
+    html`<${Button} small data-action=${offer.kind} href=${actionHref(offer.kind, item.subject)}>${offerName(offer)}<//>`;
+  return html`<div class="queue-actions">${offers.map(button)}</div>`;
 }
 
 function Items({ items, counts, contract }) {
@@ -113,7 +96,7 @@ function Items({ items, counts, contract }) {
       title: t("queue.what"),
       value: (item) => [stateName(item.contract, item.summary.state), headline(item)].filter(Boolean).join(". "),
       cell: (item) =>
-        html`<div class="queue-what"><div class="actions"><${StateBadges} view=${item} /></div>${headline(item)}</div>`,
+        html`<div class="queue-what">${headline(item)}<div class="actions"><${StateBadges} view=${item} /></div></div>`,
     },
     items.some(({ record }) => record.exit_post) && {
       title: t("nav.post"),
@@ -199,7 +182,6 @@ function Queue({ data: { items, counts, gates, gatesError, erasures, citations }
   `;
   const hasSide = gatesError || [gates, soon, theirs, erasures].some(({ length }) => length > 0);
   return html`
-    ${caller.isOfficer && html`<${Figures} items=${items} />`}
     <${CitationQueue} citations=${citations} />
     <${Tabs} label=${t("queue.title")} tabs=${tabs} />
     <div class=${hasSide ? "queue with-side" : "queue"}>

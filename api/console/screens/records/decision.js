@@ -1,14 +1,14 @@
 // The form of one action on a record: the contract's own design where it has one, and generated fields for the rest.
 
-import { loadedAt, STALE_AFTER_MS } from "../../core/data.js";
+import { cached, loadedAt, STALE_AFTER_MS, useData } from "../../core/data.js";
 import { dateTime } from "../../core/format.js";
 import { GatewayError, get, health } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href, recordHref } from "../../core/router.js";
 import { actionName, errorText } from "../../core/terms.js";
-import { Button, FormError, html, Notice, SignForm, useForm } from "../../ui/index.js";
+import { Button, FormError, html, Notice, RadioField, SignForm, useForm } from "../../ui/index.js";
 import { useEffect, useRef, useState } from "../../vendor/hooks.js";
-import { actionHref, actionsOf, eventOf, profileOf, viewPath } from "./profiles.js";
+import { actionHref, actionsOf, eventOf, offerName, profileOf, viewPath } from "./profiles.js";
 import { ReasonField, reasonValues } from "./reason-field.js";
 import { buildPayload, SchemaField, SchemaFields } from "./schema-fields.js";
 
@@ -18,8 +18,11 @@ const SEEN = "#seen";
 const NAMED = "#named";
 // The key under which it keeps the age of the record that its author was warned about.
 const WARNED = "#warned";
+// The key under which it keeps the last step to sign, if a decision has several.
+const UNTIL = "#until";
 // Members that do not affect a decision: automatic reports, and other trucks' write-offs.
 const VOLATILE = /^(position|position_count|batch_count|late_reports|sightings|consignment|write_offs|used|remaining)$/;
+const SCHEMA_MAX_AGE_MS = 600_000;
 const FRESHNESS_TIMEOUT_MS = 3_000;
 const REASON_FIELDS = ["reason", "reasons", "reason_code"];
 const IS_DESTRUCTIVE = /^(abort|end$|reject|refuse|invalidate|withdraw|revoke|suspend|turn_back|give_up|cancel)/;
@@ -115,12 +118,35 @@ function Opening({ form, at }) {
   return html`<span hidden ref=${marker}></span>`;
 }
 
+/** One form for several statements has the fields of them all. */
+const mergedSchema = (steps) => ({
+  ...steps[0].schema,
+  properties: Object.assign({}, ...steps.map(({ schema }) => schema.properties)),
+  required: steps.flatMap(({ schema }) => schema.required ?? []),
+});
+
+/** A note is about the decision as a whole, so only its last statement has it. */
+async function payloadsOf(steps, shown, fixed, files) {
+  const { note: _note, ...others } = shown;
+  const payloadOf = ({ schema }, at) => {
+    const values = at === steps.length - 1 ? shown : others;
+    return buildPayload(schema, { ...values, ...reasonValues(schema, values), ...fixed }, files);
+  };
+  return Promise.all(steps.map(payloadOf));
+}
+
+function LastStep({ form, steps }) {
+  const options = steps.map(({ kind }) => ({ value: kind, label: actionName(kind) }));
+  return html`<${RadioField} inline form=${form} name=${UNTIL} label=${t("decision.until")} options=${options} />`;
+}
+
 /** `view` is the record after the statement, once it has loaded. */
 function Done({ statement: { kind, subject }, view, caller }) {
-  const next = view && actionsOf(view).due.find((offer) => offer.kind !== kind);
+  const main = view && actionsOf(view).main;
+  const next = main?.kind !== kind && main;
   return html`
     <div class="actions">
-      ${next && html`<${Button} variant="primary" data-next=${next.kind} href=${actionHref(next.kind, subject)}>${t("record.next", { do: actionName(next.kind) })}<//>`}
+      ${next && html`<${Button} variant="primary" data-next=${next.kind} href=${actionHref(next.kind, subject)}>${t("record.next", { do: offerName(next) })}<//>`}
       ${caller.isOfficer && html`<${Button} variant=${next ? undefined : "primary"} icon="inbox" href=${href("decide")}>${t("queue.title")}<//>`}
       <${Button} href=${recordHref(kind.split(".")[0], subject)}>${t("record.show")}<//>
     </div>
@@ -131,43 +157,70 @@ function Done({ statement: { kind, subject }, view, caller }) {
  * @param {object} props
  * @param {string} props.kind
  * @param {any} props.schema
+ * @param {{ kind: string, schema: any }[]} [props.following] the further steps of the same decision
  * @param {any} props.caller
  * @param {any} [props.view] absent if the statement creates its record
  * @param {string} [props.part] the part of the record that the action is about, such as a key or a finding
  * @param {string} props.cancel
  * @param {() => void} [props.reload]
  */
-export function DecisionForm({ kind, schema, view, part = "", caller, cancel, reload = () => {} }) {
-  const { forms, title, About } = profileOf(kind.split(".")[0]);
+export function DecisionForm({
+  kind,
+  schema: own,
+  following = [],
+  view,
+  part = "",
+  caller,
+  cancel,
+  reload = () => {},
+}) {
+  const { forms, title, party, About } = profileOf(kind.split(".")[0]);
   const design = forms?.[eventOf(kind)] ?? {};
-  const context = { kind, schema, view, record: view?.record, part, caller };
-  const initial = { ...design.initial?.(context), [SEEN]: view && fingerprint(view.record) };
+  const allSteps = [{ kind, schema: own }, ...following];
+  const known = { kind, view, record: view?.record, part, caller };
+  const initial = { ...design.initial?.({ ...known, schema: own }), [SEEN]: view && fingerprint(view.record) };
   const form = useForm(initial, [kind, view?.subject ?? "new", part].filter(Boolean).join("/"));
   // The page may have opened from the cache, so an untouched form follows the record.
   if (form.isUntouched) Object.assign(form.values, initial);
   form.values[SEEN] ??= initial[SEEN];
+  form.values[UNTIL] ??= following.at(-1)?.kind;
+  const steps = allSteps.slice(
+    0,
+    Math.max(
+      allSteps.findIndex((step) => step.kind === form.values[UNTIL]),
+      0,
+    ) + 1,
+  );
+  const schema = steps.length > 1 ? mergedSchema(steps) : own;
+  const context = { ...known, schema };
   // A release needs no typing, so even an untouched form must not slip to a version that its user has not read.
-  const current = references(schema, view?.record, part);
+  const current = references(mergedSchema(allSteps), view?.record, part);
   form.values[NAMED] ??= current;
   const [isSigned, setSigned] = useState(false);
   const fixed = { ...current, ...design.fixed?.({ ...context, form }) };
 
+  const watching = { ...context, form, schema: mergedSchema(allSteps) };
+
   const build = async (values) => {
-    if (JSON.stringify(values[NAMED]) !== JSON.stringify(current))
-      throw changedError({ ...context, form }, view.record);
+    if (JSON.stringify(values[NAMED]) !== JSON.stringify(current)) throw changedError(watching, view.record);
     const files = [];
-    const shown = visibleValues(form);
-    const entered = await buildPayload(schema, { ...shown, ...reasonValues(schema, shown), ...fixed }, files);
+    const [entered, ...later] = await payloadsOf(steps, visibleValues(form), fixed, files);
     const payload = (await design.complete?.(entered, { ...context, form })) ?? entered;
     const subject =
       view?.subject ?? (await design.subject?.(payload, { ...context, form })) ?? values["#number"].trim();
     const uploaded = await design.upload?.(subject, { ...context, form });
     // The review keeps the record as it was when the statement was made.
     const about = { view, ...(await design.evidence?.(context)) };
-    return { kind, subject, payload: { ...payload, ...uploaded }, files, about };
+    const further = later.map((each, at) => ({ kind: steps[at + 1].kind, subject, payload: each }));
+    return { kind, subject, payload: { ...payload, ...uploaded }, files, about, following: further };
   };
   const aids = ({ subject, payload, about }) => ({
     title: title?.(subject, about.view ?? { record: payload }),
+    party: about.view && party?.(about.view.record),
+    action:
+      steps.length === allSteps.length
+        ? offerName({ kind, followed_by: following })
+        : steps.map((step) => actionName(step.kind)).join(", "),
     version: about.view?.record.version,
     spelled: design.review?.(payload, { ...context, form }),
   });
@@ -181,25 +234,39 @@ export function DecisionForm({ kind, schema, view, part = "", caller, cancel, re
       ${isGone && html`<${Notice} tone="warning" role="alert">${unavailableText(offer)}<//>`}
       <${SignForm} form=${form} build=${build} review=${review} aids=${aids} cancel=${cancel} onSigned=${setSigned}
         danger=${design.danger ?? IS_DESTRUCTIVE.test(eventOf(kind))}
-        beforeSign=${view && (() => ensureUnchanged({ ...context, form }, reload))}
+        beforeSign=${view && (() => ensureUnchanged(watching, reload))}
         done=${(statement) => html`<${Done} statement=${statement} view=${hasMovedOn && view} caller=${caller} />`}>
         ${!view && !design.subject && html`<${SchemaField} form=${form} name="#number" label=${t("field.id")} schema=${subjectSchema} />`}
         <${Fields} design=${design} fixed=${fixed} form=${form} ...${context} />
+        ${following.length > 0 && html`<${LastStep} form=${form} steps=${allSteps} />`}
         ${design.opensAt && html`<${Opening} form=${form} at=${design.opensAt} />`}
       <//>
     </div>
   `;
 }
 
+/** Fetch the schema at a path that an offer names. */
+export const loadSchema = (path) => cached(path, () => get(path.slice(1), { anonymous: true }), SCHEMA_MAX_AGE_MS);
+
+export const loadSteps = (steps) =>
+  Promise.all(steps.map(async ({ kind, schema }) => ({ kind, schema: await loadSchema(schema) })));
+
 /** The form of an action on an existing record. It stays open when the action has been taken, to show its progress. */
 export function Decision({ kind, view, ...props }) {
   const offer = offerOf(view, kind);
-  const schema = useRef(null);
-  if (offer && !offer.refused && offer.json_schema) schema.current ??= offer.json_schema;
+  const opened = useRef(/** @type {any} */ (null));
+  if (offer && !offer.refused && offer.json_schema) opened.current ??= offer;
+  const later = opened.current?.followed_by ?? [];
+  const steps = useData(later.length ? `steps/${later.map(({ schema }) => schema)}` : null, {
+    load: () => loadSteps(later),
+  });
+  // Without the schemas of the later steps, the first can still be signed.
+  const following = useRef(/** @type {any} */ (null));
+  if (opened.current) following.current ??= steps.data ?? (!later.length || steps.error ? [] : null);
   const cancel = recordHref(view.contract, view.subject);
-  if (schema.current)
-    return html`<${DecisionForm} kind=${kind} view=${view} schema=${schema.current} cancel=${cancel} ...${props} />`;
-  if (view.isPartial) return html`<div class="loading"></div>`;
+  if (following.current)
+    return html`<${DecisionForm} kind=${kind} view=${view} schema=${opened.current.json_schema} following=${following.current} cancel=${cancel} ...${props} />`;
+  if (view.isPartial || opened.current) return html`<div class="loading"></div>`;
   return html`
     <div class="stack">
       <${Notice} tone="warning" role="alert">${unavailableText(offer)}<//>

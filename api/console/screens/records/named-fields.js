@@ -2,12 +2,13 @@
 
 import { corridor } from "../../core/corridor.js";
 import { useData } from "../../core/data.js";
-import { getAll } from "../../core/gateway.js";
-import { PARTICIPANT_ID } from "../../core/parse.js";
+import { get, getAll, ifRefused, subjectPath } from "../../core/gateway.js";
+import { t } from "../../core/i18n.js";
+import { normaliseIdentifier, PARTICIPANT_ID } from "../../core/parse.js";
 import { ledgerText } from "../../core/reasons.js";
 import { session } from "../../core/session.js";
 import { postName } from "../../core/terms.js";
-import { CheckboxesField, html, SelectField, TextField } from "../../ui/index.js";
+import { CheckboxesField, classes, html, SelectField, TextField } from "../../ui/index.js";
 import { kindTitle, useKinds } from "../certificates/kinds.js";
 
 // A longer list is no help in choosing, so the id is typed instead.
@@ -26,14 +27,33 @@ export const ROLES_OF_FIELD = {
 const including = (options, value, label = value) =>
   !value || options.some((each) => each.value === value) ? options : [{ value, label }, ...options];
 
+/** Resolves to the firm, or to null if no declarant or carrier has this id. */
+export const findFirm = (id) => get(`v1/firms/${subjectPath(id)}`).catch(ifRefused(null));
+
+/** An id that is typed, with the name of its firm below it for those who may read that. */
+function TypedFirm(props) {
+  const id = normaliseIdentifier(props.form.get(props.name) ?? "", PARTICIPANT_ID);
+  const { seesAll, roles } = session.value.caller ?? {};
+  const mayAsk = (seesAll || roles?.includes("agency")) && new RegExp(PARTICIPANT_ID).test(id);
+  const { data } = useData(mayAsk ? `firm/${id}` : null, { load: async () => ({ id, firm: await findFirm(id) }) });
+  const firm = data?.id === id ? data.firm : undefined;
+  return html`
+    <div>
+      <${TextField} ...${props} pattern=${PARTICIPANT_ID} />
+      <p class=${classes("firm-name small", firm === null ? "text-danger" : "muted")} role="status">
+        ${firm === null ? t("firm.unknown", { name: id }) : firm && (firm.name || firm.id)}
+      </p>
+    </div>
+  `;
+}
+
 /** A firm with one of some `roles`. Only customs may list participants, so others type the id. */
 export function FirmField({ roles, ...props }) {
   const mayList = session.value.caller?.seesAll;
   const ofRole = (role) => getAll("v1/participants", "participants", { role }, MAX_CHOICES + 1);
   const load = async () => (await Promise.all(roles.map(ofRole))).flat();
   const { data = [], error } = useData(mayList ? `firms/${roles}` : null, { load });
-  if (!mayList || (error && !data.length) || data.length > MAX_CHOICES)
-    return html`<${TextField} ...${props} pattern=${PARTICIPANT_ID} />`;
+  if (!mayList || (error && !data.length) || data.length > MAX_CHOICES) return html`<${TypedFirm} ...${props} />`;
   const option = ({ id, description }) => ({
     value: id,
     label: description ? `${ledgerText(description) || description} (${id})` : id,

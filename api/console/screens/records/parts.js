@@ -39,6 +39,13 @@ export function turnText(tasks) {
   return sides.size ? t("turn.other", { name: [...sides].join(", ") }) : t("turn.nobody");
 }
 
+/** For a prediction: whose turn it will be, if anybody's but the user's. */
+export const nextText = (tasks) =>
+  !tasks.some(({ mine }) => mine) && tasks.some(({ by }) => countryOf(by)) ? turnText(tasks) : "";
+
+/** @returns {[string, string]} */
+export const declarantOf = ({ declarant }) => [t("role.declarant"), participantName(declarant)];
+
 function Statement({ statement: { id, kind, iss, block_time_ms, payload } }) {
   const texts = [payload.reason, ...(payload.reasons ?? []), payload.note].filter((each) => typeof each === "string");
   const [first, ...others] = texts;

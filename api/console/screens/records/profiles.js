@@ -4,6 +4,7 @@ import { cached, preload, recall } from "../../core/data.js";
 import { get, query, subjectPath } from "../../core/gateway.js";
 import { hasWord, t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
+import { actionName } from "../../core/terms.js";
 
 /**
  * @typedef {object} FormDesign A hand-made layout for one event's form.
@@ -26,6 +27,7 @@ import { href } from "../../core/router.js";
  *
  * @typedef {object} Profile
  * @property {(subject: string, view?: any) => string} [title]
+ * @property {(record: any) => [string, string]} [party] a label, and the plate or the firm by which people know it
  * @property {() => { href: string, label: string }} [list]
  * @property {(props: any) => any} [Badges]
  * @property {(props: any) => any} [Body]
@@ -37,7 +39,9 @@ import { href } from "../../core/router.js";
  * @property {(item: any) => string} [headline] what happened, in one line and never in a participant's own words
  * @property {(view: any, offer: any) => boolean} [offers] whether to show a possible action
  * @property {(view: any, offer: any) => boolean} [keeps] whether a special case is still needed beside its general form
- * @property {(view: any) => string[]} [suggested] events to put first, instead of those that the tasks name
+ * @property {(view: any, awaited: string[][]) => string[][]} [suggested] the events of each task, if not as it names them
+ * @property {Record<string, string[]>} [alternatives] by event, what an officer weighs it against
+ * @property {Record<string, string[]>} [purposes] the events that are not due, in groups by their titles' keys
  * @property {(view: any) => Promise<unknown>} [preload] fetches what the page and its forms need offline
  * @property {Record<string, FormDesign>} [forms] by event
  * @property {Record<string, string>} [elsewhere] by event, the screen that has its form
@@ -83,29 +87,51 @@ function generalForms(item, offer) {
   return isKept ? [] : (offer?.superseded_by ?? []);
 }
 
-/** The events that a record waits for from the user. A task names them in a phrase, such as `resume or abort`. */
-export function eventsOfTasks(item) {
-  const named = item.tasks.filter(({ mine }) => mine).flatMap(({ event }) => event.split(/[^a-z_]+/));
-  return named.flatMap((event) => {
-    const offer = item.possible.find(({ kind }) => eventOf(kind) === event);
-    const general = generalForms(item, offer);
-    return general.length ? general.map(({ kind }) => eventOf(kind)) : [event];
-  });
+/** The events that a task names in a phrase, such as `resume or abort`, each in its general form. */
+function eventsOfTask(item, { event: phrase }) {
+  return phrase
+    .replace(/ \(.*/, "")
+    .split(/, | or /)
+    .flatMap((event) => {
+      const general = generalForms(item, offerOf(item, event));
+      return general.length ? general.map(({ kind }) => eventOf(kind)) : [event];
+    });
 }
 
-/** Sort the user's possible actions into those that are due, those that are due but refused, and the others. */
+const offerOf = (item, event) => item.possible.find(({ kind }) => eventOf(kind) === event);
+const awaitedOf = (item) => item.tasks.filter(({ mine }) => mine).map((task) => eventsOfTask(item, task));
+
+/**
+ * Sort the user's possible actions by what the record waits for. The queue, the page and the receipt all ask here.
+ *
+ * Each task names the step that goes forward, and then its alternatives. `main` is the first such step that is possible,
+ * and never an alternative: a refused release does not make a check advisable. `due` starts with `main`. `blocked` are
+ * the steps that are awaited but not possible now.
+ */
 export function actionsOf(item) {
-  const { offers = () => true, suggested = eventsOfTasks } = profileOf(item.contract);
-  const awaited = suggested(item);
-  const rank = ({ kind }) => awaited.indexOf(eventOf(kind));
+  const { offers = () => true, suggested = (_, awaited) => awaited, alternatives = {} } = profileOf(item.contract);
   const possible = item.possible.filter((offer) => offers(item, offer) && !generalForms(item, offer).length);
-  const due = possible.filter((offer) => rank(offer) >= 0).sort((one, other) => rank(one) - rank(other));
+  const open = (event) => possible.find((offer) => eventOf(offer.kind) === event && !offer.refused);
+  const awaited = awaitedOf(item);
+  const tasks = suggested(item, awaited);
+  const answerable = tasks.filter(([step]) => open(step));
+  // The alternatives of a later task would only distract from the first.
+  const events = [...answerable, ...tasks].flat().toSpliced(1, 0, ...(alternatives[answerable[0]?.[0]] ?? []));
+  const due = [...new Set(events)].map(open).filter(Boolean);
+  const blocked = awaited
+    .filter(([step]) => !open(step))
+    .map(([step]) => offerOf(item, step) ?? { kind: `${item.contract}.${step}` });
   return {
-    due: due.filter(({ refused }) => !refused),
-    blocked: due.filter(({ kind, refused }) => refused && eventsOfTasks(item).includes(eventOf(kind))),
-    others: possible.filter((offer) => rank(offer) < 0 && !offer.refused),
+    main: answerable.length ? due[0] : undefined,
+    due,
+    blocked,
+    others: possible.filter((offer) => !offer.refused && !due.includes(offer)),
   };
 }
+
+/** The name of an action's button. One that is ordinarily followed by others is named for the whole decision. */
+export const offerName = ({ kind, followed_by: following = /** @type {unknown[]} */ ([]) }) =>
+  following.length ? t(`decision.${kind}`) : actionName(kind);
 
 /** The address of an action's form. */
 export function actionHref(kind, subject) {

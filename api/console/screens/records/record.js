@@ -1,6 +1,6 @@
 // The page of a record of any contract: the facts on the left, and beside them the decision that is signed on them.
 
-import { cached, useData } from "../../core/data.js";
+import { useData } from "../../core/data.js";
 import { age } from "../../core/format.js";
 import { get, health } from "../../core/gateway.js";
 import { pair, t, word } from "../../core/i18n.js";
@@ -20,10 +20,10 @@ import {
   Payload,
   Status,
 } from "../../ui/index.js";
-import { useLayoutEffect } from "../../vendor/hooks.js";
-import { Decision, DecisionForm } from "./decision.js";
+import { useLayoutEffect, useRef } from "../../vendor/hooks.js";
+import { Decision, DecisionForm, loadSchema } from "./decision.js";
 import { History, turnText } from "./parts.js";
-import { actionHref, actionsOf, contractName, eventOf, fetchView, profileOf, viewPath } from "./profiles.js";
+import { actionHref, actionsOf, contractName, eventOf, fetchView, offerName, profileOf, viewPath } from "./profiles.js";
 
 // With nothing due, this many actions are shown as buttons instead of in a menu.
 const FEW_ACTIONS = 5;
@@ -50,17 +50,34 @@ export function StateBadges({ view }) {
   `;
 }
 
+/** The actions that are not due, under the titles of their purposes if there are such. */
+function OtherActions({ view: { contract, subject }, offers }) {
+  const purposes = Object.entries(profileOf(contract).purposes ?? {});
+  const purposeOf = ({ kind }) => purposes.find(([, events]) => events.includes(eventOf(kind)))?.[0] ?? "";
+  const item = (offer) =>
+    html`<a data-action=${offer.kind} href=${actionHref(offer.kind, subject)}>${offerName(offer)}</a>`;
+  const group = (purpose) => {
+    const members = offers.filter((offer) => purposeOf(offer) === purpose);
+    return (
+      members.length > 0 && html`${purpose && html`<span class="menu-title">${t(purpose)}</span>`}${members.map(item)}`
+    );
+  };
+  return html`<${Menu} label=${t("actions.other")}>${["", ...purposes.map(([purpose]) => purpose)].map(group)}<//>`;
+}
+
 function NextStep({ view }) {
-  const { due, blocked, others } = actionsOf(view);
+  const { main, due, blocked, others } = actionsOf(view);
   const isFew = !due.length && others.length <= FEW_ACTIONS;
   const [buttons, folded] = isFew ? [others, []] : [due, others];
-  const link = ({ kind }, at) => html`
-    <${Button} variant=${at === 0 && due.length > 0 ? "primary" : undefined} data-action=${kind} href=${actionHref(kind, view.subject)}>${actionName(kind)}<//>
+  const link = (offer) => html`
+    <${Button} variant=${offer === main ? "primary" : undefined} data-action=${offer.kind} href=${actionHref(offer.kind, view.subject)}>${offerName(offer)}<//>
   `;
-  const item = ({ kind }) =>
-    html`<a data-action=${kind} href=${actionHref(kind, view.subject)}>${actionName(kind)}</a>`;
-  const refusal = ({ kind, refused }) =>
-    html`<${Notice} tone="neutral">${pair(actionName(kind), errorText({ code: refused.outcome, message: refused.detail }))}<//>`;
+  const refusal = ({ kind, refused }) => {
+    const why = refused
+      ? errorText({ code: refused.outcome, message: refused.detail })
+      : main && t("record.possible_after", { do: offerName(main) });
+    return why && html`<${Notice} tone="neutral">${pair(actionName(kind), why)}<//>`;
+  };
   const { headline: describe, Advice } = profileOf(view.contract);
   const headline = describe?.(view);
   const isYours = view.tasks.some(({ mine }) => mine);
@@ -70,9 +87,9 @@ function NextStep({ view }) {
       <div class="stack">
         ${headline && html`<p class="headline">${headline}</p>`}
         ${Advice && html`<${Advice} view=${view} />`}
-        ${blocked.map(refusal)}
         ${buttons.length > 0 && html`<div class="decisions">${buttons.map(link)}</div>`}
-        ${folded.length > 0 && html`<${Menu} label=${t("actions.other")}>${folded.map(item)}<//>`}
+        ${blocked.map(refusal)}
+        ${folded.length > 0 && html`<${OtherActions} view=${view} offers=${folded} />`}
         ${!headline && !due.length && !blocked.length && !others.length && html`<p class="muted">${t("record.no_action")}</p>`}
       </div>
     <//>
@@ -81,8 +98,11 @@ function NextStep({ view }) {
 
 function Layout({ view, action, part, caller, reload }) {
   const { Body = GenericBody, Side } = profileOf(view.contract);
+  // The title stays when the action has been taken, and is no longer offered.
+  const offer = useRef(null);
+  offer.current ??= view.possible.find(({ kind }) => kind === action);
   const decision = action
-    ? html`<${Card} id="decision" class="yours no-print" title=${actionName(action)}>
+    ? html`<${Card} id="decision" class="yours no-print" title=${offerName(offer.current ?? { kind: action })}>
         <${Decision} kind=${action} view=${view} part=${part} caller=${caller} reload=${reload} />
       <//>`
     : html`<${NextStep} view=${view} />`;
@@ -122,7 +142,7 @@ export function RecordPage({ contract, subject, caller, action, part }) {
 async function fetchBeginning(kind) {
   const { possible } = await get(`v1/possible/${kind.split(".")[0]}`);
   const offer = possible.find((each) => each.kind === kind && !each.refused);
-  return offer ? cached(offer.schema, () => get(offer.schema.slice(1), { anonymous: true })) : null;
+  return offer ? loadSchema(offer.schema) : null;
 }
 
 function NewRecord({ kind, caller }) {

@@ -1,6 +1,6 @@
 // Enrols devices by their public keys: many from a spreadsheet, or one from its key file.
 
-import { concat, hex } from "../../core/bytes.js";
+import { concat, hex, withBytes } from "../../core/bytes.js";
 import { saveBlob, toCsv } from "../../core/files.js";
 import { decimal, ownCountry, zonedDateTime } from "../../core/format.js";
 import { GatewayError, get, query } from "../../core/gateway.js";
@@ -34,7 +34,6 @@ import {
   useForm,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
-import { withBytes } from "../lodging/content.js";
 import { PARTICIPANT_PATTERN } from "../lodging/form.js";
 import { rolesOf } from "./keys.js";
 

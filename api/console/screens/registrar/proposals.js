@@ -179,8 +179,8 @@ function Decision({ event, proposal, onClose }) {
   const done = () => html`<div><${Button} data-close onClick=${onClose}>${t("close")}<//></div>`;
   const approve = async () => setId((await submit(statement({}))).id);
   const approval = id
-    ? html`<${Progress} id=${id}>${done()}<//>`
-    : html`<${Review} action=${t("governance.do.approve")} onSign=${approve} onBack=${onClose} back=${t("cancel")}><${StatementSummary} statement=${statement({})}>${changes}<//><//>`;
+    ? html`<${Progress} ids=${[id]}>${done()}<//>`
+    : html`<${Review} action=${t("governance.do.approve")} statements=${[statement({})]} onSign=${approve} onBack=${onClose} back=${t("cancel")}><${StatementSummary} statement=${statement({})}>${changes}<//><//>`;
   const withReason = html`
     <${SignForm} form=${form} danger build=${statement} review=${() => changes} done=${done}>
       <${TextField} form=${form} name="reason" label=${t("field.reason")} hint=${t("form.lasting")} multiline maxLength=${TEXT_CHARS} />

@@ -20,7 +20,7 @@ export const preloaders = { overview: preloadOverview, post: preloadStatistics, 
 
 const shown = (caller) => caller.seesAll;
 export const navigation = [
-  { screen: "overview", label: "overview.title", icon: "layout-dashboard", group: "work", order: 150, shown },
+  { screen: "overview", label: "overview.title", icon: "layout-dashboard", group: "reports", order: 390, shown },
   {
     screen: "post",
     label: "statistics.title",

@@ -61,6 +61,8 @@ export function Network({ caller }) {
   if (!status)
     return html`<${Page} title=${t("nav.network")}><${Card}><${Empty} icon="wifi-off" title=${t("health.away")} /><//><//>`;
   const { state_code, size, final_size } = status;
+  // Only a registrar can renew a person's key, and nobody else needs to know whose is due.
+  const endings = status.endings.filter(({ code }) => code !== "key" || caller.isRegistrar);
   const isWell = state_code === "ready";
   return html`
     <${Page} title=${t("nav.network")} badges=${isWell && html`<${Badge} tone="success">${word("node.state", "ready")}<//>`}>
@@ -73,7 +75,7 @@ export function Network({ caller }) {
       </div>
       <div class="grid">${status.authorities.map((side) => html`<${Side} side=${side} />`)}</div>
       <${Nodes} validators=${status.validators} />
-      ${status.endings.length > 0 && html`<${Expiries} endings=${status.endings} />`}
+      ${endings.length > 0 && html`<${Expiries} endings=${endings} />`}
     <//>
   `;
 }

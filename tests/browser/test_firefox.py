@@ -1,0 +1,53 @@
+"""Signing in, signing and verifying in Firefox, whose cryptography and storage are not Chromium's."""
+
+import httpx
+
+from tests.browser import scenes
+from tests.browser.corridor import KZ
+from tests.browser.firefox_support import firefox
+
+PIN = "704913"
+
+
+def test_an_officer_makes_a_key_signs_and_verifies_a_certificate_in_firefox(corridor, tmp_path):
+    ucr, trip, console = scenes.lodged(corridor), corridor.trip(), corridor.running.console(KZ)
+    corridor.crossed(trip)
+    gateway = console.removesuffix("/console/")
+    with scenes.client_of(corridor, f"{KZ}/officer") as client:
+        certificate = client.certificate(trip.mrn)
+    (tmp_path / "good.crossing").write_bytes(certificate)
+    (tmp_path / "changed.crossing").write_bytes(certificate.replace(trip.ucr.encode(), trip.ucr.lower().encode(), 1))
+    (tmp_path / "customs.trust").write_bytes(httpx.get(f"{gateway}/log/trust").content)
+
+    with firefox(tmp_path / "profile") as page:
+        page.open(console)
+        page.click("[name=role] option[value='customs.officer']")
+        page.type("[name=id]", f"{KZ}/officer-{corridor.serial()}")
+        for name in ("pin", "again"):
+            page.type(f"[name={name}]", PIN)
+        page.click("button[type=submit]")
+        page.find("#work")
+
+        # The key is read back from the browser's storage, and unlocked.
+        page.reload()
+        page.click("button.person")
+        page.type("[name=pin]", PIN)
+        page.click("#unlock")
+        page.find("#work")
+        page.open(console + scenes.address("sign", "declaration.register", ucr))
+        page.type("[name=number]", f"57608/011125/{corridor.serial():07}")
+        page.click("[data-review]")
+        page.find(".prediction[data-state=released]")
+        page.click("[data-sign]")
+        page.find(".progress[data-state=final]")
+        assert scenes.record_of(corridor, "declarations", ucr)["status"] == "released"
+
+        page.open(f"{gateway}/verify/")
+        page.find("html[data-ready]")
+        page.type("#files", str(tmp_path / "customs.trust"))
+        page.find("#keep:not([hidden])")
+        page.type("#files", str(tmp_path / "good.crossing"))
+        assert trip.truck.vehicle.removeprefix("fleet/") in page.text(".report .lead")
+        assert page.text(".report .answers dd strong.holds").startswith("Yes")
+        page.type("#files", str(tmp_path / "changed.crossing"))
+        assert "changed.crossing" in page.text(".report.fails")
