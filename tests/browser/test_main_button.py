@@ -71,6 +71,7 @@ def declaration_steps(post, ucr, _who):
         "accept_amendment": answer | ({"number": c.make_kz_number(1)} if not record.number else {}),
         "request_invalidation": {"reason": "cancelled"},
         "invalidate": WHY,
+        "refuse_invalidation": WHY,
         "recognise": {**decision, "number": c.make_cn_number(1)},
         **{f"{verb}_recognition": decision for verb in ("refuse", "suspend", "resume", "withdraw")},
     }
@@ -215,6 +216,10 @@ def test_the_main_button_is_accepted_and_answers_what_the_record_waits_for(offli
         if contract == "declaration" and event not in awaited[0] and "amendment" not in awaited[0]:
             faults.add(f"{where} is not what is awaited first")
         result = after(post, who, f"{contract}.{event}", subject, steps_of(post, subject, who)[event])
+        if event == "rule" and not isinstance(result, str) and situation(result, contract, subject) == before:
+            # The other side's signature has lapsed, so that side signs once more.
+            other = CN if who == KZ else KZ
+            result = after(result, other, "escort.rule", subject, steps_of(result, subject, other)["rule"])
         if isinstance(result, str):
             faults.add(f"{where} is rejected: {result}")
         elif situation(result, contract, subject) == before and event != "answer":  # one finding of several

@@ -95,11 +95,13 @@ export function Prediction({ statements, trial: { results, isPending } }) {
   const result = last?.result ?? (isPending ? "pending" : "unavailable");
   const rejection = () => {
     const why = rejectionText(last?.outcome ?? "", last?.detail ?? "");
-    const standing = statements.slice(0, at).map(({ kind }) => actionName(kind));
+    const standing = statements
+      .filter((_, place) => results?.[place].result === "accepted")
+      .map(({ kind }) => actionName(kind));
     return html`
       <${Notice} tone="danger" title=${t("trial.rejected")}>
         <div>${statements.length > 1 ? pair(actionName(statements[at].kind), why) : why}</div>
-        ${at > 0 && html`<div>${t("trial.standing", { steps: standing.join(", ") })}</div>`}
+        ${standing.length > 0 && html`<div>${t("trial.standing", { steps: standing.join(", ") })}</div>`}
       <//>
     `;
   };

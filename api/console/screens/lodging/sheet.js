@@ -29,6 +29,12 @@ const sentence = (message) => messageSentence(message, message.text);
 
 const FIGURE = /\d+(\.\d+)?/g;
 
+/** The importer writes these masses in English, where 12,000 is what a Russian reader takes for twelve. */
+const questionText = (question) =>
+  question.code === "sheet.ask_mass_unit"
+    ? sentence(question).replace(/\d[\d,.]*(?= kg)/g, (figure) => decimal(figure.replaceAll(",", "")))
+    : sentence(question);
+
 function Question({ question, answer, busy }) {
   // Totals help to choose only if their figures differ, which those of two currencies do not.
   const areTelling = new Set(question.readings.map(({ totals }) => String(totals?.text.match(FIGURE)))).size > 1;
@@ -40,7 +46,7 @@ function Question({ question, answer, busy }) {
   `;
   return html`
     <${Notice} tone="warning">
-      <p><strong>${sentence(question)}</strong> <span class="small muted">${question.path}</span></p>
+      <p><strong>${questionText(question)}</strong> <span class="small muted">${question.path}</span></p>
       <ul class=${classes("readings", !areTelling && "actions")}>${question.readings.map(reading)}</ul>
     <//>
   `;

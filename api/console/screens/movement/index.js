@@ -197,7 +197,7 @@ function stepsOfDevices({ record, tasks }) {
 function suggested(view, awaited) {
   if (awaited.flat().every((event) => event === "reach_border")) return stepsOfDevices(view);
   const isRuled = view.record.proposed_rulings.some(({ event }) => event === "rule");
-  const first = [isRuled && "rule", "resolve", "resume", "rule"].find((each) => awaited.flat().includes(each));
+  const first = [isRuled && "rule", "resolve", "rule", "resume"].find((each) => awaited.flat().includes(each));
   // A note about the recovery of duties moves nothing on.
   const tasks = awaited.map((events) => events.filter((event) => event !== "note"));
   return [...tasks.filter(([step]) => step === first), ...tasks];
