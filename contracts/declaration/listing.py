@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from comity.contracts.declaration.record import Declaration
+from comity.contracts.declaration.record import CLEARED, Declaration
 from comity.contracts.declaration.views import declaration_pending
 from comity.contracts.kernel.listing import Listing, Summary, Task
 from comity.contracts.kernel.plain_view import task_of
@@ -23,7 +23,9 @@ def _tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
     goods_have_left = bool(record.exits) and not record.movements_open
     # The declarant's requests come first: what the next step decides on depends on the answers.
     for pending in sorted(declaration_pending(record), key=lambda each: each["event"] in _STEPS):
-        if pending["event"] != "clear" or goods_have_left:
+        # The clearance has overtaken a request to invalidate: no statement can answer that any more.
+        is_overtaken = record.status == CLEARED and pending["event"].startswith("invalidate")
+        if not is_overtaken and (pending["event"] != "clear" or goods_have_left):
             yield task_of(pending)
 
 
