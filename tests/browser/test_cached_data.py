@@ -4,7 +4,7 @@ import re
 
 from playwright.sync_api import expect
 
-from tests.browser.console_support import give_reason, go, settled, sign, wait_until_cached
+from tests.browser.console_support import give_reason, go, settled, wait_until_cached
 from tests.browser.corridor import KZ
 from tests.browser.scenes import address
 
@@ -70,7 +70,9 @@ def test_a_signer_is_told_when_the_gateway_does_not_confirm_an_old_record(comput
     page.click("[data-sign]")
     expect(page.locator(".error-summary")).to_contain_text(re.compile("did not confirm.*Nothing was signed"))
     assert corridor.record(trip)["state"] == "held"
-    sign(page)
+    page.click("[data-review]")
+    page.click("[data-sign]")
+    expect(page.locator(".progress")).to_have_attribute("data-state", "final")
     assert corridor.record(trip)["state"] == "aborted"
 
 

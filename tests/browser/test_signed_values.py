@@ -73,6 +73,8 @@ def sign_what_is_shown(page, corridor, *also, files=()):
 
 def decide(page, corridor, event, ucr, *also):
     go(page, address("sign", f"declaration.{event}", ucr))
+    if event in ("register", "accept"):
+        page.check(f"[data-name='#until'][value='declaration.{event}']")
     if event == "accept":
         page.fill("[name=number]", f"57608/011125/{corridor.serial():07}")
     if event == "recognise":
@@ -148,6 +150,9 @@ def test_everybody_sees_every_value_that_they_sign(computers, corridor):
 
     go(declarant, address("amend", ucr))
     declarant.fill("[name='content.goods.1.value.amount']", "9000")
+    total = declarant.locator("[name='content.value.amount']")
+    expect(total).to_have_value(re.compile("15,?000"))
+    total.fill("12900.55")
     declarant.fill("[name=reason]", "Price agreed anew")
     change = re.compile(r"№\s2 · Value\s*6,900\.55\sUSD\s*9,000\.00\sUSD")
     flags = ("add up to 15,000.00 USD, but the invoice total is 12,900.55 USD", "0.58 USD to 0.76 USD (+30%)")
