@@ -57,12 +57,16 @@ class TileSource(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class ExportReport:
-    """The checkpoint of an export, and how many files it wrote, kept and removed."""
+    """The checkpoint of an export, and how many files it wrote, kept and removed.
+
+    `repaired` counts the written files that replace damaged or missing ones of an earlier export.
+    """
 
     checkpoint: Checkpoint
     written: int
     kept: int
     removed: int
+    repaired: int = 0
 
 
 def is_archive(directory: Path | str) -> bool:
@@ -151,7 +155,7 @@ def export_archive(
     leftovers = _all_leftovers(root) if is_thorough else _leftovers_since(root, old_size, checkpoint.size)
     removed = _remove_outgrown(root, checkpoint.size, leftovers)
     (root / _OUTGROWN).unlink(missing_ok=True)
-    return ExportReport(checkpoint, export.written, export.kept, removed)
+    return ExportReport(checkpoint, export.written, export.kept, removed, export.repaired)
 
 
 def _checked_trust(root: Path, trust: TrustFile, size: int, root_at: Callable[[int], bytes]) -> bytes:
@@ -225,7 +229,8 @@ class _Export:
             -(-count // TILE_WIDTH) - old + len(self._rechecked[level]) for level, old, count in self._levels
         )
         self._changed_folders: set[Path] = set()
-        self.written = self.kept = 0
+        self._trusted = trusted
+        self.written = self.kept = self.repaired = 0
 
     def take_new_hashes(self) -> None:
         """Fetch every hash tile that the archive lacks, highest level first.
@@ -339,6 +344,7 @@ class _Export:
         if not holds(data):
             raise Untrue("tiles_differ", f"{path} does not match the checkpoint of {self._size} entries")
         self._write(path, data)
+        self.repaired += width == tile_width(level, index, self._trusted)
         return False
 
     def _write(self, path: str, data: bytes) -> None:

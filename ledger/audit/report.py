@@ -109,7 +109,7 @@ class AuditReport:
         not_comparable_from: The entry from which state roots could not be compared, or None.
         not_comparable_because: The reason for that, or None.
         log_keys: The validity periods of each authority's log keys; empty if the log could not be executed.
-        before: The number of entries that an earlier audit had verified, and this one did not read again.
+        before: The number of entries that an earlier audit had verified, and this one did not execute again.
         membership: The steps of each membership change in the archive.
         membership_undecided: The numbers of the changes that are validly signed, but that no proposal on the log
         approved.

@@ -42,6 +42,7 @@ _MINUTES: Final = {
     "escort.accept": (2, 12),
     "escort.accept_with_differences": (6, 16),
     "escort.resolve": (10, 45),
+    "escort.rule": (10, 45),
     "escort.incident": (2, 6),
     "escort.resume": (15, 40),
     "escort.arrive": (6, 14),

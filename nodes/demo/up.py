@@ -119,7 +119,12 @@ async def demonstration(
     versions = cast(Genesis, parse_entry(network.genesis.read_bytes())).contracts
     scenario = replace(scenario, contracts=(f"declaration:{versions.get('declaration', 1)}",))
     keys = _keys(root, network, scenario)
-    history = await _record_history(scenario, keys, network) if history_days else None
+    try:
+        history = await _record_history(scenario, keys, network) if history_days else None
+    except BaseException:
+        # Nothing has run yet, and the next start would take the new network for one that has its history.
+        shutil.rmtree(root / "network")
+        raise
     (root / "logs").mkdir(exist_ok=True)
     async with AsyncExitStack() as ending:
         board = Dashboard(title="comity up")

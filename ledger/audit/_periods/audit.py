@@ -5,7 +5,8 @@ has the root in the block record before the period, which both authorities cosig
 period ends by computing that root. Its cost, after the state is loaded, does not depend on the rest of the log.
 
 Two things cannot be seen within a period: a statement or `cti` that repeats one from an earlier period, and files that
-do not belong to the archive. `join_periods` checks both, and so gives the verdict of a full audit.
+do not belong to the archive. `join_periods` checks both, hashes every file again, and so gives the verdict of a full
+audit.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ from comity.ledger.audit._periods.results import PeriodHeader, SavedPeriod, cons
 from comity.ledger.audit._periods.states import KeptStates
 from comity.ledger.audit._scope import AssumedState, JoinedPeriod, Period
 from comity.ledger.audit.archive_tree import ArchiveTree
+from comity.ledger.audit.chunks import KnownKeys, check_bundle
 from comity.ledger.audit.files import FileCheck, _PeriodFiles
 from comity.ledger.audit.processes import ProcessRunner
 from comity.ledger.audit.replay import Replay
@@ -64,7 +66,9 @@ def load_start(directory: Path, kept: KeptStates, size: int, keys_of: KeysOf) ->
     """Load the state after `size` entries. Raises WrongState, Malformed for the archive, Misuse and OSError."""
     if not size:
         return Start()
-    record = Boundaries(ArchiveFolder(directory), ArchiveTree(directory).checkpoint.size).record_before(size)
+    log = Boundaries(ArchiveFolder(directory), ArchiveTree(directory).checkpoint.size)
+    kept.require_within(size, log.size)
+    record = log.record_before(size)
     state, participants = kept.load(size, record)
     try:
         keys = {PublicKey.from_cose_key(key).kid: key for each in participants for key in keys_of(each)}
@@ -134,11 +138,14 @@ class _AuditFromState(_Audit):
         for index, entry in ((0, genesis), (size - 1, record)):
             proof = tree.inclusion_proof(index, checkpoint.size)
             verify_inclusion(index, checkpoint.size, leaf_hash(entry.encode()), proof, checkpoint.root)
-        # These hashes need no proof of their own: the root that the audit computes at its end is built on them.
-        edge = Frontier.from_tiles(size // TILE_WIDTH * TILE_WIDTH, tree._tile)
-        checks.tree.resume(Frontier(size // TILE_WIDTH, edge.hashes))
+        self._resume_tree(tree, checks)
         checks.start_with(self.start.state, self.replay, self.faults)
         checks.blocks.resume(genesis, size, record, size - record.height - 1, record.height)
+
+    def _resume_tree(self, tree: ArchiveTree, checks: _Checks) -> None:
+        # These hashes need no proof of their own: the root that the audit computes at its end is built on them.
+        bundles = self.start.size // TILE_WIDTH
+        checks.tree.resume(Frontier(bundles, Frontier.from_tiles(bundles * TILE_WIDTH, tree._tile).hashes))
 
 
 @dataclass(slots=True)
@@ -212,6 +219,17 @@ class _PeriodAudit(_AuditFromState):
 @dataclass(slots=True)
 class _JoinedAudit(_AuditFromState):
     periods: Sequence[SavedPeriod] = ()
+
+    def _resume_tree(self, tree: ArchiveTree, checks: _Checks) -> None:
+        """Hash the periods' bundles again: a period vouches for its entries, and not for this copy of them."""
+        bundles, no_keys = self.start.size // TILE_WIDTH, KnownKeys({})
+        for index in range(bundles):
+            chunk = check_bundle(self._task(index, TILE_WIDTH), no_keys, 0, 0)
+            for fault in chunk.faults:
+                self.faults.add(fault.check, fault.message, entry=fault.entry, file=fault.file)
+            checks.tree.add(chunk)
+            if self.progress is not None:
+                self.progress(chunk.first + TILE_WIDTH, tree.checkpoint.size)
 
     def _start(self, view: _ArchiveView, checks: _Checks) -> tuple[int, dict[bytes, bytes]]:
         checkpoint = view.signers.checkpoint

@@ -10,6 +10,7 @@ streamed, so memory does not grow with the state.
 from __future__ import annotations
 
 import heapq
+from collections import deque
 from collections.abc import Iterable, Iterator
 from contextlib import ExitStack
 from hashlib import sha256
@@ -84,6 +85,21 @@ class KeptStates:
 
     def verify(self, size: int, record: BlockRecord) -> None:
         self._require_root(size, _root_of(self._records(size)), record)
+
+    def require_within(self, size: int, log_size: int) -> None:
+        if size > log_size:
+            raise Misuse(
+                f"{self.path(size)} is of a later block than the archive's {log_size} entries: update the archive, "
+                "and check that the states are of this ledger"
+            )
+
+    def check_file(self, size: int) -> None:
+        """Check one increment for damage, and that its base is there. Unlike `verify`, this reads no other file."""
+        with self.path(size).open("rb") as file:
+            base, changes = _read_increment(file, self.path(size), size)
+            deque(changes, maxlen=0)
+        if base and not self.path(base).is_file():
+            raise WrongState(f"{self.path(base)} is missing, and later states build on it")
 
     def add(self, size: int, record: BlockRecord, records: Iterable[Record]) -> None:
         """Store the state after a block from its records in path order, or raise Untrue if they have another root."""

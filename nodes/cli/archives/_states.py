@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import secrets
 from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -63,8 +64,8 @@ def export_command(
     """Export the state at the end of each finished month (UTC) of ARCHIVE.
 
     Each state is computed from the one before, compared with the cosigned root, and stored as an increment. States
-    that are already there are kept, so the command can be interrupted and repeated. Once ARCHIVE.states exists,
-    `comity export` and `comity mirror` add each new month to it.
+    that are already there are verified and kept, so the command can be interrupted and repeated. Once
+    ARCHIVE.states exists, `comity export` and `comity mirror` add each new month to it.
 
     With --gateway, --as and --key, customs and auditors download the present state instead. That executes nothing, and
     ARCHIVE need not exist yet. Validators have no earlier states: copy those from your authority's backup.
@@ -91,6 +92,8 @@ def export_command(
             raise Misuse(f"--at: {directory} has no block by then")
         records = {size: log.record_before(size) for size in sizes}
         kept.folder.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
+        if present := max(set(sizes).intersection(kept.sizes()), default=0):
+            kept.verify(present, records[present])  # it rests on the increments before it
         added = export_states(directory, policy, ContractReplay(), kept, sizes, progress)
         rows = [_row(kept, size, records[size]) for size in added]
     nothing = "no month has ended yet; --at exports another state" if not sizes else "up to date"
@@ -119,7 +122,9 @@ def verify_command(directory: Path, policy_path: Path, folder: Path | None, as_j
     with exit_on_error(directory):
         for size in kept.sizes():
             try:
-                record = proven_record(ArchiveFolder(directory), _log_of(directory, policy)[1], size)
+                checkpoint = _log_of(directory, policy)[1]
+                kept.require_within(size, checkpoint.size)
+                record = proven_record(ArchiveFolder(directory), checkpoint, size)
                 kept.verify(size, record)
             except (WrongState, Misuse) as error:
                 reason = str(error) if str(kept.folder) in str(error) else f"{kept.path(size)}: {error}"
@@ -134,7 +139,7 @@ def add_due_state(
     """Add the next finished month to ARCHIVE.states, if that folder exists or `create` is set.
 
     One month at a time, so that each run on a long archive soon returns to fetching. A failure is only a warning: the
-    archive is complete without its states.
+    archive is complete without its states. Each run also checks one older state's file, chosen at random.
     """
     from comity.ledger.audit._periods.export import export_states, month_ends
     from comity.ledger.tlog.policy import parse_policy
@@ -152,6 +157,18 @@ def add_due_state(
                 click.echo(f"{kept.path(size)}: saved the state at the end of a month", err=True)
     except (LedgerError, OSError) as error:
         click.echo(f"warning: {directory} is up to date, but its monthly state was not saved: {error}", err=True)
+        return
+    try:
+        if sizes := kept.sizes():
+            kept.check_file(secrets.choice(sizes))
+    except (LedgerError, OSError) as error:
+        advice = "delete it and the later states, and they are made again"
+        click.echo(f"warning: {directory} is up to date, but {error}: {advice}", err=True)
+
+
+def warn_of_repairs(directory: Path, files: int) -> None:
+    if files:
+        click.echo(f"warning: {directory}: {files} old files were damaged or missing, and were fetched again", err=True)
 
 
 def _download(client: Client, gateway: str, policy: bytes, kept: KeptStates) -> dict[str, Any]:

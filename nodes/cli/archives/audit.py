@@ -384,7 +384,8 @@ def _print(directory: Path, report: Any) -> None:
     if report.attention is not None:
         click.echo("\n".join(text_lines(report.attention, report.before)))
     if report.before:
-        click.echo(f"  the first {report.before} entries were audited before, and not read again")
+        again = "only hashed again" if report.joined else "not read again"
+        click.echo(f"  the first {report.before} entries were audited before, and {again}")
     if report.root is not None:
         click.echo(f"  root {report.root.hex()}")
     for name, at_s in report.signed.items():

@@ -224,7 +224,7 @@ def _checks(body: Element, say: _Texts, report: AuditReport, heading: AuditPageH
         (say("program"), heading.program),
     ]
     if report.before:
-        before = say("before_entries", count=_number(report.before))
+        before = say("before_entries_hashed" if report.joined else "before_entries", count=_number(report.before))
         facts.append((say("before"), before))
     _table(body, (), [[(name, ""), (text, "code")] for name, text in facts])
     rows = []

@@ -25,7 +25,7 @@ from comity.ledger.errors import LedgerError, Misuse, Untrue
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.keys.token import KeyUnavailable
 from comity.nodes.cli._following import followed, offered_trust
-from comity.nodes.cli.archives._states import add_due_state
+from comity.nodes.cli.archives._states import add_due_state, warn_of_repairs
 from comity.nodes.cli.connection import checkpoint_for, connect, gateway_option, signer_options
 from comity.nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
 from comity.nodes.cli.offline import (
@@ -383,6 +383,7 @@ class _Mirror:
 
     def _print_update(self, done: ExportReport, took_s: float) -> None:
         checkpoint = done.checkpoint
+        warn_of_repairs(self._directory, done.repaired)
         if not done.written and self._silent:
             return
         self._silent = True
@@ -394,6 +395,7 @@ class _Mirror:
                 "root": checkpoint.root.hex(),
                 "files_written": done.written,
                 "files_removed": done.removed,
+                "files_repaired": done.repaired,
                 "took_ms": round(took_s * 1000),
             }
             click.echo(json.dumps(shown))

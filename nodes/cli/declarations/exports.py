@@ -281,7 +281,7 @@ def _export_archive(
     from comity.ledger.archive._recheck import next_slice
     from comity.ledger.archive.export import export_archive
     from comity.nodes.cli._following import followed, offered_trust
-    from comity.nodes.cli.archives._states import add_due_state
+    from comity.nodes.cli.archives._states import add_due_state, warn_of_repairs
 
     with open_client(gateway, participant_id, key) as client, progress_bar("files") as progress:
         try:
@@ -304,7 +304,9 @@ def _export_archive(
         "files_written": done.written,
         "files_kept": done.kept,
         "files_removed": done.removed,
+        "files_repaired": done.repaired,
     }
+    warn_of_repairs(directory, done.repaired)
     if as_json:
         click.echo(json.dumps(shown, indent=2))
     else:

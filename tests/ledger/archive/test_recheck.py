@@ -1,5 +1,7 @@
 """An export reads what is new and a slice of what is old, and the slices together repair everything."""
 
+import shutil
+
 import pytest
 
 from comity.ledger.archive import export
@@ -49,8 +51,10 @@ def test_one_round_of_slices_repairs_every_old_file(tmp_path, note):
     for number in range(7):
         edit(archive / f"tile/0/{number:03}", flip(40))
         (archive / f"tile/entries/{number:03}").unlink()
-    written = [update(origin, archive).written for _ in range(5)]
-    assert (sum(written), max(written)) == (14, 4)
+    reports = [update(origin, archive) for _ in range(5)]
+    written = [each.written for each in reports]
+    assert (sum(written), max(written), [each.repaired for each in reports]) == (14, 4, written)
+    assert update(source(tmp_path, 9 * 256 + 9), shutil.copytree(archive, tmp_path / "longer")).repaired == 0
     assert files(archive) == files(origin)
 
 

@@ -216,6 +216,17 @@ def test_a_missing_file_or_quorum_fails_a_period_and_a_stray_file_fails_the_join
     assert ledger.period(*ledger.spans[1]).fault_count(AuditCheck.FILES) == 1
 
 
+@pytest.mark.parametrize("path", ["entries/000", "entries/002", "0/002"])
+def test_a_file_that_was_damaged_after_its_period_was_saved_fails_the_join(tmp_path, path):
+    ledger = Ledger(tmp_path, (40, 100, 70))
+    assert all(ledger.period(*span).holds for span in ledger.spans)
+    edit(ledger.archive / "tile" / path, flip(5000))
+    joined = ledger.join(ledger.spans)
+    assert joined.before > 768
+    assert AuditCheck.TILES in {fault.check for fault in joined.faults}
+    assert set(joined.faults) <= set(ledger.full().faults)
+
+
 def test_periods_that_overlap_are_damaged_or_belong_to_another_history_are_not_joined(ledger, tmp_path):
     wide = (0, ledger.ends[1])
     assert all(ledger.period(*span).holds for span in (*ledger.spans, wide))

@@ -106,6 +106,17 @@ def test_a_wrong_state_is_named_and_not_blamed_on_the_archive(quarter):
     assert audit("--from", quarter.months[2], exit_code=2).stdout == ""
     verified = run_command("state", "verify", *ARCHIVE)
     assert (verified.exit_code, path.name in verified.stderr) == (1, True)
+    assert path.name in run_command("state", "export", *ARCHIVE, status=1).stderr
+
+
+@pytest.mark.parametrize("is_missing", [False, True])
+def test_a_backup_warns_of_a_state_that_is_damaged_or_has_lost_its_base(quarter, capsys, monkeypatch, is_missing):
+    state("export")
+    path = KeptStates(Path("archive.states")).path(quarter.ends[0])
+    path.unlink() if is_missing else edit(path, flip(500))
+    monkeypatch.setattr("secrets.choice", min)
+    add_due_state(Path("archive"), POLICY)
+    assert path.name in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,18 @@
+"""The traffic that `comity up` begins with, without starting its network."""
+
+from comity.ledger.statement import parse_statement
+from comity.nodes.demo import up
+
+
+async def test_two_weeks_of_history_have_disputes_that_are_settled_at_their_own_time(tmp_path):
+    scenario = up.load_scenario(up.shipped_scenario())
+    network = up._network(tmp_path, scenario, 14)
+    history = await up._record_history(scenario, up._keys(tmp_path, network, scenario), network)
+    rulings = [
+        time_ms - statement.payload["happened_ms"]
+        for time_ms, raws in history.blocks
+        for statement in map(parse_statement, raws)
+        if statement.kind == "escort.rule"
+    ]
+    assert rulings
+    assert all(0 <= age_ms < 7_200_000 for age_ms in rulings)
