@@ -19,7 +19,7 @@ async def test_the_page_and_all_that_it_refers_to_is_served_with_its_type(runnin
         seen.add(name)
         answer = await running.http.get(f"/verify/{name}")
         assert (answer.status_code, answer.headers["content-type"]) == (200, MEDIA_TYPES[name.rpartition(".")[2]])
-        waiting += re.findall(r'(?:src|href)="([^"]+)"', answer.text) if name.endswith("html") else []
+        waiting += re.findall(r'(?:src|<link [^>]*href)="([^"]+)"', answer.text) if name.endswith("html") else []
         waiting += re.findall(r'from "\./([^"]+)"', answer.text)
     assert seen == set(pages()), "a file that nothing refers to, or one that is missing"
     root = await running.http.get("/verify/")
