@@ -194,9 +194,9 @@ class StatusReport:
         """Return whether the validator is ready, and a text with its state and any actions that the operator must
         take.
         """
-        ready, code, state = self._readiness()
+        ready, _, state = self._readiness()
         near = self._sources.expiry.nearing()
-        ahead = [] if code == "halted" else self._rebuilding()
+        ahead = self._rebuilding() if ready else []
         ahead += [str(each) for each in self._sources.expiry.releases_needed()]
         ahead += self._sources.keys_in_force.to_do() + self._sources.keys_to_do()
         ahead += self._sources.snapshots.backfill.to_do()
