@@ -306,7 +306,9 @@ class ValidatorComponents(ABC):
                 versions=self.versions,
                 offences=self.offences,
                 ledger_size=lambda: self.chain.size,
-                lacks_entries=lambda: self.chain._gap is not None or self.snapshots.catch_up.wanted,
+                lacks_entries=lambda: (
+                    self.chain._gap is not None or self.snapshots.catch_up.wanted or self.stores.log_index.is_rebuilding
+                ),
                 reachable=self.reachable,
                 missing_authorities=self.missing_authorities,
                 apply_membership=self._apply_membership,

@@ -99,7 +99,7 @@ class ChangeDependencies:
     missing_authorities: Callable[[], tuple[str, ...]]
     # Passes the current membership on to finality, snapshots and ordering.
     apply_membership: Callable[[], None]
-    # Returns whether this validator is still fetching a snapshot or old entries.
+    # Returns whether this validator is still fetching a snapshot or old entries, or indexing them.
     lacks_entries: Callable[[], bool] = bool
 
 
@@ -248,7 +248,7 @@ class MembershipCoordinator:
                 raise Untrue(
                     "not_caught_up",
                     f"{name} is the last validator of {party} with all entries: wait until {' or '.join(staying)} has "
-                    f"fetched them, or stop {name} and keep its data",
+                    f"fetched and indexed them, or stop {name} and keep its data",
                 )
 
     async def _check_promotions(self, change: MembershipChange) -> ChangeResult | None:

@@ -112,6 +112,8 @@ def test_every_text_of_the_page_is_in_the_catalogue():
     names |= {f"interval.{name}" for name in INTERVALS} | {f"check.{check.name.lower()}" for check in AuditCheck}
     words = (ROOT / "nodes/cli/archives/_attention.py").read_text()
     names |= {f"attention.{name}" for name in re.findall(r"""_say\(\S+ ["'](\w+)["']""", words)}
+    words = (ROOT / "nodes/cli/archives/_periods.py").read_text()
+    names |= {f"period.{name}" for name in re.findall(r'say\("(\w+)"', words)}
     names |= {f"attention.count.{category}" for category in Category}
     names |= {f"attention.what.{name}" for name in (*RESULTS, *NOTICED_KINDS, *AUTHORITY_KEYS)}
     assert {f"audit_report.{name}" for name in names} == set(catalogue("audit"))

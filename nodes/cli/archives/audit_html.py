@@ -168,7 +168,8 @@ def _verdict(body: Element, say: _Texts, report: AuditReport, heading: AuditPage
     _text(body, "h1", say("heading"))
     _text(body, "p", f"{report.origin or say('origin_unknown')} · {heading.archive}", kind="soft")
     box = SubElement(body, "div", {"class": "verdict" if report.holds else "verdict bad"})
-    _text(box, "strong", say(("period.valid" if report.period else "valid") if report.holds else "invalid"))
+    valid = say("period.valid") if report.period else say("valid")
+    _text(box, "strong", valid if report.holds else say("invalid"))
     faults = _count_of_faults(report)
     found = say("faults_found", count=_number(faults)) if faults else say("no_fault")
     size = say(
@@ -224,7 +225,8 @@ def _checks(body: Element, say: _Texts, report: AuditReport, heading: AuditPageH
         (say("program"), heading.program),
     ]
     if report.before:
-        before = say("before_entries_hashed" if report.joined else "before_entries", count=_number(report.before))
+        count = _number(report.before)
+        before = say("before_entries_hashed", count=count) if report.joined else say("before_entries", count=count)
         facts.append((say("before"), before))
     _table(body, (), [[(name, ""), (text, "code")] for name, text in facts])
     rows = []
