@@ -161,7 +161,7 @@ async def test_the_ledger_is_closed_only_after_all_readers_have_finished(
 
     monkeypatch.setattr(validator._store, "close", closed)
     monkeypatch.setattr(validator.service, "_admit", admit)
-    monkeypatch.setattr(validator.stores.log_index, "measured", measured)
+    monkeypatch.setattr(validator.stores.log_index.dwell_times, "figures", measured)
     asked = asyncio.create_task(validator.service.GetDwell(validator_pb2.DwellQuery(), None))
     await asyncio.to_thread(began.wait, 60)
     asked.cancel()  # as gRPC does with the calls that are open when it stops
