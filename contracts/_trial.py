@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from comity.contracts.catalogue import CONTRACT_NAMES, kind_parts
+from comity.contracts.escort.changeover import timeline_of
+from comity.contracts.escort.record import Movement
 from comity.contracts.execute import BlockExecution
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.working_set import R, RevertibleWorkingSet, StateView
 from comity.contracts.queries.work import LISTINGS, Work, work_of
+from comity.contracts.registry.record import load_participant
 from comity.ledger.statement import Statement
 
 
@@ -18,7 +21,9 @@ from comity.ledger.statement import Statement
 class Prediction:
     """What one statement would do. `record` and `work` are those of its subject afterwards, if it is accepted.
 
-    `consulted` has the keys of the contracts' records that the rules looked for, whether or not they exist.
+    `consulted` has the keys of the contracts' records that the rules looked for, whether or not they exist. `before` is
+    the record that the statement found. `agreed` is the record once the other side has signed the same, if the last
+    statement only proposes something.
     """
 
     outcome: Outcome
@@ -26,6 +31,8 @@ class Prediction:
     consulted: tuple[str, ...]
     record: Any = None
     work: Work | None = None
+    before: Any = None
+    agreed: Any = None
 
 
 class _WatchedWorkingSet(RevertibleWorkingSet):
@@ -50,16 +57,35 @@ class _Trial(BlockExecution):
         for key in hidden:
             self._working.put(key, None)
 
-    def predict(self, statement: Statement) -> Prediction:
+    def predict(self, statement: Statement, *, is_last: bool) -> Prediction:
+        before = self._subject_of(statement)
         self._watched.asked.clear()
         outcome = self.execute(statement, lambda _statement, _key: None)
         consulted = tuple(sorted(key for key in self._watched.asked if key.partition("/")[0] in CONTRACT_NAMES))
         if outcome is not Outcome.ACCEPTED:
             return Prediction(outcome, self.detail, consulted)
         name = kind_parts(statement.kind)[0]
-        record = self._rules.contracts[name].record.load(self._working, statement.sub)
+        record = self._subject_of(statement)
         work = work_of(name, record, self._working) if name in LISTINGS else None
-        return Prediction(outcome, None, consulted, record, work)
+        agreed = self._countersign(statement, record) if is_last else None
+        return Prediction(outcome, None, consulted, record, work, before, agreed)
+
+    def _subject_of(self, statement: Statement) -> Any:
+        event = self._rules.events.get(statement.kind)
+        return None if event is None else event.contract.record.load(self._working, statement.sub)
+
+    def _countersign(self, statement: Statement, record: Any) -> Any:
+        """Execute a proposal again as if its signer were of the other side. No statement may be tried after that."""
+        issuer = load_participant(self._working, statement.iss)
+        if issuer is None or not isinstance(record, Movement):
+            return None
+        own = (issuer.authority, kind_parts(statement.kind)[1])
+        if all((each.authority, each.event) != own for each in timeline_of(record).proposals):
+            return None
+        plan = record.plan
+        other = replace(issuer, authority=plan.destination if issuer.authority == plan.departure else plan.departure)
+        outcome = self._transact(self._rules.events[statement.kind], statement, other)
+        return self._subject_of(statement) if outcome is Outcome.ACCEPTED else None
 
 
 def predict(
@@ -70,4 +96,4 @@ def predict(
     The records with the keys in `hidden` count as absent. Raises ReleaseNeeded like `BlockExecution`.
     """
     trial = _Trial(state, time_ms, height, hidden)
-    return [trial.predict(statement) for statement in statements]
+    return [trial.predict(each, is_last=each is statements[-1]) for each in statements]

@@ -24,6 +24,7 @@ from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, A
 from comity.api.problems import Problem
 from comity.contracts.catalogue import CONTRACT_NAMES, CONTRACTS, contract_of, kind_parts, read_record
 from comity.contracts.execute import contract_key
+from comity.contracts.kernel.machine import ABSENT
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.queries.allowed_actions import allowed_actions
 from comity.contracts.queries.work import LISTINGS
@@ -33,6 +34,15 @@ from comity.ledger.statement import Statement, parse_statement
 _UNKNOWN = {name: contract.unknown for name in CONTRACT_NAMES if (contract := contract_of(name)) is not None}
 _REVEALING_OUTCOMES = frozenset((int(Outcome.SIDE_NOT_ALLOWED), *map(int, _UNKNOWN.values())))
 _NOT_ALLOWED = frozenset(int(each.not_allowed) for contract in CONTRACTS.values() for each in contract.machines)
+_CREATING = frozenset(
+    f"{contract.name}.{event}"
+    for contract in CONTRACTS.values()
+    for machine in contract.machines
+    for state, event in machine.transitions
+    if state == ABSENT
+)
+# "Unknown" alone makes no sense to somebody who creates a record. This is said whether or not the record exists.
+_CHOOSE_ANOTHER = "sub: the signer cannot use this reference; choose another, and check the authority that is named"
 
 
 class RejectionFilter:
@@ -65,7 +75,7 @@ class RejectionFilter:
         try:
             # Always do both look-ups, so that the response time reveals nothing.
             absent, seen = await self._as_if_absent(statement), await self._may_see(statement)
-            response = _refused(absent) if exists and not seen else answer
+            response = _refused(absent, statement) if exists and not seen else answer
         except Problem:
             pass
         finally:
@@ -115,5 +125,7 @@ class RejectionFilter:
         return _UNKNOWN[kind_parts(statement.kind)[0]]
 
 
-def _refused(outcome: Outcome) -> Rejected:
-    return Rejected(int(outcome), outcome.fact)
+def _refused(outcome: Outcome, statement: Statement) -> Rejected:
+    refusal = Rejected(int(outcome), outcome.fact)
+    is_new = statement.kind in _CREATING and outcome in _UNKNOWN.values()
+    return replace(refusal, detail=_CHOOSE_ANOTHER) if is_new else refusal

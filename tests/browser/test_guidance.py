@@ -8,6 +8,7 @@ from tests.browser import scenes
 from tests.browser.console_support import downloaded, give_reason, go, settled, sign
 from tests.browser.corridor import CN, KZ
 from tests.browser.scenes import address, record_of, say
+from tests.browser.test_main_button import MAIN_BUTTONS
 
 COUNT_CLICKS = "() => { window.clicks = 0; addEventListener('pointerdown', () => { clicks += 1; }, true); }"
 
@@ -235,3 +236,86 @@ def test_a_restated_account_starts_with_the_items_on_record(offline):
         {"account": account, "items": items},
     )
     assert entries == [{**each, "status": "crossed"} for each in (*items, {"ucr": "B", "mass_g": 5})]
+
+
+def test_a_ruling_says_what_it_books_as_lost_and_can_call_the_weighing_wrong(computers, corridor):
+    trip = corridor.disputed()
+    page = computers.enter(corridor, link={"to": f"sign/escort.rule/{trip.mrn}"})
+    page.get_by_label("Handed over to the destination side").check()
+    give_reason(page, "equipment_fault")
+    page.click("[data-review]")
+    prediction = page.locator(".prediction")
+    expect(prediction).to_contain_text(re.compile("Once the other side signs.*Confirmed.*→.*Lost.*Misread"))
+    page.click("[data-back]")
+    page.check("[data-name=verdict][value=misread]")
+    page.click("[data-review]")
+    expect(prediction).to_contain_text(re.compile("Once the other side signs.*less: Misread"))
+    expect(prediction).not_to_contain_text("Lost")
+
+
+def test_a_prediction_follows_the_ledger_and_a_changed_one_is_not_signed(computers, corridor):
+    ucr, page = scenes.lodge_wheat(corridor, f"KZ26-{corridor.serial()}"), computers.enter(corridor)
+    go(page, address("sign", "declaration.release", ucr))
+    # Until the click, the gateway says something else than it will say then.
+    page.evaluate("""() => {
+      const real = fetch;
+      let isOutdated = true;
+      document.addEventListener("click", ({ target }) => { isOutdated &&= !target.closest("[data-sign]"); }, true);
+      window.fetch = (url, ...rest) => isOutdated && String(url).endsWith("v1/trials")
+        ? Promise.resolve(Response.json({ results: [{ result: "rejected", outcome: "role_not_allowed" }] }))
+        : real(url, ...rest);
+    }""")
+    page.click("[data-review]")
+    expect(page.locator(".prediction")).to_have_attribute("data-result", "rejected")
+    page.click("[data-sign]")
+    expect(page.locator("#prediction-changed")).to_be_visible()
+    expect(page.locator(".prediction")).to_contain_text("After you sign: Released")
+    assert record_of(corridor, "declarations", ucr)["status"] == "accepted"
+    scenes.request_new_price(corridor, ucr)
+    expect(page.locator(".prediction")).to_have_attribute("data-result", "rejected")
+
+
+def test_the_gateway_tells_a_firm_to_choose_another_reference(computers, corridor):
+    ucr, page = scenes.lodged(corridor), computers.enter(corridor, "declarant")
+    content = {"consignor": "A", "consignee": "B", "origin": "KZ", "destination": "CN", "gross_mass_g": 1000}
+    content |= {"containers": [], "value": (value := {"amount": 100, "currency": "USD"})}
+    content["goods"] = [{"hs": "100199", "description": "Wheat", "mass_g": 1000, "value": value}]
+    statement = {
+        "kind": "declaration.lodge",
+        "subject": ucr,
+        "payload": {"home": KZ, "partner": CN, "content": content},
+    }
+    page.evaluate("(each) => import('./core/outbox.js').then(({ submit }) => submit(each))", statement)
+    go(page, "#/signed")
+    expect(page.locator("main")).to_contain_text("Choose another one")
+    expect(page.locator("#unknown-address")).to_have_count(0)
+    go(page, "#/no-such-page")
+    expect(page.locator("#unknown-address")).to_be_visible()
+
+
+def test_a_step_with_an_obstacle_is_not_the_main_button(offline):
+    obstacle = {"event": "start", "kind": "excess", "subject": "T-3", "recognition_by": "cn-gacc", "version": 2}
+    record = {
+        "state": "sealed",
+        "reason_code": "checked",
+        "finding_details": [],
+        "incidents": [],
+        "proposed_rulings": [],
+    }
+    item = {"contract": "escort", "record": record, "possible": [{"kind": "escort.start"}]}
+    item["tasks"] = [{"event": "start", "mine": True}]
+    free, blocked = offline.evaluate(MAIN_BUTTONS, [[{}, {**item, "obstacles": each}] for each in ([], [obstacle])])
+    assert (free, blocked[0]) == (["start", ""], None)
+    assert blocked[1].endswith("has not yet recognised version 2 of T-3")
+
+
+def test_a_reused_seal_is_pointed_out_and_no_packages_are_no_change(call):
+    broken, intact = ({"finding_details": [], "seals": [{"id": "S1", "state": each}]} for each in ("broken", "intact"))
+    (reused,), kept, changes = call(
+        [
+            ["en", "screens/movement/effects", "effectsOf", broken, intact],
+            ["en", "screens/movement/effects", "effectsOf", intact, intact],
+            ["en", "screens/clearance/differences", "changesOf", {"hs": "1"}, {"hs": "1", "packages": 0}],
+        ]
+    )
+    assert (reused.startswith("Seal S1"), kept, changes) == (True, [], [])

@@ -1148,6 +1148,20 @@ class RecordTask(Record):
     mine: bool
 
 
+class StepObstacle(Record):
+    """Why the ledger would reject an awaited step now, whatever its payload.
+
+    - `recognition_by`: The authority that has yet to decide on `version` of `subject`.
+    """
+
+    event: str
+    kind: str
+    subject: str | None
+    summary: str | None
+    recognition_by: str | None
+    version: int | None
+
+
 class Refusal(Record):
     """A contract outcome that rejects a statement. `/v1/outcomes/{outcome_code}` explains it."""
 
@@ -1194,6 +1208,7 @@ class Work(Record):
     """A record that needs an action by the caller.
 
     - `priority`: Why it is served before others.
+    - `obstacles`: For customs, in the queue and in a view.
     """
 
     key: str
@@ -1204,6 +1219,7 @@ class Work(Record):
     tasks: list[RecordTask] | None
     urgent: bool | None
     priority: str | None
+    obstacles: list[StepObstacle] | None
     record: dict[str, Any]
     possible: list[PossibleEvent]
 

@@ -1016,6 +1016,17 @@ export interface RecordTask {
   mine: boolean;
 }
 
+/** Why the ledger would reject an awaited step now, whatever its payload. */
+export interface StepObstacle {
+  event: string;
+  kind: string;
+  subject: string | null;
+  summary: string | null;
+  /** The authority that has yet to decide on `version` of `subject`. */
+  recognition_by: string | null;
+  version: number | null;
+}
+
 /** A contract outcome that rejects a statement. `/v1/outcomes/{outcome_code}` explains it. */
 export interface Refusal {
   outcome_code: number;
@@ -1061,6 +1072,8 @@ export interface Work {
   urgent?: boolean;
   /** Why it is served before others. */
   priority?: string | null;
+  /** For customs, in the queue and in a view. */
+  obstacles?: Array<StepObstacle>;
   record: Record<string, any>;
   possible: Array<PossibleEvent>;
 }

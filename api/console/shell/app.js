@@ -220,6 +220,7 @@ function Workspace({ caller, person, expires_ms }) {
         <main id="page" tabindex="-1" ref=${main} data-screen=${current}>
           ${person && html`<${Banners} person=${person} expires_ms=${expires_ms} />`}
           <${SectionTabs} items=${items} current=${current} />
+          ${name && !SCREENS.has(name) && html`<div id="unknown-address"><${Notice} tone="warning">${t("page.unknown_address")}<//></div>`}
           <${Screen} key=${path} component=${SCREENS.get(current)} params=${current === name ? params : []} query=${query} caller=${caller} />
         </main>
       </div>

@@ -5,24 +5,25 @@ import { GatewayError, get, health } from "../core/gateway.js";
 import { html } from "../core/html.js";
 import { pair, t } from "../core/i18n.js";
 import { actionName, errorText, fieldName, outcomeText } from "../core/terms.js";
-import { useLayoutEffect, useState } from "../vendor/hooks.js";
+import { useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
 import { Notice } from "./basics.js";
 import { stateName, toneOf } from "./status.js";
 
 /**
  * @import { Statement } from "../core/outbox.js"
  *
- * @typedef {{ result: string, outcome?: string, detail?: string | null, after?: any }} TrialResult
- * @typedef {{ results?: TrialResult[], isPending: boolean, maySign: boolean }} Trial
+ * @typedef {{ result: string, outcome?: string, detail?: string | null, after?: any, before?: any, once_agreed?: any, assumes_free?: boolean }} TrialResult
+ * @typedef {{ results?: TrialResult[], isPending: boolean, maySign: boolean, hasChanged?: boolean }} Trial
  * @typedef {{ title?: string, lines: (string | false)[], isTrouble?: boolean }} Outlook
  */
 
 // A slow gateway must not keep an officer from signing.
 const PATIENCE_MS = 3_000;
+const REFRESH_MS = 3_000;
 
 /**
  * By contract, what to say of a record after the statements, beyond its state.
- * @type {Map<string, (after: any) => Outlook>}
+ * @type {Map<string, (after: any, result: TrialResult) => Outlook>}
  */
 export const outlooks = new Map();
 
@@ -32,6 +33,8 @@ export const outlooks = new Map();
  * @param {string} detail
  */
 export function rejectionText(outcome, detail) {
+  // The gateway does not tell a new record's signer whether its reference belongs to somebody else.
+  if (outcome.endsWith("_unknown") && /\bsub: /.test(detail)) return t("sign.reference_taken");
   if (!outcomeText(outcome)) return errorText({ code: outcome, message: detail || outcome.replaceAll("_", " ") });
   const path = outcome.startsWith("payload_") && detail.match(/\b([a-z][\w.[\]]*): /)?.[1];
   if (!path) return outcomeText(outcome);
@@ -58,38 +61,88 @@ async function fetchResults(statements) {
 }
 
 /**
- * Try the statements once, when their review opens.
+ * What accepted statements lead to, in words.
+ * @param {TrialResult} result
+ */
+function outlookOf(result) {
+  const { after, assumes_free } = result;
+  if (!after) return { tone: "success", title: t("trial.accepted"), lines: [] };
+  const { state } = after.summary;
+  const { title, lines = [], isTrouble } = outlooks.get(after.contract)?.(after, result) ?? {};
+  return {
+    tone: isTrouble || toneOf(state) === "danger" ? "warning" : "info",
+    title: title ?? t("trial.state", { state: stateName(after.contract, state) }),
+    lines: [assumes_free && t("trial.assumes_free"), ...lines].filter(Boolean),
+  };
+}
+
+/** Equal for trials that read the same. Their records never are, because they have the time of the trial. */
+const wording = (/** @type {TrialResult[]} */ results) =>
+  JSON.stringify(results.map((each) => (each.result === "accepted" ? outlookOf(each) : [each.result, each.outcome])));
+
+const isAlarming = (/** @type {TrialResult} */ each) =>
+  each.result === "rejected" || (each.result === "accepted" && outlookOf(each).tone === "warning");
+
+/**
+ * Try the statements for as long as their review is open. `stillHolds` tries them once more, and says whether the
+ * prediction on screen may be signed on. It may if the gateway does not answer in time.
  * @param {Statement[]} statements
- * @returns {Trial}
+ * @returns {Trial & { stillHolds: () => Promise<boolean> }}
  */
 export function useTrial(statements) {
-  const [trial, setTrial] = useState({ isPending: statements.length > 0, maySign: !statements.length });
+  const [trial, setTrial] = useState(
+    /** @type {Trial} */ ({ isPending: statements.length > 0, maySign: !statements.length }),
+  );
+  const order = useRef({ asked: 0, shown: 0 }).current;
+  const run = async () => {
+    order.asked += 1;
+    const number = order.asked;
+    /** @type {TrialResult[] | undefined} */
+    const results = await fetchResults(statements);
+    if (number > order.shown) {
+      order.shown = number;
+      setTrial((known) => ({ ...known, results, isPending: false, maySign: true }));
+    }
+    return results;
+  };
   useLayoutEffect(() => {
     if (!statements.length) return undefined;
+    let isOpen = true;
     const timer = setTimeout(() => setTrial((known) => ({ ...known, maySign: true })), PATIENCE_MS);
-    fetchResults(statements).then((results) => setTrial((_) => ({ results, isPending: false, maySign: true })));
-    return () => clearTimeout(timer);
+    const follow = async () => {
+      if (!isOpen) return;
+      if (!document.hidden || !order.asked) await run();
+      setTimeout(follow, REFRESH_MS);
+    };
+    follow();
+    return () => {
+      isOpen = false;
+      clearTimeout(timer);
+    };
   }, []);
-  return trial;
+  const stillHolds = async () => {
+    if (!statements.length) return true;
+    const shown = trial.results;
+    /** @type {TrialResult[] | undefined} */
+    const latest = await Promise.race([run(), new Promise((resolve) => setTimeout(resolve, PATIENCE_MS))]);
+    const holds = !latest || (shown ? wording(shown) === wording(latest) : !latest.some(isAlarming));
+    setTrial((known) => ({ ...known, hasChanged: !holds }));
+    return holds;
+  };
+  return { ...trial, stillHolds };
 }
 
 /** @param {Trial} trial */
 export const isRejected = ({ results = [] }) => results.some(({ result }) => result === "rejected");
 
-/** @param {{ after: any }} props */
-function Accepted({ after }) {
-  if (!after) return html`<${Notice} tone="success" title=${t("trial.accepted")} />`;
-  const { state } = after.summary;
-  const { title, lines = [], isTrouble } = outlooks.get(after.contract)?.(after) ?? {};
-  return html`
-    <${Notice} tone=${isTrouble || toneOf(state) === "danger" ? "warning" : "info"} title=${title ?? t("trial.state", { state: stateName(after.contract, state) })}>
-      ${lines.filter(Boolean).map((line) => html`<div>${line}</div>`)}
-    <//>
-  `;
+/** @param {{ result: TrialResult }} props */
+function Accepted({ result }) {
+  const { tone, title, lines } = outlookOf(result);
+  return html`<${Notice} tone=${tone} title=${title}>${lines.map((line) => html`<div class="prediction-line">${line}</div>`)}<//>`;
 }
 
 /** @param {{ statements: Statement[], trial: Trial }} props */
-export function Prediction({ statements, trial: { results, isPending } }) {
+export function Prediction({ statements, trial: { results, isPending, hasChanged } }) {
   const at = results?.findIndex(({ result }) => result !== "accepted") ?? -1;
   const last = results?.at(at);
   const result = last?.result ?? (isPending ? "pending" : "unavailable");
@@ -106,8 +159,9 @@ export function Prediction({ statements, trial: { results, isPending } }) {
     `;
   };
   return html`
+    ${hasChanged && html`<div id="prediction-changed"><${Notice} tone="warning" role="alert">${t("trial.changed")}<//></div>`}
     <div class="prediction" role="status" data-result=${result} data-outcome=${last?.outcome} data-state=${last?.after?.summary.state}>
-      ${result === "accepted" && html`<${Accepted} after=${last?.after} />`}
+      ${result === "accepted" && html`<${Accepted} result=${last} />`}
       ${result === "rejected" && rejection()}
       ${!["accepted", "rejected"].includes(result) && html`<${Notice} tone="neutral">${t(`trial.${result}`)}<//>`}
     </div>

@@ -62,15 +62,28 @@ export function SignButton({ onSign, busy, danger, doubtful, children }) {
  * @param {object} props
  * @param {string} props.action
  * @param {Statement[]} [props.statements] those to try
+ * @param {() => Promise<boolean>} [props.mayProceed] a last check of the caller's own
  * @param {() => Promise<unknown>} props.onSign
  * @param {() => void} props.onBack
  * @param {string} [props.back]
  * @param {boolean} [props.danger]
  * @param {Content} [props.children]
  */
-export function Review({ action, statements = [], onSign, onBack, back = t("review.change"), danger, children }) {
-  const { run, busy, error } = useAction(onSign);
+export function Review({
+  action,
+  statements = [],
+  mayProceed,
+  onSign,
+  onBack,
+  back = t("review.change"),
+  danger,
+  children,
+}) {
   const trial = useTrial(statements);
+  const { run, busy, error } = useAction(async () => {
+    const checks = await Promise.all([mayProceed?.() ?? true, trial.stillHolds()]);
+    if (checks.every(Boolean)) await onSign();
+  });
   const { person } = session.value;
   const signer = person?.name ? `${person.name} (${person.participant})` : person?.participant;
   return html`
@@ -97,9 +110,10 @@ export function failureText({ state, outcome, detail }) {
   return state === "refused" && outcome !== null ? rejectionText(outcome, detail) : "";
 }
 
-/** @param {{ entry: OutboxEntry }} props */
-function Standing({ entry }) {
-  const failure = failureText(entry);
+/** @param {{ entry: OutboxEntry, previous?: OutboxEntry }} props */
+function Standing({ entry, previous }) {
+  const isConsequence = previous && failureText(previous) && entry.outcome?.endsWith("_transition_not_allowed");
+  const failure = isConsequence ? t("sign.after_failed", { do: actionName(previous.kind) }) : failureText(entry);
   const tone = failure ? "danger" : entry.state === "final" ? "success" : "info";
   return html`
     <li data-kind=${entry.kind} data-state=${entry.state}>
@@ -130,7 +144,7 @@ export function Progress({ ids, onRetry, children }) {
       ${failure && !isAnyFinal && html`<${Notice} tone="danger" title=${t("sign.refused")}>${failure}<//><div>${retry}</div>`}
       ${failure && isAnyFinal && html`<${Notice} tone="warning" title=${t("sign.partly")} />`}
       ${!failure && html`<${Steps} steps=${steps} reached=${STEPS.indexOf(entry.state) + 1} />`}
-      ${entries.length > 1 && html`<ol class="standing">${entries.map((each) => html`<${Standing} entry=${each} />`)}</ol>`}
+      ${entries.length > 1 && html`<ol class="standing">${entries.map((each, at) => html`<${Standing} entry=${each} previous=${entries[at - 1]} />`)}</ol>`}
       ${entry.state === "signed" && html`<p class="muted">${t("sign.waits")}</p>`}
       ${entry.photo_refused && html`<${Notice} tone="warning" title=${t("sign.no_photo")}>${errorText(entry.photo_refused)}<//>`}
       ${isAnyFinal && !isUnsettled(entry) && children}
@@ -198,15 +212,18 @@ export function SignForm({ form, build, review, aids, beforeSign, done, onSigned
     return html`<${Progress} ids=${ids} onRetry=${retry}>${done?.(statement)}<//>`;
   }
   if (statement) {
-    const sign = async () => {
+    const mayProceed = async () => {
       try {
         await beforeSign?.(statement);
+        return true;
       } catch (error) {
         if (!(error instanceof FormError)) throw error;
         setStep({});
         form.fail(error);
-        return;
+        return false;
       }
+    };
+    const sign = async () => {
       const signed = [];
       for (const step of stepsOf(statement)) signed.push((await submit(step)).id);
       onSigned?.(true);
@@ -215,7 +232,7 @@ export function SignForm({ form, build, review, aids, beforeSign, done, onSigned
     };
     const reviewed = { ...statement, ...aids?.(statement) };
     return html`
-      <${Review} action=${reviewed.action ?? actionName(statement.kind)} statements=${stepsOf(statement)} danger=${danger} onSign=${sign} onBack=${() => setStep({})}>
+      <${Review} action=${reviewed.action ?? actionName(statement.kind)} statements=${stepsOf(statement)} danger=${danger} mayProceed=${mayProceed} onSign=${sign} onBack=${() => setStep({})}>
         <${StatementSummary} statement=${reviewed}>${review?.(statement)}<//>
       <//>
     `;

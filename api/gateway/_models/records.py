@@ -514,6 +514,17 @@ class RecordTask(Model):
     mine: bool = Field(description="It waits for the caller.")
 
 
+class StepObstacle(Model):
+    """Why the ledger would reject an awaited step now, whatever its payload."""
+
+    event: str
+    kind: str
+    subject: str | None
+    summary: str | None
+    recognition_by: str | None = Field(description="The authority that has yet to decide on `version` of `subject`.")
+    version: int | None
+
+
 class DescribedRecord(Model):
     """A record of any contract, with the steps that it waits for."""
 
@@ -525,6 +536,7 @@ class DescribedRecord(Model):
     tasks: list[RecordTask] = Field(default_factory=list)
     urgent: bool = False
     priority: str | None = Field(None, description="Why it is served before others.")
+    obstacles: list[StepObstacle] = Field(default_factory=list, description="For customs, in the queue and in a view.")
     record: dict[str, Any]
 
 

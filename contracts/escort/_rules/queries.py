@@ -54,6 +54,26 @@ def crossing_obstacles(working: WorkingSet, parameters: Parameters, time_ms: int
     return [each._replace(kind=str(each.kind)) for each in found]  # callers encode it, which takes plain text
 
 
+def start_obstacles(
+    working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement
+) -> list[tuple[Violation, Declaration | None]]:
+    """Return why a truck may not start now, each with the declaration whose undecided recognition may be the cause."""
+    rules = _crossing_rules(working)
+    if rules is None:
+        return []
+    draft = MovementDraft(rules, RecordContext(working, parameters, time_ms, record))
+
+    draft.timeline.phase = DEPARTING  # as the start would leave it; this draft is never committed
+
+    def undecided(obstacle: Violation) -> Declaration | None:
+        if obstacle.kind not in (FindingKind.EXCESS, FindingKind.UNRECOGNISED) or not obstacle.subject:
+            return None
+        declaration = draft.declaration(obstacle.subject)
+        return declaration if declaration.recognition.state == "none" else None
+
+    return [(each, undecided(each)) for each in obstacles(draft, starting=True)]
+
+
 def required_documents(working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement) -> list[Coverage]:
     """Return the coverage on which the version in force decides. Of two contents, it is the one that falls short."""
     rules = _crossing_rules(working)

@@ -10,7 +10,7 @@ from comity.contracts.official_documents.ids import document_id
 from comity.contracts.reference.json_schema import as_json
 from tests.api.access.network import both_gateways
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import AGRO, KZ, KZ_REGISTRAR
+from tests.contracts.escort.v4.post_support import AGRO, CN, KZ, KZ_REGISTRAR, WHY, bolt, grams
 from tests.contracts.timelines_support import ChainedPost
 
 CARRIER, RIVAL, AGENCY = "kz/carrier/steppe", "kz/declarant/rival", "kz/agency/plants"
@@ -95,6 +95,7 @@ async def test_a_hidden_record_and_a_missing_one_give_the_same_answer(post, tmp_
     assert {result["result"] for results in existing for result in results} == {"undisclosed"}
     assert taken[0]["after"]["record"]["declarant"] == free[0]["after"]["record"]["declarant"] == RIVAL
     assert taken[0]["after"]["summary"] == free[0]["after"]["summary"]
+    assert taken[0]["assumes_free"] is free[0]["assumes_free"] is True
     (own,) = await tried(post, tmp_path / "c", AGRO, probes(hidden, mrn)[-1])
     assert own[0]["outcome"] == "declaration_already_lodged"
 
@@ -142,3 +143,43 @@ async def test_an_agency_reads_the_name_of_a_firm_and_of_nobody_else(post, tmp_p
     ]
     assert [each.status for each in answers] == [200, 404, 404, 404]
     assert json.loads(answers[0].body).keys() == {"id", "name"}
+
+
+async def test_the_first_signer_of_a_ruling_is_told_what_the_second_signature_does(post, tmp_path):
+    mrn = post.trip(post.declare(), "offered")
+    post.do("accept", CN, mrn, post.weighed(mrn, 40))
+    ruling = {"result": "handed_over", "happened_ms": post.now_ms, **WHY}
+    trials = [[("escort.rule", mrn, each)] for each in (ruling, {**ruling, "verdict": "misread"})]
+    (confirmed,), (misread,) = await tried(post, tmp_path, KZ, *trials)
+    before = post.view(mrn)
+    for who in (KZ, CN):
+        post.do("rule", who, mrn, ruling)
+    assert confirmed["before"]["balance"] == misread["before"]["balance"] == before["balance"]
+    assert confirmed["after"]["record"]["state"] == "disputed"
+    assert confirmed["once_agreed"]["balance"] == post.view(mrn)["balance"]
+    assert [each["once_agreed"]["balance"]["lost_g"] for each in (confirmed, misread)] == [5_000_000, 0]
+
+
+async def test_a_truck_that_waits_for_the_recognition_of_a_new_version_says_so(post, tmp_path):
+    ucr = post.declare()
+    mrn = post.trip(ucr, "planned")
+    post.do("declaration.request_amendment", AGRO, ucr, {"content": post.content(35), "reason": "weighed"})
+    amendment = post.declaration(ucr).additions.amendment_statement
+    post.do("declaration.accept_amendment", KZ, ucr, {"version": 1, "amendment": amendment})
+    post.do("load", KZ, mrn, {"containers": [], "mass_g": grams(50), "tare_g": grams(15)})
+    post.do("seal", KZ, mrn, {"seals": [bolt("HS0000001")], "photo_sha256": c.PHOTO})
+
+    async def obstacles(folder):
+        (answer,) = await ask(post, tmp_path / folder, KZ, b"", path=f"/v1/view/escort/{mrn}")
+        return [
+            (each["event"], each["recognition_by"], each["version"]) for each in json.loads(answer.body)["obstacles"]
+        ]
+
+    assert await obstacles("a") == [("start", "cn-gacc", 2)]
+    ((start,),) = await tried(post, tmp_path / "c", KZ, [("escort.start", mrn, {})])
+    assert start["outcome"] == "declared_mass_exceeded"
+    (view,) = await ask(post, tmp_path / "d", KZ, b"", path=f"/v1/view/declaration/{ucr}")
+    number = json.loads(view.body)["record"]["numbers"]["CN"]
+    post.do("declaration.recognise", CN, ucr, {"version": 2, "legal_basis": c.BASIS, "number": number, **WHY})
+    assert await obstacles("b") == []
+    post.do("start", KZ, mrn, {})

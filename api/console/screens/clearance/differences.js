@@ -71,6 +71,8 @@ function listChanges(before, after, path) {
  */
 export function changesOf(before, after, path = []) {
   if (canonical(before) === canonical(after)) return [];
+  // The ledger shows packages that were left out as 0.
+  if (path.at(-1) === "packages" && !before && !after) return [];
   const hasFields = (value) => isMap(value) && !("hex" in value || "amount" in value);
   if (hasFields(before) && hasFields(after)) {
     return Object.keys({ ...before, ...after }).flatMap((name) =>

@@ -118,6 +118,7 @@ export const FORMS = {
   recognise: {
     ...withNewVersion,
     intro: notice("declaration.recognise.about"),
+    initial: ({ record }) => ({ number: record.numbers[ownCountry()] ?? undefined }),
     fields: { number: NationalNumber, ...recognition.fields },
   },
   refuse_recognition: recognition,

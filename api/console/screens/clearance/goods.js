@@ -116,7 +116,7 @@ function Measures({ item: { mass_g, gross_mass_g, quantities = [], packages } })
     <div>${mass(mass_g) || "—"}</div>
     ${gross_mass_g && line(t("goods.gross"), mass(gross_mass_g))}
     ${quantities.map((each) => line(each.kind && valueName("kind", each.kind), quantityText(each)))}
-    ${typeof packages === "number" && line("", t("quantity.XPK", { n: decimal(packages) }))}
+    ${packages > 0 && line("", t("quantity.XPK", { n: decimal(packages) }))}
   `;
 }
 

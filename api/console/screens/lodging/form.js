@@ -6,6 +6,7 @@ import { mass, ownCountry } from "../../core/format.js";
 import { authorities, countryOf, GatewayError, get, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
+import { session } from "../../core/session.js";
 import {
   Button,
   Card,
@@ -264,7 +265,15 @@ function DeclarationForm({ kind, initial, draftName, head, headFields, before, n
     setSigned(value);
     onSigned?.(value);
   };
-  const done = ({ subject }) => html`
+  const done = ({ subject }) =>
+    session.value.caller?.isOfficer
+      ? html`
+    <div class="actions">
+      <${Button} variant="primary" icon="inbox" href=${href("decide")}>${t("queue.title")}<//>
+      <${Button} data-follow href=${href("declaration", subject)}>${t("record.show")}<//>
+    </div>
+  `
+      : html`
     <div class="actions">
       <${Button} variant="primary" data-follow href=${href("declaration", subject)}>${t("lodge.follow")}<//>
       <${Button} href=${href("draft", subject)}>${t("draft.title")}<//>

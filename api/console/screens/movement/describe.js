@@ -4,7 +4,7 @@ import { hex } from "../../core/bytes.js";
 import { dateTime, distance, mass, time } from "../../core/format.js";
 import { hasWord, pair, t, word } from "../../core/i18n.js";
 import { documentNumber, participantName } from "../../core/names.js";
-import { readReason } from "../../core/reasons.js";
+import { ledgerText, readReason } from "../../core/reasons.js";
 import { authorityName, eventName, postName } from "../../core/terms.js";
 import { areKinds, kindTitle } from "../certificates/kinds.js";
 
@@ -14,6 +14,12 @@ const EARTH_RADIUS_M = 6_371_000;
 const DRIVING = ["started", "handed_over", "sent_back"];
 const DENIABLE_STEPS = ["truck_at_border", "gate_at_border", "offered", "arrived"];
 const MASS_KINDS = ["mass", "excess", "tare", "unweighed"];
+// A record keeps the reason of its last decision, which explains none of these states.
+const ORDINARY_STATES = "planned loaded sealed started at_border offered handed_over arrived unloaded discharged".split(
+  " ",
+);
+/** Where the account has goods that are with their truck. */
+export const ORDINARY_PLACES = ["planned", "loaded", "under_way", "crossed"];
 
 export const capitalised = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 export const openFindings = (/** @type {Movement} */ record) => record.finding_details.filter(({ open }) => open);
@@ -40,7 +46,9 @@ export function findingText({ kind, subject, expected = null, seen = null }) {
 }
 
 /** An obstacle to the crossing, as the gateway lists it. */
-export function obstacleText({ kind, subject, summary }) {
+export function obstacleText({ kind, subject, summary, recognition_by = "", version = 0 }) {
+  if (recognition_by)
+    return t("movement.awaits_recognition", { name: authorityName(recognition_by), version, subject });
   const what = findingText({ kind, subject });
   return kind === "document" && summary ? `${what} (${findingValue({ kind }, summary)})` : what;
 }
@@ -110,13 +118,16 @@ function causes(/** @type {Movement} */ record) {
 }
 
 /** What needs attention, in one line. A participant's own words never appear in it: the other side cannot read them. */
-export function movementHeadline({ record, tasks }) {
+export function movementHeadline({ record, tasks, obstacles = /** @type {any[]} */ ([]) }, said = [""]) {
   const alerts = tasks.filter(({ event }) => event === "acknowledge").map(() => t("movement.document_alert"));
   const proposed = record.proposed_rulings.filter(({ event }) => event === "rule");
   const rulings = proposed.map(({ authority }) => t("ruling.proposed", { name: authorityName(authority) }));
-  const parts = [...new Set([...causes(record), ...alerts, ...rulings].filter(Boolean))];
-  if (parts.length) return parts.join("; ");
-  return readReason(record.reason_code ?? record.reason ?? "").translated;
+  const parts = [
+    ...new Set([...causes(record), ...obstacles.map(obstacleText), ...alerts, ...rulings].filter(Boolean)),
+  ];
+  if (parts.length) return parts.filter((part) => !said.includes(part)).join("; ");
+  const reason = record.reason_code ?? record.reason ?? "";
+  return ORDINARY_STATES.includes(record.state) ? ledgerText(reason) : readReason(reason).translated;
 }
 
 function metresBetween(one, other) {

@@ -31,6 +31,7 @@ import {
   differenceText,
   findingText,
   findingValue,
+  ORDINARY_PLACES,
   obstacleText,
   spelledTerms,
   termsOf,
@@ -39,8 +40,6 @@ import {
 /** @import { Movement } from "../../records.js" */
 
 const OBSTACLES_REFRESH_MS = 5_000;
-// The page's headline and facts tell these of a single lot.
-const ORDINARY = ["planned", "loaded", "under_way", "crossed"];
 
 /** What the handover would find now. Open findings have their own card. */
 export function Obstacles(/** @type {{ record: Movement }} */ { record }) {
@@ -69,7 +68,9 @@ function equation(balance) {
 
 /** How much of each declaration is where. */
 export function Account({ record: { account, balance } }) {
-  const isOrdinary = account.length < 2 && account.every(({ status, breach }) => ORDINARY.includes(status) && !breach);
+  // The page's headline and facts tell that much of a single lot.
+  const isOrdinary =
+    account.length < 2 && account.every(({ status, breach }) => ORDINARY_PLACES.includes(status) && !breach);
   if (isOrdinary && !balance.gained_g && balance.basis !== "assumed_tare") return null;
   const status = (entry) =>
     [

@@ -21,7 +21,7 @@ import {
 } from "../../ui/index.js";
 import { SchemaField } from "../records/schema-fields.js";
 import { findingText, findingValue, openFindings } from "./describe.js";
-import { RULING } from "./ruling.js";
+import { RULING, Verdict } from "./ruling.js";
 
 const COMPROMISED = ["broken", "opened", "missing"];
 const SEAL_INCIDENTS = ["seal_broken", "customs_opened", "01", "02", "04"];
@@ -124,15 +124,6 @@ function FindingsToAnswer(context) {
     hint: compared(each),
   }));
   return html`<${CheckboxesField} form=${context.form} name="findings" label=${t("timeline.findings")} options=${options} />`;
-}
-
-function Verdict({ form }) {
-  const options = ["confirmed", "misread"].map((value) => ({
-    value,
-    label: t(`value.${value}`),
-    hint: t(`verdict.${value}.about`),
-  }));
-  return html`<${RadioField} form=${form} name="verdict" label=${t("field.verdict")} options=${options} />`;
 }
 
 function DisputeDecision({ form, record, caller }) {

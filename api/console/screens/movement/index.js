@@ -34,14 +34,16 @@ import { CitationNotices } from "../journeys/movement.js";
 import { nextText } from "../records/parts.js";
 import { preloadRecord, profiles } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
-import { capitalised, movementHeadline, openFindings, whereabouts } from "./describe.js";
+import { capitalised, findingText, movementHeadline, openFindings, whereabouts } from "./describe.js";
+import { changedFindings, effectsOf, reusedSeals } from "./effects.js";
 import { Account, Amendments, Findings, Obstacles, Rulings, Sides } from "./evidence.js";
 import { disputeText, FORMS } from "./forms.js";
 
 /** @import { Movement } from "../../records.js" */
 
 // A declaration can be corrected while its truck is under way.
-const DECLARATIONS_MAX_AGE_MS = 30_000;
+const DECLARATIONS_MAX_AGE_MS = 1_000;
+const DECLARATIONS_REFRESH_MS = 3_000;
 const STAGES = ["planned", "started", "at_border", "handed_over", "arrived", "discharged"];
 const STAGE_OF = {
   loaded: "planned",
@@ -118,13 +120,13 @@ function Cargo({ declaration, caller }) {
 
 function Body({ view, caller }) {
   const { record, history } = view;
-  const declarations = useSource(declarationsSource(record), DECLARATIONS_MAX_AGE_MS).data ?? [];
+  const declarations = useSource(declarationsSource(record), DECLARATIONS_REFRESH_MS).data ?? [];
   const breach = (each) => html`<div>${breachText(each)}</div>`;
   return html`
     <${DangerNotice} contents=${declarations.map(({ content }) => content)} />
     ${record.breaches.length > 0 && html`<${Notice} tone="danger" icon="shield-alert" title=${t("timeline.breaches")}>${record.breaches.map(breach)}<//>`}
     <${CitationNotices} view=${view} />
-    <${Obstacles} record=${record} />
+    ${!view.obstacles?.length && html`<${Obstacles} record=${record} />`}
     <${Journey} record=${record} />
     <${Findings} record=${record} />
     <${Rulings} record=${record} history=${history} />
@@ -217,15 +219,28 @@ function About({ view }) {
 
 const breachText = ({ kind, subject }) => `${capitalised(word("finding", kind))} ${subject ?? ""}`;
 
-outlooks.set("escort", (after) => {
-  const { state, breaches } = after.record;
-  const isStopped = ["held", "disputed"].includes(state);
+outlooks.set("escort", (after, { before, once_agreed: agreed }) => {
+  const { record } = after;
+  const last = agreed ?? record;
+  const isStopped = ["held", "disputed"].includes(record.state);
+  const earlier = before ?? record;
+  const effects = effectsOf(earlier, record);
+  const opened = changedFindings(earlier, record)
+    .filter(({ open }) => open)
+    .map(findingText);
+  const isConfirming = changedFindings(earlier, last).some(({ verdict }) => verdict === "confirmed");
+  const isRuling = Boolean(agreed) || last.rulings.length > earlier.rulings.length;
   return {
-    title: isStopped ? t(`trial.${state}`) : undefined,
-    isTrouble: openFindings(after.record).length + breaches.length > 0,
+    title: isStopped ? t(`trial.${record.state}`) : undefined,
+    isTrouble: isConfirming || [openFindings(record), last.breaches, reusedSeals(earlier, last)].flat().length > 0,
     lines: [
-      movementHeadline(after),
-      breaches.length > 0 && pair(t("timeline.breaches"), breaches.map(breachText).join("; ")),
+      movementHeadline(after, opened),
+      ...effects,
+      ...(agreed
+        ? [t("trial.once_agreed", { state: stateName("escort", agreed.state) }), ...effectsOf(record, agreed)]
+        : []),
+      last.breaches.length > 0 && pair(t("timeline.breaches"), last.breaches.map(breachText).join("; ")),
+      isRuling && isConfirming && t("trial.if_misread", { verdict: t("value.misread") }),
       nextText(after.tasks),
     ],
   };

@@ -18,7 +18,7 @@ import {
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
 import { SchemaField } from "../records/schema-fields.js";
-import { datedReports, spelledTerms, termsOf } from "./describe.js";
+import { datedReports, openFindings, spelledTerms, termsOf } from "./describe.js";
 
 const ON_BOARD = ["planned", "loaded", "under_way"];
 const STATUS_BY_RESULT = { departing: "under_way", returned: "returned", lost: "destroyed" };
@@ -148,12 +148,23 @@ async function withEmptyRemovals(payload, context) {
   return isEmpty ? { removed: [], ...payload } : payload;
 }
 
+/** The verdict on findings, which an answer and a ruling both give. */
+export function Verdict({ form, optional = false }) {
+  const options = ["confirmed", "misread"].map((value) => ({
+    value,
+    label: t(`value.${value}`),
+    hint: t(`verdict.${value}.about`),
+  }));
+  return html`<${RadioField} form=${form} name="verdict" label=${t("field.verdict")} options=${options} optional=${optional} hint=${optional && t("ruling.verdict.hint")} />`;
+}
+
 function OwnTerms(context) {
   const { form, schema, record } = context;
   const results = schema.properties.result.enum.map((value) => ({ value, label: valueName("result", value) }));
   const reports = schema.properties.denies ? datedReports(record) : [];
   return html`
     <${RadioField} form=${refillingAccount(context)} name="result" label=${t("ruling.result")} options=${results} />
+    ${schema.properties.verdict && openFindings(record).length > 0 && html`<${Verdict} form=${form} optional />`}
     <${MomentField} form=${form} name="happened_ms" label=${t("field.happened_ms")}
       check=${(ms) => ms > Date.now() + MINUTE_MS && t("ruling.future")} />
     <${schema.properties.account ? RuledAccount : RuledMasses} ...${context} />
@@ -189,7 +200,7 @@ export const RULING = {
   // A disputed truck stands at the line, so whatever is decided happens now.
   initial: ({ record }) => (record.state === "disputed" ? { happened_ms: Date.now() } : {}),
   fields: { result: Terms, reason: {} },
-  omit: ["happened_ms", "goods_g", "denies", "shares", "lift_breaches", "removed", "account", "loaded_g"],
+  omit: ["verdict", "happened_ms", "goods_g", "denies", "shares", "lift_breaches", "removed", "account", "loaded_g"],
   fixed(context) {
     if (isCountersigning(context)) return theirTerms(context);
     return isDivided(context) ? { shares: sharesOf(context) } : {};

@@ -99,6 +99,7 @@ function eventsOfTask(item, { event: phrase }) {
 }
 
 const offerOf = (item, event) => item.possible.find(({ kind }) => eventOf(kind) === event);
+const isObstructed = ({ obstacles = [] }, step) => obstacles.some(({ event }) => event === step);
 const awaitedOf = (item) => item.tasks.filter(({ mine }) => mine).map((task) => eventsOfTask(item, task));
 
 /**
@@ -106,12 +107,13 @@ const awaitedOf = (item) => item.tasks.filter(({ mine }) => mine).map((task) => 
  *
  * Each task names the step that goes forward, and then its alternatives. `main` is the first such step that is possible,
  * and never an alternative: a refused release does not make a check advisable. `due` starts with `main`. `blocked` are
- * the steps that are awaited but not possible now.
+ * the steps that are awaited but not possible now. A step with an obstacle is among `others`; the headline says why.
  */
 export function actionsOf(item) {
   const { offers = () => true, suggested = (_, awaited) => awaited, alternatives = {} } = profileOf(item.contract);
   const possible = item.possible.filter((offer) => offers(item, offer) && !generalForms(item, offer).length);
-  const open = (event) => possible.find((offer) => eventOf(offer.kind) === event && !offer.refused);
+  const open = (event) =>
+    !isObstructed(item, event) && possible.find((offer) => eventOf(offer.kind) === event && !offer.refused);
   const awaited = awaitedOf(item);
   const tasks = suggested(item, awaited);
   const answerable = tasks.filter(([step]) => open(step));
@@ -119,7 +121,7 @@ export function actionsOf(item) {
   const events = [...answerable, ...tasks].flat().toSpliced(1, 0, ...(alternatives[answerable[0]?.[0]] ?? []));
   const due = [...new Set(events)].map(open).filter(Boolean);
   const blocked = awaited
-    .filter(([step]) => !open(step))
+    .filter(([step]) => !open(step) && !isObstructed(item, step))
     .map(([step]) => offerOf(item, step) ?? { kind: `${item.contract}.${step}` });
   return {
     main: answerable.length ? due[0] : undefined,

@@ -80,9 +80,11 @@ function NextStep({ view }) {
   };
   const { headline: describe, Advice } = profileOf(view.contract);
   const headline = describe?.(view);
-  const isYours = view.tasks.some(({ mine }) => mine);
+  const deciders = (view.obstacles ?? []).map(({ recognition_by: by }) => ({ by })).filter(({ by }) => by);
+  const tasks = !main && deciders.length ? deciders : view.tasks;
+  const isYours = tasks.some(({ mine }) => mine);
   return html`
-    <${Card} id="next-step" class=${classes("no-print", isYours && "yours")} title=${turnText(view.tasks)}
+    <${Card} id="next-step" class=${classes("no-print", isYours && "yours")} title=${turnText(tasks)}
       actions=${html`<span class="small muted">${age(view.summary.since_ms)}</span>`}>
       <div class="stack">
         ${headline && html`<p class="headline">${headline}</p>`}

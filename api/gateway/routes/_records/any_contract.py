@@ -17,6 +17,7 @@ from comity.api.gateway._records.summaries import Found, describe, visible_to
 from comity.api.gateway._records.trips import count_at_post
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.counts import COUNT_LIMIT
+from comity.api.gateway.routes._records._blocked_steps import add_obstacles
 from comity.api.gateway.routes._records.work import _DESCRIBED, ContractInPath, Cursor, _AllowedActions, _work_facets
 from comity.api.gateway.routes._remote_state import evaluate
 from comity.api.gateway.routes._reports.filters import PostDep
@@ -216,6 +217,7 @@ async def view_record(
     record_type, record = read_record(contract, reply.records[0].value)
     found: Found = (key, record, record_type.view(record))
     (described,) = await describe(gateway, caller, [found])
+    await add_obstacles(gateway, caller, [described], [found])
     possible = (await _AllowedActions.of(gateway, caller)).possible(contract, record)
     document = {
         **described,

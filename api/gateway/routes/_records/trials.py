@@ -80,6 +80,13 @@ class TrialResult(Model):
     outcome: str | None = Field(None, description="Why it would be rejected.")
     detail: str | None = None
     after: DescribedRecord | None = Field(None, description="The subject's record, if it would be accepted.")
+    before: dict[str, Any] | None = Field(None, description="The record's view before the statement.")
+    once_agreed: dict[str, Any] | None = Field(
+        None, description="If the last statement is a proposal: the record's view once the other side signs the same."
+    )
+    assumes_free: bool = Field(
+        False, description="It creates a record, whose number may be that of one which the caller may not see."
+    )
 
 
 class TrialResults(Model):
@@ -195,6 +202,15 @@ def _result(caller: Principal, statement: Statement, prediction: Prediction) -> 
         return {"result": "rejected", "outcome_code": int(outcome), "outcome": outcome.name.lower(), "detail": detail}
     if prediction.work is None:
         return {"result": "accepted"}
-    record_type, record = read_record(kind_parts(statement.kind)[0], prediction.record.encode())
-    found = (_key_of(statement), record, record_type.view(record))
-    return {"result": "accepted", "after": _list_row(found, prediction.work, caller)}
+
+    def read(record: Any) -> tuple[Any, dict[str, Any]]:
+        record_type, stored = read_record(kind_parts(statement.kind)[0], record.encode())
+        return stored, record_type.view(stored)
+
+    return {
+        "result": "accepted",
+        "after": _list_row((_key_of(statement), *read(prediction.record)), prediction.work, caller),
+        "before": None if prediction.before is None else read(prediction.before)[1],
+        "once_agreed": read(prediction.agreed)[1] if prediction.agreed is not None and caller.sees_all else None,
+        "assumes_free": prediction.before is None and not caller.sees_all,
+    }

@@ -28,6 +28,7 @@ from comity.api.gateway._records.summaries import describe, visible_to
 from comity.api.gateway._records.trips import count_at_post
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.counts import CACHE_TTL_S, COUNT_LIMIT
+from comity.api.gateway.routes._records._blocked_steps import add_obstacles
 from comity.api.gateway.routes._records.contracts import MAX_CONTRACT_CHARS
 from comity.api.gateway.routes._reports.filters import FIGURE_REQUEST, FlowDep, PostDep
 from comity.api.gateway.routes._spelling import require_one_of
@@ -259,6 +260,7 @@ async def get_work(
     found = await visible_to(gateway, caller, page.found)
     actions = await _AllowedActions.of(gateway, caller)
     work = await describe(gateway, caller, found)
+    await add_obstacles(gateway, caller, work, found)
     for item, (_, record, _) in zip(work, found, strict=True):
         item["possible"] = actions.possible(item["contract"], record)
     return list_response("work", work, page.next, filters, gateway.cursors)
