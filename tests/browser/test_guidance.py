@@ -276,18 +276,18 @@ def test_a_prediction_follows_the_ledger_and_a_changed_one_is_not_signed(compute
 
 
 def test_the_gateway_tells_a_firm_to_choose_another_reference(computers, corridor):
-    ucr, page = scenes.lodged(corridor), computers.enter(corridor, "declarant")
-    content = {"consignor": "A", "consignee": "B", "origin": "KZ", "destination": "CN", "gross_mass_g": 1000}
+    ucr, page = scenes.lodged(corridor), computers.enter(corridor, "declarant", CN)
+    content = {"consignor": "A", "consignee": "B", "origin": "CN", "destination": "KZ", "gross_mass_g": 1000}
     content |= {"containers": [], "value": (value := {"amount": 100, "currency": "USD"})}
     content["goods"] = [{"hs": "100199", "description": "Wheat", "mass_g": 1000, "value": value}]
     statement = {
         "kind": "declaration.lodge",
         "subject": ucr,
-        "payload": {"home": KZ, "partner": CN, "content": content},
+        "payload": {"home": CN, "partner": KZ, "content": content},
     }
     page.evaluate("(each) => import('./core/outbox.js').then(({ submit }) => submit(each))", statement)
     go(page, "#/signed")
-    expect(page.locator("main")).to_contain_text("Choose another one")
+    expect(page.locator("main")).to_contain_text("somebody else may have used it. Choose another one")
     expect(page.locator("#unknown-address")).to_have_count(0)
     go(page, "#/no-such-page")
     expect(page.locator("#unknown-address")).to_be_visible()

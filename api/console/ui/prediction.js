@@ -36,6 +36,7 @@ export function rejectionText(outcome, detail) {
   // The gateway does not tell a new record's signer whether its reference belongs to somebody else.
   if (outcome.endsWith("_unknown") && /\bsub: /.test(detail)) return t("sign.reference_taken");
   if (!outcomeText(outcome)) return errorText({ code: outcome, message: detail || outcome.replaceAll("_", " ") });
+  if (/_already_(lodged|planned)$/.test(outcome)) return `${outcomeText(outcome)} ${t("sign.choose_another")}`;
   const path = outcome.startsWith("payload_") && detail.match(/\b([a-z][\w.[\]]*): /)?.[1];
   if (!path) return outcomeText(outcome);
   const steps = path.split(".").map((step) => step.split(/[[\]]/));

@@ -178,8 +178,7 @@ async def test_a_truck_that_waits_for_the_recognition_of_a_new_version_says_so(p
     assert await obstacles("a") == [("start", "cn-gacc", 2)]
     ((start,),) = await tried(post, tmp_path / "c", KZ, [("escort.start", mrn, {})])
     assert start["outcome"] == "declared_mass_exceeded"
-    (view,) = await ask(post, tmp_path / "d", KZ, b"", path=f"/v1/view/declaration/{ucr}")
-    number = json.loads(view.body)["record"]["numbers"]["CN"]
+    number = c.make_cn_number(1)
     post.do("declaration.recognise", CN, ucr, {"version": 2, "legal_basis": c.BASIS, "number": number, **WHY})
     assert await obstacles("b") == []
     post.do("start", KZ, mrn, {})

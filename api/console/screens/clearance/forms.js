@@ -118,7 +118,9 @@ export const FORMS = {
   recognise: {
     ...withNewVersion,
     intro: notice("declaration.recognise.about"),
-    initial: ({ record }) => ({ number: record.numbers[ownCountry()] ?? undefined }),
+    initial: ({ view }) => ({
+      number: view.history.findLast(({ kind }) => kind === "declaration.recognise")?.payload.number,
+    }),
     fields: { number: NationalNumber, ...recognition.fields },
   },
   refuse_recognition: recognition,
