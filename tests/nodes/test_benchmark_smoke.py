@@ -111,7 +111,7 @@ def test_a_short_run_of_the_growth_benchmark_reports_every_cost():
 @pytest.mark.soak
 @pytest.mark.processes
 def test_every_network_gets_every_turn_of_the_throughput_comparison():
-    report = report_of("throughput", "--lanes", "20", "--steps", "2", "--turns", "2", "--seconds", "10")
+    report = report_of("throughput", "--lanes", "20", "--steps", "2", "--turns", "2")
     assert [len(each["by_turn"]) for each in report["systems"].values()] == [2, 2, 2, 0]
     assert min(each["per_s"] for each in report["systems"].values()) > 0
 
