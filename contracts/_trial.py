@@ -11,7 +11,7 @@ from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.execute import BlockExecution
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working_set import R, RevertibleWorkingSet, StateView
+from comity.contracts.kernel.working_set import R, RevertibleWorkingSet, StateView, WorkingSet
 from comity.contracts.queries.work import LISTINGS, Work, work_of
 from comity.contracts.registry.record import load_participant
 from comity.ledger.statement import Statement
@@ -23,7 +23,8 @@ class Prediction:
 
     `consulted` has the keys of the contracts' records that the rules looked for, whether or not they exist. `before` is
     the record that the statement found. `agreed` is the record once the other side has signed the same, if the last
-    statement only proposes something.
+    statement only proposes something. `observed` is what the caller's function returned before the first statement and
+    after this one.
     """
 
     outcome: Outcome
@@ -33,6 +34,7 @@ class Prediction:
     work: Work | None = None
     before: Any = None
     agreed: Any = None
+    observed: tuple[Any, Any] | None = None
 
 
 class _WatchedWorkingSet(RevertibleWorkingSet):
@@ -70,6 +72,9 @@ class _Trial(BlockExecution):
         agreed = self._countersign(statement, record) if is_last else None
         return Prediction(outcome, None, consulted, record, work, before, agreed)
 
+    def observe(self, statement: Statement, function: Callable[[WorkingSet, Any], Any]) -> Any:
+        return function(self._working, self._subject_of(statement))
+
     def _subject_of(self, statement: Statement) -> Any:
         event = self._rules.events.get(statement.kind)
         return None if event is None else event.contract.record.load(self._working, statement.sub)
@@ -89,11 +94,21 @@ class _Trial(BlockExecution):
 
 
 def predict(
-    state: StateView, time_ms: int, height: int, statements: Sequence[Statement], hidden: Collection[str] = ()
+    state: StateView,
+    time_ms: int,
+    height: int,
+    statements: Sequence[Statement],
+    hidden: Collection[str] = (),
+    observe: Callable[[WorkingSet, Any], Any] | None = None,
 ) -> list[Prediction]:
     """Execute the statements in order, as the next block would, with every check except that of their signatures.
 
-    The records with the keys in `hidden` count as absent. Raises ReleaseNeeded like `BlockExecution`.
+    The records with the keys in `hidden` count as absent. Raises ReleaseNeeded like `BlockExecution`. `observe` is
+    given the state and the record of the last statement's subject, and must only read them.
     """
     trial = _Trial(state, time_ms, height, hidden)
-    return [trial.predict(each, is_last=each is statements[-1]) for each in statements]
+    before = trial.observe(statements[-1], observe) if observe else None
+    predictions = [trial.predict(each, is_last=each is statements[-1]) for each in statements]
+    if observe and predictions[-1].outcome is Outcome.ACCEPTED:
+        predictions[-1] = replace(predictions[-1], observed=(before, trial.observe(statements[-1], observe)))
+    return predictions

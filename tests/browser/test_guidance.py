@@ -319,3 +319,16 @@ def test_a_reused_seal_is_pointed_out_and_no_packages_are_no_change(call):
         ]
     )
     assert (reused.startswith("Seal S1"), kept, changes) == (True, [], [])
+
+
+def test_the_review_of_a_suspension_names_the_truck_and_the_queue_then_advises_refusal(computers, corridor):
+    trip, page = corridor.offered(), computers.enter(corridor, authority=CN)
+    go(page, address("sign", "declaration.suspend_recognition", trip.ucr))
+    give_reason(page, "health")
+    page.click("[data-review]")
+    expect(page.locator(".prediction")).to_contain_text(re.compile("Truck .* will be stopped. Declaration not recog"))
+    page.click("[data-sign]")
+    go(page, "#/decide")
+    row = page.locator("#work tr", has_text=trip.mrn)
+    expect(row).to_contain_text("Declaration not recognised")
+    expect(row.locator("[data-action]").first).to_have_attribute("data-action", "escort.refuse_handover")

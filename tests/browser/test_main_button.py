@@ -226,3 +226,22 @@ def test_the_main_button_is_accepted_and_answers_what_the_record_waits_for(offli
             faults.add(f"{where} changes nothing")
     assert not faults, "\n".join(sorted(faults))
     assert {situation(post, contract, subject)[0] for post in posts} == set(states_of(contract))
+
+
+def test_a_truck_that_may_not_cross_is_refused_and_not_offered_again(offline):
+    post = Post(6)
+    mrn = post.trip(post.declare(), "offered")
+
+    def shown(who, *blocked):
+        caller, item = item_for(post, who, "escort", mrn)
+        item["obstacles"] = [{"event": each, "kind": "unrecognised", "subject": "T-3"} for each in blocked]
+        return offline.evaluate(MAIN_BUTTONS, [[caller, item]])[0]
+
+    assert shown(CN, "accept") == ["refuse_handover", "Declaration not recognised: T-3"]
+    post.do("refuse_handover", CN, mrn, {"reason_code": "health"})
+    (blocked, _), (free, said) = shown(KZ, "offer"), shown(KZ)
+    assert (blocked, free) == (None, "offer")
+    assert said.startswith("Handover refused by")
+    assert said.endswith("Risk to people, animals or plants")
+    post.do("offer", KZ, mrn, movement_steps(post, mrn, KZ)["offer"])
+    assert shown(CN) == ["accept", ""]

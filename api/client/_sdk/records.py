@@ -1149,7 +1149,7 @@ class RecordTask(Record):
 
 
 class StepObstacle(Record):
-    """Why the ledger would reject an awaited step now, whatever its payload.
+    """Why a truck may not cross, so that its next step would be rejected, stop it or lead to a dispute.
 
     - `recognition_by`: The authority that has yet to decide on `version` of `subject`.
     """

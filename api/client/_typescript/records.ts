@@ -1016,7 +1016,7 @@ export interface RecordTask {
   mine: boolean;
 }
 
-/** Why the ledger would reject an awaited step now, whatever its payload. */
+/** Why a truck may not cross, so that its next step would be rejected, stop it or lead to a dispute. */
 export interface StepObstacle {
   event: string;
   kind: string;

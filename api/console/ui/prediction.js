@@ -12,7 +12,7 @@ import { stateName, toneOf } from "./status.js";
 /**
  * @import { Statement } from "../core/outbox.js"
  *
- * @typedef {{ result: string, outcome?: string, detail?: string | null, after?: any, before?: any, once_agreed?: any, assumes_free?: boolean }} TrialResult
+ * @typedef {{ result: string, outcome?: string, detail?: string | null, after?: any, before?: any, once_agreed?: any, assumes_free?: boolean, stopped?: any[], more_trucks?: boolean }} TrialResult
  * @typedef {{ results?: TrialResult[], isPending: boolean, maySign: boolean, hasChanged?: boolean }} Trial
  * @typedef {{ title?: string, lines: (string | false)[], isTrouble?: boolean }} Outlook
  */

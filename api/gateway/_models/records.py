@@ -515,7 +515,7 @@ class RecordTask(Model):
 
 
 class StepObstacle(Model):
-    """Why the ledger would reject an awaited step now, whatever its payload."""
+    """Why a truck may not cross, so that its next step would be rejected, stop it or lead to a dispute."""
 
     event: str
     kind: str

@@ -28,6 +28,7 @@ _STAGES = {
 }
 _STAGE_OF = {state: stage for stage, states in _STAGES.items() for state in states}
 _ENDED = "ended"
+_OFFER_STEPS = ("offered", "handover_refused")
 _TROUBLED = frozenset(("held", "disputed", "overdue", "unloaded", "discrepancy", "recovery", "sent_back", "aborted"))
 # About 12,000 usual rows: enough for the largest board and the longest history that a console lists.
 _CACHE_BYTES = 52 * 1024 * 1024
@@ -101,7 +102,12 @@ def _trouble(view: Mapping[str, Any]) -> str | None:
     incidents = [each["code"] for each in view["incidents"] if each["statement"] == view["since"]["statement"]]
     if causes := (incidents if state == "held" else []) or findings:
         return str(causes[-1])
-    return state if state in _TROUBLED else None
+    if state in _TROUBLED:
+        return state
+    offers = [each["what"] for each in view["steps"] if each["what"] in _OFFER_STEPS and not each["void"]]
+    if state == "at_border" and offers[-1:] == ["handover_refused"]:
+        return "handover_refused"
+    return "breach" if view["breaches"] and state != "discharged" else None
 
 
 def view_of(raw: bytes) -> dict[str, Any]:

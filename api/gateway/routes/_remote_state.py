@@ -37,11 +37,16 @@ class _PartialState:
         return self.values.get(key)
 
 
+def parameters_of(state: StateView) -> Parameters:
+    """Return the parameters of a state that is still being fetched."""
+    return read_parameters(lambda key: state.get(key) or _DEFAULTS.get(key))
+
+
 async def evaluate(gateway: Gateway, function: Callable[[WorkingSet, Parameters], _T]) -> _T:
     """Run a function on the validators' records and parameters."""
 
     def run(state: StateView) -> _T:
-        return function(WorkingSet(state), read_parameters(lambda key: state.get(key) or _DEFAULTS.get(key)))
+        return function(WorkingSet(state), parameters_of(state))
 
     return await evaluate_on_snapshot(gateway, run)
 

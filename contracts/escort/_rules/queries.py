@@ -9,7 +9,7 @@ from comity.contracts.declaration._recognised_content import recognised_content
 from comity.contracts.declaration.record import Content, Declaration
 from comity.contracts.declaration.required_documents import declared_goods
 from comity.contracts.escort._account import account, crossed_at_ms
-from comity.contracts.escort._rules.crossing import missing_documents, obstacles
+from comity.contracts.escort._rules.crossing import UNWEIGHED_LOAD, as_findings, missing_documents, obstacles
 from comity.contracts.escort._rules.documents import carried_g, matches
 from comity.contracts.escort._rules.draft import MovementDraft, RecordContext, Violation
 from comity.contracts.escort._rules.kinds import FindingKind
@@ -19,7 +19,7 @@ from comity.contracts.escort._rules.versions import Rules, rules_in_force
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.required_documents import _REFUSALS, movement_coverage
-from comity.contracts.escort.timeline import DEPARTING, OFFERED
+from comity.contracts.escort.timeline import DEPARTING, OFFERED, PLANNED
 from comity.contracts.kernel.machine import Context
 from comity.contracts.kernel.parameters import Parameters
 from comity.contracts.kernel.working_set import WorkingSet
@@ -54,16 +54,19 @@ def crossing_obstacles(working: WorkingSet, parameters: Parameters, time_ms: int
     return [each._replace(kind=str(each.kind)) for each in found]  # callers encode it, which takes plain text
 
 
-def start_obstacles(
+def step_obstacles(
     working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement
 ) -> list[tuple[Violation, Declaration | None]]:
-    """Return why a truck may not start now, each with the declaration whose undecided recognition may be the cause."""
-    rules = _crossing_rules(working)
-    if rules is None:
+    """Return why a truck should not go on towards the crossing, each with the declaration that awaits recognition.
+
+    It leaves out open findings, which the record shows itself, and a missing weighing, which the next step supplies.
+    """
+    rules, phase = _crossing_rules(working), timeline_of(record).phase
+    if rules is None or phase not in (PLANNED, DEPARTING, OFFERED):
         return []
     draft = MovementDraft(rules, RecordContext(working, parameters, time_ms, record))
-
-    draft.timeline.phase = DEPARTING  # as the start would leave it; this draft is never committed
+    if phase == PLANNED:
+        draft.timeline.phase = DEPARTING  # as the start would leave it; this draft is never committed
 
     def undecided(obstacle: Violation) -> Declaration | None:
         if obstacle.kind not in (FindingKind.EXCESS, FindingKind.UNRECOGNISED) or not obstacle.subject:
@@ -71,7 +74,8 @@ def start_obstacles(
         declaration = draft.declaration(obstacle.subject)
         return declaration if declaration.recognition.state == "none" else None
 
-    return [(each, undecided(each)) for each in obstacles(draft, starting=True)]
+    found = as_findings(obstacles(draft, starting=phase == PLANNED))
+    return [(each, undecided(each)) for each in found if each != UNWEIGHED_LOAD]
 
 
 def required_documents(working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement) -> list[Coverage]:

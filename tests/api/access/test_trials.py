@@ -182,3 +182,20 @@ async def test_a_truck_that_waits_for_the_recognition_of_a_new_version_says_so(p
     post.do("declaration.recognise", CN, ucr, {"version": 2, "legal_basis": c.BASIS, "number": number, **WHY})
     assert await obstacles("b") == []
     post.do("start", KZ, mrn, {})
+
+
+async def test_a_suspension_names_the_truck_that_it_stops_and_blocks_each_later_step(post, tmp_path):
+    ucr = post.declare()
+    mrn = post.trip(ucr, "offered")
+    suspension = {"version": 1, "legal_basis": c.BASIS, **WHY}
+    ((result,),) = await tried(post, tmp_path / "a", CN, [("declaration.suspend_recognition", ucr, suspension)])
+    (truck,) = result["stopped"]
+    assert (truck["mrn"], [each["kind"] for each in truck["obstacles"]]) == (mrn, ["unrecognised"])
+    post.do("declaration.suspend_recognition", CN, ucr, suspension)
+    (offered,) = await ask(post, tmp_path / "b", CN, b"", path=f"/v1/view/escort/{mrn}")
+    post.do("refuse_handover", CN, mrn, WHY)
+    (refused,) = await ask(post, tmp_path / "c", KZ, b"", path=f"/v1/view/escort/{mrn}")
+    events = [[each["event"] for each in json.loads(view.body)["obstacles"]] for view in (offered, refused)]
+    assert events == [["accept"], ["offer"]]
+    (fleet,) = await ask(post, tmp_path / "d", CARRIER, b"", path="/v1/fleet")
+    assert {each["mrn"]: each["trouble"] for each in json.loads(fleet.body)["trips"]}[mrn] == "handover_refused"

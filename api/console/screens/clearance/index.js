@@ -21,8 +21,10 @@ import {
   Time,
   valueName,
 } from "../../ui/index.js";
+import { vehicleName } from "../../ui/map.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { NextLeg, PreviousLeg } from "../journeys/index.js";
+import { obstacleText } from "../movement/describe.js";
 import { loadSteps } from "../records/decision.js";
 import { Comparison, declarantOf, inOrder, nextText, Reason } from "../records/parts.js";
 import { actionsOf, eventOf, preloadRecord, profiles } from "../records/profiles.js";
@@ -178,8 +180,13 @@ function headline(view) {
   return [from, goodsText(record.content), mass(record.content.gross_mass_g)].filter(Boolean).join(" · ");
 }
 
-outlooks.set("declaration", ({ record, tasks }) => ({
+outlooks.set("declaration", ({ record, tasks }, { stopped = [], more_trucks }) => ({
+  isTrouble: stopped.length > 0 || more_trucks,
   lines: [
+    ...stopped.map(({ mrn, vehicle, obstacles }) =>
+      t("trial.truck_stopped", { vehicle: vehicleName(vehicle) || mrn, why: obstacles.map(obstacleText).join("; ") }),
+    ),
+    more_trucks && t("trial.more_trucks"),
     record.recognition.state !== "none" && stateName("recognition", record.recognition.state),
     record.amendment && t("amendment.title"),
     record.invalidation_requested && t("declaration.withdrawal_asked"),

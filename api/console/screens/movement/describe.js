@@ -46,9 +46,13 @@ export function findingText({ kind, subject, expected = null, seen = null }) {
 }
 
 /** An obstacle to the crossing, as the gateway lists it. */
-export function obstacleText({ kind, subject, summary, recognition_by = "", version = 0 }) {
-  if (recognition_by)
-    return t("movement.awaits_recognition", { name: authorityName(recognition_by), version, subject });
+export function obstacleText({ kind, subject, summary, recognition_by = "", version = 0, event = "" }) {
+  if (recognition_by) {
+    const values = { name: authorityName(recognition_by), version, subject };
+    return event === "start"
+      ? t("movement.awaits_recognition", values)
+      : t("movement.awaits_recognition_to_cross", values);
+  }
   const what = findingText({ kind, subject });
   return kind === "document" && summary ? `${what} (${findingValue({ kind }, summary)})` : what;
 }
@@ -117,13 +121,35 @@ function causes(/** @type {Movement} */ record) {
   return found;
 }
 
+/** The refusal of the last offer, while the truck stands at the border. */
+function refusalText({ state, steps = /** @type {any[]} */ ([]), destination, reason_code }, history) {
+  const standing = steps.filter((step) => !step.void);
+  const last = standing.findLast(({ what }) => what === "offered" || what === "handover_refused");
+  if (state !== "at_border" || last?.what !== "handover_refused") return "";
+  // The record has only the reason of its latest decision.
+  const signed = history.find(({ id }) => id === last.statement)?.payload?.reason_code;
+  const code = signed ?? (last === standing.at(-1) && reason_code);
+  const [what, why] = [
+    t("movement.handover_refused", { name: authorityName(destination) }),
+    code && readReason(code).translated,
+  ];
+  return why ? pair(what, why) : what;
+}
+
 /** What needs attention, in one line. A participant's own words never appear in it: the other side cannot read them. */
-export function movementHeadline({ record, tasks, obstacles = /** @type {any[]} */ ([]) }, said = [""]) {
+export function movementHeadline(
+  { record, tasks, obstacles = /** @type {any[]} */ ([]), history = /** @type {any[]} */ ([]) },
+  said = [""],
+) {
   const alerts = tasks.filter(({ event }) => event === "acknowledge").map(() => t("movement.document_alert"));
   const proposed = record.proposed_rulings.filter(({ event }) => event === "rule");
   const rulings = proposed.map(({ authority }) => t("ruling.proposed", { name: authorityName(authority) }));
   const parts = [
-    ...new Set([...causes(record), ...obstacles.map(obstacleText), ...alerts, ...rulings].filter(Boolean)),
+    ...new Set(
+      [...causes(record), refusalText(record, history), ...obstacles.map(obstacleText), ...alerts, ...rulings].filter(
+        Boolean,
+      ),
+    ),
   ];
   if (parts.length) return parts.filter((part) => !said.includes(part)).join("; ");
   const reason = record.reason_code ?? record.reason ?? "";

@@ -126,7 +126,7 @@ function Body({ view, caller }) {
     <${DangerNotice} contents=${declarations.map(({ content }) => content)} />
     ${record.breaches.length > 0 && html`<${Notice} tone="danger" icon="shield-alert" title=${t("timeline.breaches")}>${record.breaches.map(breach)}<//>`}
     <${CitationNotices} view=${view} />
-    ${!view.obstacles?.length && html`<${Obstacles} record=${record} />`}
+    <${Obstacles} record=${record} />
     <${Journey} record=${record} />
     <${Findings} record=${record} />
     <${Rulings} record=${record} history=${history} />
@@ -202,7 +202,9 @@ function suggested(view, awaited) {
   const first = [isRuled && "rule", "resolve", "rule", "resume"].find((each) => awaited.flat().includes(each));
   // A note about the recovery of duties moves nothing on.
   const tasks = awaited.map((events) => events.filter((event) => event !== "note"));
-  return [...tasks.filter(([step]) => step === first), ...tasks];
+  // Taking over a truck that may not cross leads to a dispute.
+  const refusal = view.obstacles?.length && awaited.flat().includes("refuse_handover") ? [["refuse_handover"]] : [];
+  return [...tasks.filter(([step]) => step === first), ...tasks, ...refusal];
 }
 
 /** In a review: the truck's way and its seals. */

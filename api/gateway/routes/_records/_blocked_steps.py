@@ -1,47 +1,94 @@
-"""Adds to the description of a record what keeps its awaited step from being accepted, whatever its payload."""
+"""What keeps trucks from their next step towards the crossing, for the queue, a record's page and a trial."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import islice
 from typing import Any
 
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway._records.summaries import Found
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.routes._remote_state import evaluate
-from comity.contracts.escort._rules.queries import start_obstacles
+from comity.contracts.declaration.record import Declaration
+from comity.contracts.escort._rules.order import movements_of
+from comity.contracts.escort._rules.queries import step_obstacles
+from comity.contracts.escort.changeover import timeline_of
+from comity.contracts.escort.record import Movement
+from comity.contracts.escort.timeline import DEPARTING, OFFERED, PLANNED
 from comity.contracts.kernel.parameters import Parameters
 from comity.contracts.kernel.working_set import WorkingSet
+
+TRUCKS_COMPARED = 50
+_STEP_IN_PHASE = {PLANNED: "start", DEPARTING: "offer", OFFERED: "accept"}
 
 
 async def add_obstacles(
     gateway: Gateway, caller: Principal, rows: Sequence[dict[str, Any]], found: Sequence[Found]
 ) -> None:
-    """Give `obstacles` to the rows of trucks that wait to start. A later step records its obstacles as findings."""
-    waiting = [(row, record) for row, (_, record, _) in zip(rows, found, strict=True) if _awaits_start(row)]
+    """Give `obstacles` to the rows of trucks that wait to start, to be offered or to be taken over."""
+    waiting = [(row, record) for row, (_, record, _) in zip(rows, found, strict=True) if _awaits_step(row, record)]
     if not waiting or not caller.sees_all:
         return
-    time_ms = int(gateway.access.now_s * 1000)
+    time_ms, records = int(gateway.access.now_s * 1000), [record for _, record in waiting]
+    lists = await evaluate(gateway, lambda working, parameters: _obstacles(working, parameters, time_ms, records))
+    for (row, _), obstacles in zip(waiting, lists, strict=True):
+        row["obstacles"] = obstacles
 
-    def read(working: WorkingSet, parameters: Parameters) -> list[list[dict[str, Any]]]:
-        return [
+
+def trucks_of(working: WorkingSet, parameters: Parameters, time_ms: int, record: Any) -> list[dict[str, Any]]:
+    """Return the trucks that have yet to cross with a declaration's goods: one more than are compared, at most."""
+    if not isinstance(record, Declaration):
+        return []
+    waiting = (each for each in movements_of(working, record) if timeline_of(each).phase in _STEP_IN_PHASE)
+    trucks = list(islice(waiting, TRUCKS_COMPARED + 1))
+    return [
+        {"mrn": truck.plan.mrn, "vehicle": truck.vehicle, "obstacles": obstacles}
+        for truck, obstacles in zip(trucks, _obstacles(working, parameters, time_ms, trucks), strict=True)
+    ]
+
+
+def newly_stopped(before: list[dict[str, Any]], after: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Return the trucks of `after` that have gained obstacles, with only those."""
+    known = {truck["mrn"]: truck["obstacles"] for truck in before}
+    trucks = (
+        {**truck, "obstacles": [each for each in truck["obstacles"] if each not in known.get(truck["mrn"], ())]}
+        for truck in after[:TRUCKS_COMPARED]
+    )
+    return [truck for truck in trucks if truck["obstacles"]]
+
+
+def _obstacles(
+    working: WorkingSet, parameters: Parameters, time_ms: int, records: Sequence[Movement]
+) -> list[list[dict[str, Any]]]:
+    lists: list[list[dict[str, Any]]] = []
+    failure: Exception | None = None
+    for record in records:
+        try:
+            found = step_obstacles(working, parameters, time_ms, record)
+        except Exception as error:  # going on lets one round fetch the missing records of all trucks
+            failure = error
+            continue
+        lists.append(
             [
                 {
-                    "event": "start",
+                    "event": _STEP_IN_PHASE[timeline_of(record).phase],
                     "kind": str(each.kind),
                     "subject": each.subject or None,
                     "summary": each.summary or None,
                     "recognition_by": unrecognised.partner if unrecognised else None,
                     "version": unrecognised.version if unrecognised else None,
                 }
-                for each, unrecognised in start_obstacles(working, parameters, time_ms, record)
+                for each, unrecognised in found
             ]
-            for _, record in waiting
-        ]
+        )
+    if failure is not None:
+        raise failure
+    return lists
 
-    for (row, _), obstacles in zip(waiting, await evaluate(gateway, read), strict=True):
-        row["obstacles"] = obstacles
 
-
-def _awaits_start(row: dict[str, Any]) -> bool:
-    return row["contract"] == "escort" and any(task["event"].split()[0].rstrip(",") == "start" for task in row["tasks"])
+def _awaits_step(row: dict[str, Any], record: Any) -> bool:
+    if not isinstance(record, Movement):
+        return False
+    awaits_start = any(task["event"].split()[0].rstrip(",") == "start" for task in row["tasks"])
+    return awaits_start or timeline_of(record).phase in (DEPARTING, OFFERED)

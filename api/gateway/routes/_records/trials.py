@@ -21,11 +21,12 @@ from pydantic import Field, ValidationError
 from comity.api._payload_json import payload_from_json
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway._models.examples import EXAMPLE_MRN
-from comity.api.gateway._models.records import DescribedRecord, Model
+from comity.api.gateway._models.records import DescribedRecord, Model, StepObstacle
 from comity.api.gateway._records.summaries import _list_row
 from comity.api.gateway.core import Gateway
+from comity.api.gateway.routes._records._blocked_steps import TRUCKS_COMPARED, newly_stopped, trucks_of
 from comity.api.gateway.routes._records.work import _DESCRIBED
-from comity.api.gateway.routes._remote_state import evaluate_on_snapshot
+from comity.api.gateway.routes._remote_state import evaluate_on_snapshot, parameters_of
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -40,6 +41,7 @@ from comity.api.problems import Problem
 from comity.contracts._trial import Prediction, predict
 from comity.contracts.catalogue import contract_of, kind_parts, read_record
 from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.kernel.working_set import StateView, WorkingSet
 from comity.contracts.releases import ReleaseNeeded
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import LedgerError
@@ -70,6 +72,14 @@ class TrialRequest(Model):
     statements: list[UnsignedStatement] = Field(min_length=1, max_length=MAX_TRIAL_STATEMENTS)
 
 
+class StoppedTruck(Model):
+    """A truck that has yet to cross, with the obstacles that the statements would add."""
+
+    mrn: str
+    vehicle: str | None
+    obstacles: list[StepObstacle]
+
+
 class TrialResult(Model):
     """What the ledger would do with one statement."""
 
@@ -84,6 +94,10 @@ class TrialResult(Model):
     once_agreed: dict[str, Any] | None = Field(
         None, description="If the last statement is a proposal: the record's view once the other side signs the same."
     )
+    stopped: list[StoppedTruck] = Field(
+        default_factory=list, description="For customs, if the last statement is about a declaration."
+    )
+    more_trucks: bool = Field(False, description=f"Only the first {TRUCKS_COMPARED} waiting trucks were compared.")
     assumes_free: bool = Field(
         False, description="It creates a record, whose number may be that of one which the caller may not see."
     )
@@ -127,10 +141,15 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: CallerDe
         hidden = {key for key in subjects if not await _may_see(gateway, caller, key)}
         status, time_ms = gateway.pool.best_status(), int(gateway.access.now_s * 1000)
         height = 1 + (status.height if status else 0)
+
+        def run(state: StateView) -> list[Prediction]:
+            def trucks(working: WorkingSet, record: Any) -> list[dict[str, Any]]:
+                return trucks_of(working, parameters_of(state), time_ms, record)
+
+            return predict(state, time_ms, height, statements, hidden, trucks if caller.sees_all else None)
+
         try:
-            predictions = await evaluate_on_snapshot(
-                gateway, lambda state: predict(state, time_ms, height, statements, hidden)
-            )
+            predictions = await evaluate_on_snapshot(gateway, run)
         except ReleaseNeeded as error:
             raise Problem("validators_unreachable", f"this gateway cannot execute the contracts: {error}") from error
         results: list[dict[str, Any]] = []
@@ -207,8 +226,11 @@ def _result(caller: Principal, statement: Statement, prediction: Prediction) -> 
         record_type, stored = read_record(kind_parts(statement.kind)[0], record.encode())
         return stored, record_type.view(stored)
 
+    trucks_before, trucks_after = prediction.observed or ([], [])
     return {
         "result": "accepted",
+        "stopped": newly_stopped(trucks_before, trucks_after),
+        "more_trucks": len(trucks_after) > TRUCKS_COMPARED,
         "after": _list_row((_key_of(statement), *read(prediction.record)), prediction.work, caller),
         "before": None if prediction.before is None else read(prediction.before)[1],
         "once_agreed": read(prediction.agreed)[1] if prediction.agreed is not None and caller.sees_all else None,
