@@ -14,6 +14,7 @@ import tempfile
 import time
 from collections import defaultdict
 from pathlib import Path
+from statistics import median
 
 from comity.api.tokens import sign_token
 from comity.ledger.algorithms import PrivateKey
@@ -35,7 +36,7 @@ WITH_READER, SAME_WORK = "Comity, with readers", "CometBFT with our executor"
 
 class Ours:
     def __init__(self, network, lanes):
-        self.network, self.workload, self.pages_read = network, Workload(network, lanes, seed=1), 0
+        self.network, self.workload, self.read_ms = network, Workload(network, lanes, seed=1), defaultdict(list)
 
     async def send(self, lanes):
         tally = await drive_all([gateway.grpc_address for gateway in self.network.gateways], lanes, WINDOW)
@@ -53,15 +54,15 @@ class Ours:
         authority = next(each for each in self.network.authorities if each.name == gateway.authority)
         key = PrivateKey.from_pem(authority.key("system").read_bytes())
         token = sign_token(key, issuer=f"{authority.name}/system", origin=self.network.origin, now_s=int(time.time()))
+        headers = f"Authorization: Bearer {token}\r\n"
         connection = await HttpConnection.open(gateway.http_address.host, gateway.http_address.port)
         try:
             while True:
-                answer = await connection.request(
-                    "GET", "/v1/work?limit=50", headers=f"Authorization: Bearer {token}\r\n"
-                )
-                if answer.status != 200:
+                began_s = time.perf_counter()
+                answer = await connection.request("GET", "/v1/work?limit=50", headers=headers)
+                if answer.status not in (200, 503):
                     raise LoadFailed(f"the queue was not served: {answer.body[:300]}")
-                self.pages_read += 1
+                self.read_ms[answer.status].append(1000 * (time.perf_counter() - began_s))
                 await asyncio.sleep(READ_EVERY_S)
         finally:
             await connection.close()
@@ -107,7 +108,8 @@ async def measure(directory, lanes, steps, turns, store_s):
         }
         for name, rate in rates.items()
     }
-    return {"systems": systems, "pages_read": ours.pages_read}
+    reads = {status: {"count": len(times), "p50_ms": round(median(times))} for status, times in ours.read_ms.items()}
+    return {"systems": systems, "reads_by_status": reads}
 
 
 def main():
