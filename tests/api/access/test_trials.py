@@ -199,3 +199,15 @@ async def test_a_suspension_names_the_truck_that_it_stops_and_blocks_each_later_
     assert events == [["accept"], ["offer"]]
     (fleet,) = await ask(post, tmp_path / "d", CARRIER, b"", path="/v1/fleet")
     assert {each["mrn"]: each["trouble"] for each in json.loads(fleet.body)["trips"]}[mrn] == "handover_refused"
+
+
+@pytest.mark.parametrize("state", ["started", "offered"])
+async def test_allowing_less_than_a_truck_carries_names_that_truck(post, tmp_path, state):
+    ucr = post.declare()
+    mrn = post.trip(ucr, state)
+    post.do("declaration.request_amendment", AGRO, ucr, {"content": post.content(20), "reason": "weighed"})
+    answer = {"version": 1, "amendment": {"hex": post.declaration(ucr).additions.amendment_statement.hex()}}
+    ((result,),) = await tried(post, tmp_path, KZ, [("declaration.accept_amendment", ucr, answer)])
+    (truck,) = result["stopped"]
+    assert truck["mrn"] == mrn
+    assert "excess" in [each["kind"] for each in truck["obstacles"]]

@@ -37,7 +37,7 @@ async def add_obstacles(
 
 
 def trucks_of(working: WorkingSet, parameters: Parameters, time_ms: int, record: Any) -> list[dict[str, Any]]:
-    """Return the trucks that have yet to cross with a declaration's goods: one more than are compared, at most."""
+    """Return the trucks under way that have yet to cross with these goods: at most one more than are compared."""
     if not isinstance(record, Declaration):
         return []
     waiting = (each for each in movements_of(working, record) if timeline_of(each).phase in _STEP_IN_PHASE)
