@@ -186,8 +186,9 @@ def measure_archives(posts, hours):
             post.grow(HOUR_MS)
             with post.timed("hourly backup"):
                 post.back_up()
-            with post.timed("repeated question to the archive"):
-                post.ask_archive()
+            for name in ("question to the archive after a new hour", "repeated question to the archive"):
+                with post.timed(name):
+                    post.ask_archive()
     for post in (*posts, *reversed(posts)):
         with post.timed("loading the state"):
             start = load_start(post.archive, KeptStates(post.folder / "states"), starts[post], enrolled_keys)
