@@ -17,7 +17,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from functools import lru_cache
 from hashlib import sha256
-from itertools import groupby
+from itertools import chain, groupby
 from pathlib import Path
 
 from comity.ledger.store.interface import StoreUnavailable
@@ -147,16 +147,21 @@ class CheckedStore:
     def _update(self, reference: bytes, changes: Sequence[tuple[bytes, bytes | None]]) -> list[_Pair]:
         """Apply sorted changes below a node. Return the first key and reference of each node that replaces it."""
         is_leaf, keys, values = self._node(reference)
+        pairs: list[_Pair] = []
+        done = 0
         if is_leaf:
-            merged = dict(zip(keys, values, strict=True)) | dict(changes)
-            pairs = sorted((key, value) for key, value in merged.items() if value is not None)
+            # A large index gets one or two changes in each leaf, so the other rows are not looked at.
+            for key, value in changes:
+                at = bisect_left(keys, key, done)
+                pairs += zip(keys[done:at], values[done:at], strict=True)
+                pairs += () if value is None else ((key, value),)
+                done = at + (at < len(keys) and keys[at] == key)
         else:
-            pairs, done = [], 0
             for at, below in groupby(changes, lambda change: _child_for(keys, change[0])):
                 pairs += zip(keys[done:at], values[done:at], strict=True)
                 pairs += self._update(values[at], list(below))
                 done = at + 1
-            pairs += zip(keys[done:], values[done:], strict=True)
+        pairs += zip(keys[done:], values[done:], strict=True)
         if reference:
             self._database.execute("DELETE FROM nodes WHERE id = ?", (int.from_bytes(reference[:_ROW_BYTES], "big"),))
         return self._write_nodes(is_leaf, pairs)
@@ -164,7 +169,7 @@ class CheckedStore:
     def _write_nodes(self, is_leaf: bool, pairs: list[_Pair]) -> list[_Pair]:
         written = []
         for part in _split(pairs):
-            data = marshal.dumps((is_leaf, [key for key, _ in part], [value for _, value in part]), 2)
+            data = marshal.dumps((is_leaf, *map(list, zip(*part, strict=True))), 2)
             query = "INSERT INTO nodes VALUES ((SELECT coalesce(max(id), 0) + 1 FROM nodes), ?)"
             row = self._database.execute(query, (data,)).lastrowid or 0
             written.append((part[0][0], row.to_bytes(_ROW_BYTES, "big") + sha256(data).digest()))
@@ -187,6 +192,6 @@ def _child_for(keys: list[bytes], key: bytes) -> int:
 
 def _split(pairs: list[_Pair]) -> list[list[_Pair]]:
     """Halve the pairs until each part fits a node. A part keeps at least two, so that a tree always has a top."""
-    if len(pairs) < 4 or sum(len(key) + len(value) for key, value in pairs) <= _NODE_BYTES:
+    if len(pairs) < 4 or sum(map(len, chain.from_iterable(pairs))) <= _NODE_BYTES:
         return [pairs] if pairs else []
     return _split(pairs[: len(pairs) // 2]) + _split(pairs[len(pairs) // 2 :])
