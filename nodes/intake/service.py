@@ -43,7 +43,7 @@ PAGE_MAX_BYTES = 4 * 1024 * 1024
 ID_BYTES = 32
 MAX_IDENTIFIER_CHARS = 128
 MAX_POSITION_BYTES = 512
-# Less than a gateway waits, so that it learns the reason and asks a colleague.
+# A gateway has given up by then. The listing continues for the next reader.
 _LISTING_TIMEOUT_S = 4.0
 
 T = TypeVar("T")
