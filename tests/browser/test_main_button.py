@@ -16,6 +16,7 @@ from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.queries._names import states_of
 from comity.contracts.queries.allowed_actions import allowed_actions
 from comity.contracts.queries.work import LISTINGS, work_of
+from tests.browser.main_button_support import MAIN_BUTTONS
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import (
     AGRO,
@@ -34,14 +35,6 @@ from tests.contracts.escort.v4.post_support import (
 )
 
 ROLES = (KZ, CN, KZ_REGISTRAR, AGRO, STEPPE, SILK)
-MAIN_BUTTONS = """async (cases) => {
-  const modules = ["screens/index", "screens/records/profiles", "core/session"];
-  const [, { actionsOf, profileOf }, { session }] = await Promise.all(modules.map((name) => import(`./${name}.js`)));
-  return cases.map(([caller, item]) => {
-    session.value.caller = caller;
-    return [actionsOf(item).main?.kind.split(".")[1] ?? null, profileOf(item.contract).headline(item)];
-  });
-}"""
 # What a row may begin with, and the buttons that answer it.
 ANSWERS = {
     "Amendment requested": {"accept_amendment"},

@@ -259,8 +259,10 @@ async def test_a_stored_note_is_kept_when_the_other_authority_no_longer_signs(ne
 
 
 async def test_an_altered_old_entry_is_refused_and_the_status_says_so(network: Network) -> None:
-    def alter(number: int, piece: Piece) -> Piece:
-        piece.bundle.data = piece.bundle.data[:-1] + bytes((piece.bundle.data[-1] ^ number,))
+    masks = iter([0])  # only the very first bundle is true, or a retry could get further meanwhile
+
+    def alter(_: int, piece: Piece) -> Piece:
+        piece.bundle.data = piece.bundle.data[:-1] + bytes((piece.bundle.data[-1] ^ next(masks, 1),))
         return piece
 
     backfill = network.backfill(await network.join())
