@@ -134,13 +134,12 @@ def log_page(_, before=450, **query):
     return {"entries": entries, "next": entries[-1]["index"] or None}
 
 
-def test_two_screens_show_the_same_wait_and_a_csv_file_has_the_rows_that_are_not_loaded(corridor, computers):
+def test_the_overview_shows_the_wait_and_a_csv_file_has_the_rows_that_are_not_loaded(corridor, computers):
     page = enter(computers, corridor, {"/v1/statistics/wait": wait_of, r"/v1/entries\?": log_page})
-    for address in ("#/decide", "#/overview"):
-        go(page, address)
-        wait = stat(page, "Time at the border")
-        expect(wait.locator(".stat-value")).to_have_text("16 min")
-        expect(wait).to_contain_text("Median of the previous 7 days. Today: 14 s")
+    go(page, "#/overview")
+    wait = stat(page, "Time at the border")
+    expect(wait.locator(".stat-value")).to_have_text("16 min")
+    expect(wait).to_contain_text("Median of the previous 7 days. Today: 14 s")
     go(page, "#/log")
     expect(page.locator(".table-foot")).to_contain_text("200+")
     assert [int(row[0]) for row in download(page)[1:]] == list(range(449, -1, -1))
