@@ -121,7 +121,6 @@ def test_an_officer_corrects_sealed_values_in_the_same_editor(corridor, computer
     say(corridor, f"{KZ}/officer", "declaration.release", ucr, {})
     go(page, address("sign", "declaration.correct", ucr))
     page.fill(cell(0, "value.amount"), "9000")
-    page.click("[data-take-sum]")
     give_reason(page, "data_error")
     page.click("[data-review]")
     expect(page.locator(".review .changes")).to_contain_text(re.compile(r"value per kilogram.*9,000\.00", re.S))
