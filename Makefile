@@ -115,7 +115,7 @@ simulate: setup
 	$(BIN)/python -m tests.simulation $(if $(SEED),--seed $(SEED) $(if $(TRACE),--trace $(TRACE)),--seeds $(SEEDS) $(if $(FIRST),--first $(FIRST)) $(if $(WITHIN),--minutes $(WITHIN)) $(if $(ALLOW),--allow $(ALLOW)) $(if $(BASE),--base $(BASE))) $(if $(SHORT),--short) $(if $(SEASON),--season $(SEASON)) $(if $(ROUND_TRIP_MS),--round-trip-ms $(ROUND_TRIP_MS))
 
 # Overnight tests: make soak SOAK_MINUTES=600. Simulates new seeds from a printed start (or FIRST=...), and writes the
-# totals to TALLY (and to the docs with WRITE=docs/test-results.md). Then runs the long tests, with SEEDS seeds for the
+# totals to TALLY (and to the docs with WRITE=docs/contribute/test-results.md). Then runs the long tests, with SEEDS seeds for the
 # Raft core. Failures are saved and the run continues. MORE=1 adds to the earlier totals.
 SOAK_MINUTES ?= 10
 TALLY ?= build/soak.json

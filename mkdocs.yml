@@ -10,6 +10,9 @@ theme:
     - {media: "(prefers-color-scheme: dark)", scheme: slate}
 extra:
   polyfills: [vendor/iframe-worker/shim.js]
+exclude_docs: |
+  /redirects.toml
+  /reference/pages.toml
 hooks: [tests/site_hooks.py]
 plugins:
   - search
@@ -36,26 +39,71 @@ validation:
   omitted_files: warn
   anchors: warn
 nav:
-  - Home: [index.md, start/crossing.md, start/tutorial.md, start/practice.md, demo.md, changelog.md]
-  - Carrier: [start/carrier.md, proofs.md, journeys.md, devices.md]
-  - Declarant: [start/declarant.md, national-formats.md, spreadsheets.md, declarations.md, privacy.md]
-  - Officer: [start/officer.md, console.md, movements.md, decmessage.md, official-documents.md, governance.md, dwell-times.md]
-  - Operator:
-      - start/operator.md
-      - install.md
-      - first-crossing.md
-      - going-live.md
-      - upgrade.md
-      - configuration.md
-      - gateways.md
-      - shared-storage.md
-      - monitoring.md
-      - repair.md
-      - members.md
-      - hardware-keys.md
-      - corridors.md
-      - performance.md
-  - Auditor: [start/auditor.md, audit.md, figures.md, tables.md, threat-model.md, access.md, model/README.md]
-  - Integrator: [start/integrator.md, connect.md, python.md, typescript.md, other-languages.md, client.md, api.md, http.md, wco.md, epcis.md, formats.md, c2sp.md]
-  - Contributor: [start/contributor.md, architecture.md, design.md, writing-a-contract.md, testing.md, test-results.md, bounds.md]
-  - Reference: [commands.md, contracts.md, outcomes.md, limits.md, metrics.md, glossary.md, earlier-contracts.md]
+  - Start: [index.md, start/crossing.md, start/tutorial.md, start/practice.md, start/glossary.md, changelog.md]
+  - Guides:
+      - guides/auditor.md
+      - guides/carrier.md
+      - guides/corridors.md
+      - guides/declarant.md
+      - guides/devices.md
+      - guides/exceptions.md
+      - guides/first-crossing.md
+      - guides/gateways.md
+      - guides/going-live.md
+      - guides/governance.md
+      - guides/hardware-keys.md
+      - guides/install.md
+      - guides/integrator.md
+      - guides/members.md
+      - guides/monitoring.md
+      - guides/officer.md
+      - guides/operator.md
+      - guides/other-languages.md
+      - guides/permits.md
+      - guides/python.md
+      - guides/repair.md
+      - guides/shared-storage.md
+      - guides/typescript.md
+      - guides/upgrade.md
+  - Explanations:
+      - explanations/architecture.md
+      - explanations/performance.md
+      - explanations/privacy.md
+      - explanations/threat-model.md
+  - Reference:
+      - reference/access.md
+      - reference/api.md
+      - reference/audit.md
+      - reference/c2sp.md
+      - reference/client.md
+      - reference/commands.md
+      - reference/configuration.md
+      - reference/connect.md
+      - reference/console.md
+      - reference/contracts.md
+      - reference/declarations.md
+      - reference/decmessage.md
+      - reference/demo.md
+      - reference/dwell-times.md
+      - reference/earlier-contracts.md
+      - reference/epcis.md
+      - reference/figures.md
+      - reference/formats.md
+      - reference/http.md
+      - reference/journeys.md
+      - reference/limits.md
+      - reference/metrics.md
+      - reference/national-formats.md
+      - reference/outcomes.md
+      - reference/proofs.md
+      - reference/spreadsheets.md
+      - reference/tables.md
+      - reference/wco.md
+  - Contribute:
+      - contribute/bounds.md
+      - contribute/contributor.md
+      - contribute/design.md
+      - contribute/test-results.md
+      - contribute/testing.md
+      - contribute/writing-a-contract.md
+      - model/README.md

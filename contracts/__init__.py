@@ -1,6 +1,6 @@
 """The contracts, which decide what the ledger accepts, as transition tables over immutable records.
 
-Design rationale: docs/design.md#contracts.
+Design rationale: docs/contribute/design.md#contracts.
 
 Guarantees: the result of a statement depends only on the state, the statement and the block time. A rejected statement
 has an outcome code and writes nothing. An exception is a bug, and halts the validator. Contracts have no access to the

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Runs `comity` with the given arguments, under a restart policy that knows no exit statuses.
 #
-# Some statuses need an operator: invalid configuration, inconsistent store, halted, removed (docs/repair.md). After
+# Some statuses need an operator: invalid configuration, inconsistent store, halted, removed (docs/guides/repair.md). After
 # these the container stays up without its node, and so turns unhealthy instead of being restarted.
 comity "$@" &
 child=$!
@@ -13,7 +13,7 @@ while wait "$child"; status=$?; kill -0 "$child" 2>/dev/null; do :; done
 
 case "$stopping$status" in
 2 | 4 | 5 | 6)
-    echo "comity has exited with status $status, and is not restarted: see docs/repair.md" >&2
+    echo "comity has exited with status $status, and is not restarted: see docs/guides/repair.md" >&2
     trap 'stopping=yes' TERM INT HUP
     while [ -z "$stopping" ]; do sleep 1; done
     ;;

@@ -2,7 +2,7 @@
 verification.
 
 Everything here works on bytes, without a network, clock or server. Each format has one small module
-(`docs/formats.md`). Errors fall into four classes (`ledger.errors`).
+(`docs/reference/formats.md`). Errors fall into four classes (`ledger.errors`).
 
 This package knows nothing about declarations, escorts or consensus, and imports no other Comity package.
 """

@@ -4,7 +4,8 @@
     tag = the first 6 bytes of SHA-256("comity.binding.v1" || SHA-256(genesis record) || nonce || sub)
 
 Any other `cti` is unbound. Parsers and verifiers see 16 opaque bytes either way. The subject is part of the tag, so two
-statements of an issuer need different nonces only if they have the same subject. docs/formats.md has the bounds.
+statements of an issuer need different nonces only if they have the same subject. docs/reference/formats.md has the
+bounds.
 
 Does not: decide who must bind; `contracts.governance.v4.binding` does.
 """

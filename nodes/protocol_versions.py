@@ -1,9 +1,9 @@
 """Tracks which protocol versions each validator supports, and which version the whole network uses.
 
 A *protocol version* defines what validators may send each other and put into the Raft log. Each release supports
-several versions, so two consecutive releases can run together (docs/design.md#versions-and-upgrades). Each validator
-announces its versions when a stream opens. The *effective* version is the highest that every member supports. A feature
-is used only if the effective version has it.
+several versions, so two consecutive releases can run together (docs/contribute/design.md#versions-and-upgrades). Each
+validator announces its versions when a stream opens. The *effective* version is the highest that every member supports.
+A feature is used only if the effective version has it.
 
 Guarantees:
 - Two validators without a common version exchange nothing, and both report which one to upgrade first.

@@ -1,6 +1,7 @@
 """Checks that generated files are up to date. `python -m tests.generated` compares; `--write` regenerates.
 
 Generated files are committed, so that users need no generator and reviewers see what changed.
+Further arguments choose generators, as in `--write reference_pages command_reference`.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ def _contract_reference() -> dict[str, bytes]:
     from comity.nodes.docgen.pages import _earlier_text, outcomes_text, text
 
     pages = {"contracts": text, "earlier-contracts": _earlier_text, "outcomes": outcomes_text}
-    return {f"docs/{name}.md": render().encode() for name, render in pages.items()}
+    return {f"docs/reference/{name}.md": render().encode() for name, render in pages.items()}
 
 
 def _payload_schemas() -> dict[str, bytes]:
@@ -57,7 +58,7 @@ def _diagrams() -> dict[str, bytes]:
 def _command_reference() -> dict[str, bytes]:
     from comity.nodes.docgen.commands import render
 
-    return {"docs/commands.md": render().encode()}
+    return {"docs/reference/commands.md": render().encode()}
 
 
 def _metrics_reference() -> dict[str, bytes]:
@@ -135,7 +136,16 @@ def _verify_page_tables() -> dict[str, bytes]:
 def _limits() -> dict[str, bytes]:
     from tests import limits, user_limits
 
-    return {"docs/bounds.md": limits.render().encode(), "docs/limits.md": user_limits.render().encode()}
+    return {
+        "docs/contribute/bounds.md": limits.render().encode(),
+        "docs/reference/limits.md": user_limits.render().encode(),
+    }
+
+
+def _reference_pages() -> dict[str, bytes]:
+    from tests import reference_pages
+
+    return {name: page.encode() for name, page in reference_pages.render().items()}
 
 
 def _imported_names() -> dict[str, bytes]:
@@ -170,6 +180,7 @@ GENERATORS: tuple[Callable[[], dict[str, bytes]], ...] = (
     _format_tables,
     _verify_page_tables,
     _limits,
+    _reference_pages,
     _imported_names,
     _access_table,
 )
@@ -179,10 +190,11 @@ GENERATED_FOLDERS = ("docs/schemas", "docs/diagrams")
 
 def main(arguments: list[str]) -> int:
     write = "--write" in arguments
+    chosen = [generate for generate in GENERATORS if generate.__name__.lstrip("_") in arguments]
     stale = []
     generated: set[str] = set()
     # Each is written before the next is made: the later ones run the protocol's code.
-    for generate in GENERATORS:
+    for generate in chosen or GENERATORS:
         for name, content in generate().items():
             generated.add(name)
             path = ROOT / name
@@ -192,7 +204,7 @@ def main(arguments: list[str]) -> int:
             if write:
                 path.parent.mkdir(exist_ok=True)
                 path.write_bytes(content)
-    for folder in GENERATED_FOLDERS:
+    for folder in () if chosen else GENERATED_FOLDERS:
         for path in sorted((ROOT / folder).glob("*")):
             if str(path.relative_to(ROOT)) not in generated:
                 stale.append(str(path.relative_to(ROOT)))

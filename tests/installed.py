@@ -21,7 +21,7 @@ ROOT = Path(__file__).resolve().parent.parent
 
 
 def build(kind: str, source: Path, into: Path) -> Path:
-    """Makes a `wheel` or an `sdist` of the sources, as docs/install.md says."""
+    """Makes a `wheel` or an `sdist` of the sources, as docs/guides/install.md says."""
     command = [sys.executable, "-m", "hatchling", "build", "-t", kind, "-d", str(into)]
     subprocess.run(command, cwd=source, check=True, capture_output=True, timeout=PATIENCE_S)
     (built,) = into.iterdir()

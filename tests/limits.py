@@ -1,4 +1,4 @@
-"""Generates docs/bounds.md from the constants in the source.
+"""Generates docs/contribute/bounds.md from the constants in the source.
 
 A limit is a module-level constant with MAX in its name. Every module that has one is named here: in `SUBJECTS`, and its
 limits appear on the page; or in `INTERNAL`, if no user's input can reach them.
@@ -139,7 +139,7 @@ _UNITS = {
 _HEAD = """# Bounds in the source
 
 Every constant that limits outside input, for those who review or change the code. Users will find theirs in
-[Limits](limits.md). `make generate` writes this page. The last three rows are the defaults of settings.
+[Limits](../reference/limits.md). `make generate` writes this page. The last three rows are the defaults of settings.
 
 | what | limits |
 | --- | --- |

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 TESTS = Path(__file__).resolve().parent
-# Third parties' samples and schemas, which are not part of the repository (docs/testing.md).
+# Third parties' samples and schemas, which are not part of the repository (docs/contribute/testing.md).
 REFERENCE_DATA = Path(os.environ.get("COMITY_SHARED_DATA", TESTS.parent.parent / "shared" / "data"))
 
 

@@ -1,9 +1,21 @@
-"""MkDocs hooks. The pages link to files of the repository, which the site does not contain."""
+"""MkDocs hooks: links to files that the site does not contain, and redirects from the addresses of earlier releases."""
 
+import json
+import posixpath
 import re
+import tomllib
 from pathlib import Path
 
 _LINK = re.compile(r"(?<!!)\[([^\]]+)\]\(([^)\s#:]+)(#[^)\s]*)?\)")
+# A server never sees the part after `#`, and the site also works from the file system, so a script redirects.
+_REDIRECT = """<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<title>This page has moved</title>
+<script>location.replace(new Map({sections}).get(location.hash) ?? "{page}");</script>
+<p>This page has <a href="{page}">moved</a>.</p>
+</html>
+"""
 
 
 def on_page_markdown(markdown, page, config, **_):
@@ -18,3 +30,28 @@ def on_page_markdown(markdown, page, config, **_):
         return text if path in text else f"{text} (`{path}`)"
 
     return _LINK.sub(unlink, markdown)
+
+
+def on_post_build(config, **_):
+    """Write a redirect at each address in `redirects.toml`. A section's address leads to the page that now has it."""
+    site = Path(config.site_dir)
+    moved = tomllib.loads((Path(config.docs_dir) / "redirects.toml").read_text(encoding="utf-8"))
+    for old, pages in moved.items():
+        if "#" in old:
+            continue
+        sections = {}
+        for page in pages:
+            for anchor in re.findall(r'<h[2-6] id="([^"]+)"', (site / _html(page)).read_text(encoding="utf-8")):
+                sections.setdefault(f"#{anchor}", f"{page}#{anchor}")
+        sections |= {key.removeprefix(old): new[0] for key, new in moved.items() if key.startswith(f"{old}#")}
+        entries = [[anchor, _address(old, new)] for anchor, new in sections.items()]
+        redirect = _REDIRECT.format(sections=json.dumps(entries), page=_address(old, pages[0]))
+        (site / _html(old)).write_text(redirect, encoding="utf-8")
+
+
+def _html(page):
+    return page.replace("README.md", "index.md").replace(".md", ".html")
+
+
+def _address(origin, page):
+    return posixpath.relpath(_html(page), posixpath.dirname(origin) or ".")

@@ -1,4 +1,4 @@
-"""docs/bounds.md has every limit on outside input, and other pages agree with it."""
+"""docs/contribute/bounds.md has every limit on outside input, and other pages agree with it."""
 
 import re
 from fnmatch import fnmatchcase
@@ -24,7 +24,9 @@ def test_a_limit_in_a_new_module_is_noticed(tmp_path):
     assert limits.unclassified(found) == ["api.scans"]
 
 
-@pytest.mark.parametrize(("name", "generator"), [("bounds.md", limits), ("limits.md", user_limits)])
+@pytest.mark.parametrize(
+    ("name", "generator"), [("contribute/bounds.md", limits), ("reference/limits.md", user_limits)]
+)
 def test_the_page_has_the_values_of_the_constants(name, generator, monkeypatch):
     page = (limits.ROOT / "docs" / name).read_text(encoding="utf-8")
     assert generator.render() == page, "run: make generate"
@@ -34,6 +36,6 @@ def test_the_page_has_the_values_of_the_constants(name, generator, monkeypatch):
 
 
 def test_the_documented_proxy_lets_the_largest_body_through():
-    page = (limits.ROOT / "docs" / "gateways.md").read_text(encoding="utf-8")
+    page = (limits.ROOT / "docs" / "guides/gateways.md").read_text(encoding="utf-8")
     allowed_bytes = int(re.search(r"client_max_body_size (\d+)m;", page)[1]) * 1024**2
     assert allowed_bytes >= max(IMPORT_MAX_BYTES, *(kind.max_bytes for kind in KINDS.values()))

@@ -50,7 +50,7 @@ def test_the_version_is_not_that_of_the_released_program_and_the_pages_name_it()
     assert Version(PROJECT["version"]) > Version("0.2.0")
     named = {
         found
-        for page in (ROOT / "docs").glob("*.md")
+        for page in (ROOT / "docs").rglob("*.md")
         for found in re.findall(r"comity-([0-9][0-9a-z.]*)-py3-none-any\.whl", page.read_text())
     }
     assert named == {PROJECT["version"]}

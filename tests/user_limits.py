@@ -1,4 +1,4 @@
-"""Generates docs/limits.md: the limits that users meet, in their words, with the values from the source."""
+"""Generates docs/reference/limits.md: the limits that users meet, in their words, with the values from the source."""
 
 import importlib
 import re
@@ -10,7 +10,7 @@ PAGE = """# Limits
 
 Each figure is the most that is allowed. A statement or a request beyond it is refused, and changes nothing.
 `make generate` writes this page with the values from the source. [The contracts](contracts.md#payloads) give the range
-of each field, and [bounds in the source](bounds.md) lists the limits that only protect a parser.
+of each field, and [bounds in the source](../contribute/bounds.md) lists the limits that only protect a parser.
 
 ## Declarations
 

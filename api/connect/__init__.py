@@ -6,5 +6,5 @@
 `_followers` and `_outputs` have the first direction, `_inputs` the second, and `_transports` serves both.
 
 Each part is a thread. They share only one SQLite file, and each step between two of them is one transaction, so the
-process may be killed at any moment. docs/connect.md is the manual. Needs the extra `connect`.
+process may be killed at any moment. docs/reference/connect.md is the manual. Needs the extra `connect`.
 """

@@ -1,4 +1,4 @@
-"""The tables and their columns. docs/tables.md lists them from here."""
+"""The tables and their columns. docs/reference/tables.md lists them from here."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-// Deterministic CBOR: RFC 8949 section 4.2.1, as restricted by docs/formats.md. Each value has one
+// Deterministic CBOR: RFC 8949 section 4.2.1, as restricted by docs/reference/formats.md. Each value has one
 // canonical encoding.
 //
 // Guarantees: `decode` accepts only canonical bytes: shortest heads, definite lengths, unique keys

@@ -1,4 +1,4 @@
-"""Reads and writes the corridor file, the form of a corridor that people edit (docs/corridors.md)."""
+"""Reads and writes the corridor file, the form of a corridor that people edit (docs/guides/corridors.md)."""
 
 from __future__ import annotations
 

@@ -2,7 +2,7 @@
 
 A statement stays permanently in the archives of both authorities and of every auditor. This module lists the fields
 that could identify a person, and advises what to write instead. Schemas, forms and reference pages show the warnings;
-docs/privacy.md#what-can-never-be-erased explains who can read these fields.
+docs/explanations/privacy.md#what-can-never-be-erased explains who can read these fields.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Computes dwell times from the ledger alone: how long border passages take, and which side a truck waits for.
 
 The functions are pure and use only integers, so both authorities and any auditor get byte-identical figures.
-`INTERVALS` defines the start and end of each interval; `docs/dwell-times.md` explains them.
+`INTERVALS` defines the start and end of each interval; `docs/reference/dwell-times.md` explains them.
 
 From `escort` 4 the intervals are derived from the steps in a movement's record (`_timeline_dwell`). Earlier versions
 record no steps, so their statements are followed here.

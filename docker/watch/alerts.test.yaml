@@ -503,7 +503,7 @@ tests:
               description: >-
                 Run comity status: it names the reason for each validator. If the reason is not on this side, telephone
                 the other one. Nothing that trucks signed is lost.
-              runbook: docs/monitoring.md#when-the-other-authority-is-down
+              runbook: docs/guides/monitoring.md#when-the-other-authority-is-down
 
   - name: a validator that was started while its token is away serves this metric alone
     interval: 1m
@@ -541,7 +541,7 @@ tests:
             exp_annotations:
               summary: No backup of the archive has succeeded for three hours
               description: Enable the timer comity-backup-archive@NAME, or read the journal of its service.
-              runbook: docs/repair.md#scheduled-backups
+              runbook: docs/guides/repair.md#scheduled-backups
 
   - name: an outage of the database or the bucket pages, and one failed scrape does not
     interval: 1m

@@ -1,5 +1,5 @@
 # Alerts for operators of validators and gateways. Severity `page` wakes someone; `ticket` can wait
-# until morning. Each alert says what to do and links to the manual. docs/monitoring.md lists them.
+# until morning. Each alert says what to do and links to the manual. docs/guides/monitoring.md lists them.
 #
 # A series with labels appears with its first event, and any counter may rise before the first scrape.
 # `increase` sees neither, so rules that count faults add `or (X > 0 unless X offset WINDOW)`.
@@ -16,7 +16,7 @@ groups:
           description: >-
             Look at the last lines of its log and its exit status. After status 4 keep its data folder and do not
             start it again.
-          runbook: docs/repair.md#exit-status-of-a-validator
+          runbook: docs/guides/repair.md#exit-status-of-a-validator
       - alert: ComityAuthorityAway
         expr: max by (authority) (comity_gateway_authority_reachable) == 0
         for: 1m
@@ -27,7 +27,7 @@ groups:
           description: >-
             Run comity status: it names the reason for each validator. If the reason is not on this side, telephone
             the other one. Nothing that trucks signed is lost.
-          runbook: docs/monitoring.md#when-the-other-authority-is-down
+          runbook: docs/guides/monitoring.md#when-the-other-authority-is-down
       - alert: ComityGatewayCutOff
         expr: max by (instance) (comity_gateway_validator_up) == 0
         for: 1m
@@ -37,7 +37,7 @@ groups:
             Gateway {{ $labels.instance }} reaches no validator
           description: >-
             Look whether your validators run, and at the addresses under [[validators]] of gateway.toml.
-          runbook: docs/repair.md#when-a-validator-stops-or-halts
+          runbook: docs/guides/repair.md#when-a-validator-stops-or-halts
       - alert: ComityPeerUnreachable
         expr: comity_peers_unreachable > 0
         for: 10m
@@ -47,7 +47,7 @@ groups:
             {{ $labels.instance }} does not reach {{ $value }} of the other validators
           description: >-
             Run comity status: it names them, and the reason for each.
-          runbook: docs/monitoring.md#when-the-other-authority-is-down
+          runbook: docs/guides/monitoring.md#when-the-other-authority-is-down
   - name: comity, is anything final
     rules:
       - alert: ComityHalted
@@ -58,7 +58,7 @@ groups:
             {{ $labels.instance }} has halted
           description: >-
             Leave it halted. Compare program versions on both sides, and look for evidence.
-          runbook: docs/repair.md#when-a-validator-stops-or-halts
+          runbook: docs/guides/repair.md#when-a-validator-stops-or-halts
       - alert: ComityFinalLate
         expr: comity_final_lag_seconds > 5
         for: 1m
@@ -68,7 +68,7 @@ groups:
             What {{ $labels.instance }} executed has not been final for {{ $value | humanizeDuration }}
           description: >-
             Run comity status: it names whose cosignature is missing. Telephone them if they are the other side's.
-          runbook: docs/monitoring.md#when-the-other-authority-is-down
+          runbook: docs/guides/monitoring.md#when-the-other-authority-is-down
       - alert: ComityNothingFinal
         expr: |
           delta(comity_gateway_final_size[5m]) == 0
@@ -81,7 +81,7 @@ groups:
             Statements come to {{ $labels.instance }}, and for five minutes none has become final
           description: >-
             Run comity status: it says what the validators are waiting for.
-          runbook: docs/monitoring.md#when-the-other-authority-is-down
+          runbook: docs/guides/monitoring.md#when-the-other-authority-is-down
       - alert: ComityEvidence
         expr: comity_evidence_bundles > 0 or comity_divergences_total > 0
         labels: {severity: page}
@@ -90,7 +90,7 @@ groups:
             {{ $labels.instance }} was shown a signature of another history
           description: >-
             Run comity evidence list on its data folder, verify what it names, and telephone the other authority.
-          runbook: docs/repair.md#when-there-is-evidence
+          runbook: docs/guides/repair.md#when-there-is-evidence
       - alert: ComityKeyUnavailable
         expr: comity_key_unavailable == 1
         for: 2m
@@ -101,7 +101,7 @@ groups:
           description: >-
             Run comity status: it names the key. Plug the token in, or look at the network of the HSM; the validator
             goes on by itself. Meanwhile the authority's other validators cosign.
-          runbook: docs/hardware-keys.md#when-the-token-is-offline
+          runbook: docs/guides/hardware-keys.md#when-the-token-is-offline
       - alert: ComityCatchUpStuck
         expr: |
           (
@@ -118,7 +118,7 @@ groups:
           description: >-
             Run comity status: it says what the validator is waiting for. Look whether the authority's other
             validators run.
-          runbook: docs/monitoring.md#when-a-validator-catches-up
+          runbook: docs/guides/monitoring.md#when-a-validator-catches-up
   - name: comity, disk
     rules:
       - alert: ComityDiskTrouble
@@ -131,7 +131,7 @@ groups:
             or has no file descriptor left
           description: >-
             Make room, or mount it for writing. The validator goes on by itself; /readyz has the reason.
-          runbook: docs/repair.md#when-a-validator-stops-or-halts
+          runbook: docs/guides/repair.md#when-a-validator-stops-or-halts
       - alert: ComityDiskFillsUp
         expr: comity_disk_free_bytes / comity_disk_size_bytes < 0.1
         for: 10m
@@ -142,7 +142,7 @@ groups:
           description: >-
             Make room, or give it a larger disk. When it is full, the validator neither acknowledges nor cosigns. Delete
             nothing in its data folder.
-          runbook: docs/repair.md#when-a-validator-stops-or-halts
+          runbook: docs/guides/repair.md#when-a-validator-stops-or-halts
       - alert: ComityDamageFound
         expr: comity_scrub_faults > 0
         labels: {severity: page}
@@ -151,7 +151,7 @@ groups:
             {{ $labels.instance }} found damage in what it has stored, and is ending
           description: >-
             Run comity storage check on its data folder, and do what its verdict says.
-          runbook: docs/repair.md#check-and-repair-a-disk
+          runbook: docs/guides/repair.md#check-and-repair-a-disk
       - alert: ComityDiskSlow
         expr: |
           comity_disk_slow == 1
@@ -164,7 +164,7 @@ groups:
             Synced writes of {{ $labels.instance }} are slow
           description: >-
             Look what else uses this disk, and at its health.
-          runbook: docs/repair.md#check-and-repair-a-disk
+          runbook: docs/guides/repair.md#check-and-repair-a-disk
       - alert: ComityScrubLate
         expr: |
           time() - (comity_scrub_last_pass_seconds > 0 or process_start_time_seconds{job="comity-validator"}) > 7 *
@@ -176,7 +176,7 @@ groups:
             {{ $labels.instance }} has not read all that it stores for {{ $value | humanizeDuration }}
           description: >-
             Look at /storage of the validator, and at scrub_bytes_per_s in its configuration.
-          runbook: docs/repair.md#check-and-repair-a-disk
+          runbook: docs/guides/repair.md#check-and-repair-a-disk
       - alert: ComityFilesRunOut
         expr: process_open_fds{job="comity-validator"} / process_max_fds > 0.8
         for: 5m
@@ -186,7 +186,7 @@ groups:
             {{ $labels.instance }} has {{ $value | humanizePercentage }} of its file descriptors open
           description: >-
             Raise the limit, LimitNOFILE in the unit of systemd, and start it again; look at who connects so often.
-          runbook: docs/repair.md#when-a-validator-stops-or-halts
+          runbook: docs/guides/repair.md#when-a-validator-stops-or-halts
       - alert: ComityLogLost
         expr: |
           delta(comity_log_lines_dropped[1h]) > 0
@@ -199,7 +199,7 @@ groups:
             Lines of the log of {{ $labels.instance }} are lost
           description: >-
             Its disk is full, or whoever reads it hangs. The node goes on.
-          runbook: docs/monitoring.md#node-logs
+          runbook: docs/guides/monitoring.md#node-logs
       - alert: ComityAttachmentsDamaged
         expr: comity_gateway_attachments_damaged > 0
         labels: {severity: ticket}
@@ -208,7 +208,7 @@ groups:
             Attachments at {{ $labels.instance }} have changed or vanished
           description: >-
             Run comity doctor, look at the disk, and fetch them again from the other authority's gateway.
-          runbook: docs/configuration.md#attachments
+          runbook: docs/reference/configuration.md#attachments
       - alert: ComityAttachmentsNotCopied
         expr: comity_gateway_copy_source_up == 0
         for: 30m
@@ -219,7 +219,7 @@ groups:
           description: >-
             Officers lack the other side's documents. The log event copy_source_down has the reason: the source is
             away, or the registrar has not enrolled this gateway's key.
-          runbook: docs/gateways.md#copying-attachments
+          runbook: docs/guides/gateways.md#copying-attachments
       - alert: ComityAttachmentsFull
         expr: |
           increase(comity_gateway_requests_total{status="507"}[15m]) > 0
@@ -235,7 +235,7 @@ groups:
           description: >-
             Raise quota_bytes or participant_quota_bytes under [attachments] in gateway.toml, or give it a larger disk.
             Senders keep what they have, and send it again.
-          runbook: docs/configuration.md#attachments
+          runbook: docs/reference/configuration.md#attachments
       - alert: ComityAttachmentsFillUp
         # Without a day of history, the first hours' traffic would be taken for the trend.
         expr: |
@@ -249,7 +249,7 @@ groups:
             The space for attachments at {{ $labels.instance }} will be full within a month
           description: >-
             Raise quota_bytes under [attachments] in gateway.toml, and enlarge the disk or the bucket's store.
-          runbook: docs/gateways.md#disk-space
+          runbook: docs/guides/gateways.md#disk-space
       - alert: ComityStorageDown
         # An average, so that a server that answers only now and then counts too.
         expr: avg_over_time(comity_gateway_storage_up[2m]) < 0.5
@@ -260,7 +260,7 @@ groups:
             {{ $labels.instance }} cannot use the shared {{ $labels.part }}
           description: >-
             Requests that need it get 503. The log event storage_unavailable has the reason; run comity doctor.
-          runbook: docs/shared-storage.md#outages
+          runbook: docs/guides/shared-storage.md#outages
       - alert: ComityDeletionPaused
         expr: comity_gateway_deletion_paused == 1
         labels: {severity: page}
@@ -270,7 +270,7 @@ groups:
           description: >-
             A store was rolled back, a gateway uses a copy of the database, or a restore is not confirmed. Run
             comity doctor, which says what to do.
-          runbook: docs/shared-storage.md#when-the-stores-disagree
+          runbook: docs/guides/shared-storage.md#when-the-stores-disagree
       - alert: ComityStorageNotShared
         # Any other label, such as a corridor's, separates groups of gateways.
         expr: |
@@ -283,7 +283,7 @@ groups:
             {{ $labels.instance }} uses its own folder, while other gateways share their storage
           description: >-
             It ignores their holds and erasures. Stop it, move its folder in, and give it their storage settings.
-          runbook: docs/shared-storage.md#move-existing-gateways-in
+          runbook: docs/guides/shared-storage.md#move-existing-gateways-in
       - alert: ComityDatabasesDiffer
         # The number changes when PostgreSQL restarts, and a gateway that cannot read it reports its last one.
         expr: |
@@ -298,7 +298,7 @@ groups:
           description: >-
             They share only holds and erasures, through the bucket. Compare comity_gateway_database_id, stop the
             gateways on the wrong database, and correct their address.
-          runbook: docs/shared-storage.md#outages
+          runbook: docs/guides/shared-storage.md#outages
       - alert: ComityErasureAsked
         expr: comity_gateway_erasures_asked > 0
         labels: {severity: ticket}
@@ -307,7 +307,7 @@ groups:
             The other authority asks {{ $labels.instance }} to erase something
           description: >-
             `comity erase --requests` shows what. Whoever is asked decides, and carries it out.
-          runbook: docs/privacy.md#erasing-what-is-about-a-person
+          runbook: docs/explanations/privacy.md#erasing-what-is-about-a-person
   - name: comity, what ends soon
     rules:
       - alert: ComityEndsInAWeek
@@ -320,7 +320,7 @@ groups:
             The {{ $labels.what }} ends within a week, or has ended
           description: >-
             Renew it now, or have the other authority renew theirs: once it has ended, it is refused.
-          runbook: docs/members.md#renew-a-certificate
+          runbook: docs/guides/members.md#renew-a-certificate
       - alert: ComityEndsInAMonth
         expr: |
           min by (what) (comity_ends_timestamp_seconds or comity_gateway_ends_timestamp_seconds) - time() < 30 *
@@ -331,7 +331,7 @@ groups:
             The {{ $labels.what }} ends within a month
           description: >-
             Renew it, or tell the other authority if it is theirs.
-          runbook: docs/members.md#renew-a-certificate
+          runbook: docs/guides/members.md#renew-a-certificate
       - alert: ComityDevicesEnd
         expr: comity_participants_ending_within_7_days - comity_participants_ended > 0
         for: 1h
@@ -342,7 +342,7 @@ groups:
           description: >-
             These are trucks, terminals and people of this authority. GET /v1/participants lists them, and
             GET /v1/participants/ID says when the keys of one end. Enrol a new key in time.
-          runbook: docs/monitoring.md#expiry-warnings
+          runbook: docs/guides/monitoring.md#expiry-warnings
       - alert: ComityReleaseNeeded
         expr: comity_contracts_missing > 0
         labels: {severity: ticket}
@@ -352,7 +352,7 @@ groups:
           description: >-
             Run comity governance list: it names the release and the height. Install the release before that height,
             where the validator would halt.
-          runbook: docs/governance.md#upgrade-a-contract
+          runbook: docs/guides/governance.md#upgrade-a-contract
   - name: comity, lag and refusals
     rules:
       - alert: ComityStatementsPileUp
@@ -364,7 +364,7 @@ groups:
             {{ $value }} statements wait at {{ $labels.instance }}, and they become more
           description: >-
             Run comity status, and look what else keeps the processor or the disk of this machine busy.
-          runbook: docs/repair.md#when-a-validator-stops-or-halts
+          runbook: docs/guides/repair.md#when-a-validator-stops-or-halts
       - alert: ComityRefusals
         expr: |
           sum by (reason) (
@@ -378,7 +378,7 @@ groups:
           description: >-
             The reason says what to look at. too_many_rejections is one participant whose statements the contracts
             keep rejecting.
-          runbook: docs/outcomes.md#outcomes
+          runbook: docs/reference/outcomes.md#outcomes
       - alert: ComityGatewayFaults
         expr: |
           sum by (instance, operation) (
@@ -391,7 +391,7 @@ groups:
             {{ $labels.instance }} has a fault in {{ $labels.operation }}
           description: >-
             Its log has the error and the request. Report it to whoever maintains the program.
-          runbook: docs/monitoring.md#node-logs
+          runbook: docs/guides/monitoring.md#node-logs
       - alert: ComityParticipantLimited
         expr: comity_rate_limited_participants > 0
         for: 30m
@@ -401,7 +401,7 @@ groups:
             {{ $value }} participants are made to wait, because the contracts keep rejecting what they send
           description: >-
             One of them has a fault, or its key is in the wrong hands: the log names it.
-          runbook: docs/outcomes.md#outcomes
+          runbook: docs/reference/outcomes.md#outcomes
       - alert: ComityBudgetExceeded
         expr: |
           increase(comity_budget_refusals_total[15m]) > 0
@@ -413,7 +413,7 @@ groups:
           description: >-
             The log names it under budget_exceeded. If its program loops or its key is stolen, suspend it. If the
             traffic is real, raise the budget.
-          runbook: docs/configuration.md#budgets
+          runbook: docs/reference/configuration.md#budgets
       - alert: ComityClocksWrong
         expr: increase(comity_statements_late_total[1h]) > 0.2 * increase(comity_statements_accepted_total[1h])
         for: 30m
@@ -423,7 +423,7 @@ groups:
             More than a fifth of the statements were signed long before they came
           description: >-
             Clocks of devices are wrong, or links were lost: GET /v1/participants?flagged_min=1 names the devices.
-          runbook: docs/monitoring.md#when-a-device-was-offline
+          runbook: docs/guides/monitoring.md#when-a-device-was-offline
       - alert: ComityPeerOffences
         expr: |
           delta(comity_peer_offences[1h]) > 0
@@ -440,7 +440,7 @@ groups:
             A validator sends {{ $labels.instance }} what none should
           description: >-
             The log and comity status name it. Tell its operator.
-          runbook: docs/repair.md#when-a-validator-stops-or-halts
+          runbook: docs/guides/repair.md#when-a-validator-stops-or-halts
       - alert: ComityFurtherLate
         expr: comity_further_lag_seconds > 300
         for: 5m
@@ -450,7 +450,7 @@ groups:
             Further cosignatures are {{ $value | humanizeDuration }} behind
           description: >-
             Run comity status: it names who has not signed. Nothing else waits for them.
-          runbook: docs/configuration.md#extra-cosignatures
+          runbook: docs/reference/configuration.md#extra-cosignatures
       - alert: ComityKeyHistoryStale
         expr: comity_key_history_stale == 1
         for: 10m
@@ -461,7 +461,7 @@ groups:
           description: >-
             Trust files cannot be updated until a validator of each authority signs it. Run comity status: it says
             what is missing.
-          runbook: docs/repair.md#when-the-key-history-is-not-signed
+          runbook: docs/guides/repair.md#when-the-key-history-is-not-signed
       - alert: ComityRetiredKeyTrusted
         expr: comity_retired_signers > 0
         for: 10m
@@ -471,7 +471,7 @@ groups:
             A key that the ledger has retired is still trusted for membership changes
           description: >-
             Both registrars must sign the change that comity membership propose --retire-keys writes.
-          runbook: docs/governance.md#retire-the-old-key
+          runbook: docs/guides/governance.md#retire-the-old-key
       - alert: ComityReferenceFault
         expr: comity_gateway_reference_fault == 1
         for: 5m
@@ -481,7 +481,7 @@ groups:
             A reference table of {{ $labels.instance }} cannot be read
           description: >-
             The log names the line. The table of before stays in force.
-          runbook: docs/configuration.md#reference-tables
+          runbook: docs/reference/configuration.md#reference-tables
   - name: comity, gates and fleets
     rules:
       - alert: ComityBarrierStuck
@@ -493,7 +493,7 @@ groups:
           description: >-
             The officers' queue on the console names the lane and the reason. Open the barrier by hand, then run
             comity bridge check on the lane's file.
-          runbook: docs/devices.md#when-a-device-fails
+          runbook: docs/guides/devices.md#when-a-device-fails
       - alert: ComityDeviceFault
         expr: comity_gateway_gate_alerts{kind="device"} > 0
         labels: {severity: ticket}
@@ -502,7 +502,7 @@ groups:
             {{ $value }} devices of gates or fleets are silent or faulty
           description: >-
             The officers' queue on the console names each device and the reason.
-          runbook: docs/devices.md#when-a-device-fails
+          runbook: docs/guides/devices.md#when-a-device-fails
   - name: comity, dwell times
     rules:
       - alert: ComityAnswerSlow
@@ -516,7 +516,7 @@ groups:
             One truck in twenty waits {{ $value | humanizeDuration }} for the answer of the side that it enters
           description: >-
             Look at the console for trucks at the border, and ask the officers of that side.
-          runbook: docs/dwell-times.md#query
+          runbook: docs/reference/dwell-times.md#query
       - alert: ComityBorderSlow
         expr: |
           histogram_quantile(0.95, sum by (le) (increase(comity_dwell_seconds_bucket{interval="border"}[2h]))) > 4
@@ -528,7 +528,7 @@ groups:
             One truck in twenty stands {{ $value | humanizeDuration }} at the border
           description: >-
             comity dwell says at which post, and on whose side.
-          runbook: docs/dwell-times.md#query
+          runbook: docs/reference/dwell-times.md#query
   - name: comity, backups
     rules:
       - alert: ComityBackupStale
@@ -541,4 +541,4 @@ groups:
             No backup of the {{ $labels.what }} has succeeded for three hours
           description: >-
             Enable the timer comity-backup-{{ $labels.what }}@NAME, or read the journal of its service.
-          runbook: docs/repair.md#scheduled-backups
+          runbook: docs/guides/repair.md#scheduled-backups

@@ -1,7 +1,7 @@
 """Prints every span that it is sent, for a rehearsal without a collector: ``python docker/watch/spans.py``.
 
-Takes OpenTelemetry's traces over HTTP (OTLP, protobuf) on loopback, at the endpoint that docs/monitoring.md names.
-Needs `comity[tracing]`. Keeps nothing.
+Takes OpenTelemetry's traces over HTTP (OTLP, protobuf) on loopback, at the endpoint that docs/guides/monitoring.md
+names. Needs `comity[tracing]`. Keeps nothing.
 """
 
 from __future__ import annotations

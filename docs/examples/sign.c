@@ -1,4 +1,4 @@
-// Signs the test vector of docs/other-languages.md, and reads the certificate that is named. It verifies nothing.
+// Signs the test vector of docs/guides/other-languages.md, and reads the certificate that is named. It verifies nothing.
 // libcbor does not sort the keys of a map, so they are written in their deterministic order here.
 
 #include <cbor.h>

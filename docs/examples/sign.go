@@ -1,4 +1,4 @@
-// Signs the test vector of docs/other-languages.md, and reads the certificate that is named. It verifies nothing.
+// Signs the test vector of docs/guides/other-languages.md, and reads the certificate that is named. It verifies nothing.
 package main
 
 import (

@@ -1,4 +1,4 @@
-# Takes one truck with 30 t of wheat to the border of a practice network. docs/movements.md defines `say`, and continues.
+# Takes one truck with 30 t of wheat to the border of a practice network. docs/guides/exceptions.md defines `say`, and continues.
 UCR=KZ26-GUIDE-1
 MRN=26KZ000009000777J5
 PHOTO='{"hex":"'$(echo "in place of a photograph" | sha256sum | cut -c 1-64)'"}'

@@ -1,7 +1,7 @@
 ------------------------------- MODULE Recovery -------------------------------
 (***************************************************************************)
 (* An authority has lost all its validators, and both registrars have      *)
-(* signed who takes their place (docs/design.md#recovery-of-an-authority). *)
+(* signed who takes their place (docs/contribute/design.md#recovery-of-an-authority). *)
 (*                                                                         *)
 (* The lost machines may be gone, or live on: here they go on voting,      *)
 (* leading and acknowledging as ever, which covers both.  Everybody who is *)

@@ -1,6 +1,6 @@
 """Lets a new ledger start from summaries instead of its old entries, and adds those entries later.
 
-Rationale: docs/design.md#snapshots.
+Rationale: docs/contribute/design.md#snapshots.
 
 `SummaryReceiver` prepares a staging store, in which `SnapshotBuilder` then continues as if it had received the
 summarised bundles. The builder's first check ties their roots to a final checkpoint. `store_old_bundles` fills the gap

@@ -1,6 +1,6 @@
 """The ledger on disk: entries, tree, state and indexes, with one synced atomic write for each block.
 
-Rationale: docs/design.md#storage.
+Rationale: docs/contribute/design.md#storage.
 
 Guarantees: a block and everything derived from it are persisted atomically. If a write fails with `StoreUnavailable`,
 the chain is unchanged; after `UnknownDurableState` it must be reopened. After a crash, `Chain.open` finds the last

@@ -1,6 +1,6 @@
 """A Merkle map of all state records, with one root hash and proofs that a key has a value or has none.
 
-Rationale: docs/design.md#state-map.
+Rationale: docs/contribute/design.md#state-map.
 
 Guarantees: the root depends only on the contents, not on the order of writes. `StateMap.update` only computes: the
 caller writes the returned batch together with the rest of the block, and then calls `adopt`. If that write fails, the

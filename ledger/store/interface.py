@@ -1,4 +1,4 @@
-"""The interface of all stores: an ordered map of bytes to bytes, written in atomic batches (docs/design.md#storage).
+"""The interface of all stores: an ordered map of bytes to bytes, written in atomic batches.
 
 Guarantees: keys are ordered as unsigned bytes. A batch is written completely or not at all. With ``sync``, it is on
 disk when ``write`` returns. Reading is safe while another thread writes, and an iteration sees the store as it was when

@@ -1,4 +1,4 @@
-"""The on-disk store: LevelDB through plyvel, or plyvel-next for newer Pythons (docs/design.md#storage).
+"""The on-disk store: LevelDB through plyvel, or plyvel-next for newer Pythons (docs/contribute/design.md#storage).
 
 Guarantees: those of `ledger.store.interface`. Every checksum is verified on every file read. A batch is one record of
 LevelDB's log, so it is atomic across a crash. Data that cannot be read back as written raises `UnknownDurableState`. A

@@ -83,7 +83,7 @@ def _judge_sync(sync_s: float, file_system: str) -> Finding:
 
 def _judge_space(free_bytes: int, total_bytes: int) -> Finding:
     detail = f"{free_bytes / 1e9:.1f} of {total_bytes / 1e9:.1f} GB free"
-    advice = "Enlarge the disk: docs/going-live.md has the sizes. Never delete files in the node's folder."
+    advice = "Enlarge the disk: docs/guides/going-live.md has the sizes. Never delete files in the node's folder."
     if free_bytes < FREE_BYTES_NEEDED:
         return failed("disk space", "", detail, advice)
     if free_bytes < total_bytes * FREE_SHARE_WARNING:

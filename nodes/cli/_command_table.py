@@ -14,7 +14,7 @@ class CommandEntry(NamedTuple):
     summary: str
 
 
-# Heading -> command name -> entry. Both the help and docs/commands.md list them in this order.
+# Heading -> command name -> entry. Both the help and docs/reference/commands.md list them in this order.
 COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
     "Participant commands": {
         "attachment": CommandEntry(

@@ -196,7 +196,7 @@ def _advice_on_payload(error: PayloadError, kind: str, payload: Mapping[Any, Any
 
     if error.outcome is Outcome.KIND_UNKNOWN:
         meant = difflib.get_close_matches(kind, SCHEMAS, 1)
-        return f"did you mean {meant[0]}?" if meant else "docs/contracts.md lists all kinds"
+        return f"did you mean {meant[0]}?" if meant else "docs/reference/contracts.md lists all kinds"
     content = payload.get("content")
     if (
         error.path in ("", "content.goods")
@@ -204,7 +204,7 @@ def _advice_on_payload(error: PayloadError, kind: str, payload: Mapping[Any, Any
         and len(str(content.get("goods"))) > LARGE_GOODS_CHARS
     ):
         return "`comity goods split` moves its goods to a separate list"
-    return f"docs/contracts.md describes the payload of {kind}"
+    return f"docs/reference/contracts.md describes the payload of {kind}"
 
 
 def rejection_advice(problem: Any) -> dict[str, Any]:

@@ -42,7 +42,7 @@ _LEAST_SECRET_BYTES = 24  # as Standard Webhooks asks
 _NAME = re.compile(r"[a-z0-9][a-z0-9_-]{0,39}")
 # An input signs these only if its `kinds` name them.
 _RESERVED_CONTRACTS = ("registry", "governance")
-_NO_SUCH_FIELD = "no statement has such a field: docs/contracts.md lists them"
+_NO_SUCH_FIELD = "no statement has such a field: docs/reference/contracts.md lists them"
 
 
 def load_connector_config(path: str | Path) -> ConnectorConfig:

@@ -1,4 +1,4 @@
-"""`comity demo` and `comity up`: a complete corridor on one machine. See docs/demo.md.
+"""`comity demo` and `comity up`: a complete corridor on one machine. See docs/reference/demo.md.
 
 The demo runs the same programs as a real network, checks every result, and listens only on loopback.
 """

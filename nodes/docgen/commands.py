@@ -1,4 +1,4 @@
-"""Generates `docs/commands.md` from the help texts of the commands."""
+"""Generates `docs/reference/commands.md` from the help texts of the commands."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _PREAMBLE = """# Commands
 
 Generated from the program by `make generate`. Exit status of every command: 0 success or valid, 1 invalid or
 refused, 2 usage error, 3 something needed is unavailable. `validator run` also has 4, 5 and 6, see
-[repair.md](repair.md#exit-status-of-a-validator); `demo` exits with 130 when it is interrupted.
+[repair.md](../guides/repair.md#exit-status-of-a-validator); `demo` exits with 130 when it is interrupted.
 """
 
 

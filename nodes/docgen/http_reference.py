@@ -1,4 +1,4 @@
-"""Generates `docs/http.md`, the reference of the gateway's HTTP operations.
+"""Generates `docs/reference/http.md`, the reference of the gateway's HTTP operations.
 
 `make generate` writes the page, and `python -m tests.generated` checks it. Everything about an operation comes from the
 gateway's OpenAPI description: access, parameters, bodies, responses with an example, and problems.
@@ -18,7 +18,7 @@ from comity.api.gateway.core import Gateway
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import CONTENT_TYPE, PROBLEMS, TYPE_PREFIX, type_of
 
-PAGE = "docs/http.md"
+PAGE = "docs/reference/http.md"
 MAX_EXAMPLE_LINES = 60
 MAX_LISTED_VALUES = 24
 _SCHEMA_REF = "#/components/schemas/"

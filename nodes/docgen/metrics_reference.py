@@ -1,4 +1,4 @@
-"""Generates `docs/metrics.md` from the metric registries of a validator and a gateway.
+"""Generates `docs/reference/metrics.md` from the metric registries of a validator and a gateway.
 
 `make generate` writes the page, and `python -m tests.generated` checks it, so it lists every metric.
 """
@@ -18,14 +18,14 @@ from comity.nodes.metrics import Metrics
 from comity.nodes.monitoring._peer_metrics import PeerCollector
 from comity.nodes.monitoring.status import GAUGES
 
-PAGE = "docs/metrics.md"
+PAGE = "docs/reference/metrics.md"
 # Prefixes of the standard metrics that the Prometheus library adds to every process.
 STANDARD_METRIC_PREFIXES = ("process_", "python_")
 
 _INTRODUCTION = """# Metrics
 
 Written by `make generate` from what validators and gateways register; do not edit by hand. The alerts
-based on them are in [monitoring.md](monitoring.md). A counter's name ends in `_total`; a histogram has
+based on them are in [monitoring.md](../guides/monitoring.md). A counter's name ends in `_total`; a histogram has
 `_bucket`, `_sum` and `_count`. A validator also has `process_open_fds`, `process_resident_memory_bytes` and the others
 that Prometheus defines for a process.
 """

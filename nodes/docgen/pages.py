@@ -1,4 +1,4 @@
-"""Generates the contract reference: `docs/contracts.md`, `docs/earlier-contracts.md` and `docs/outcomes.md`.
+"""Generates the contract reference in `docs/reference`: `contracts.md`, `earlier-contracts.md` and `outcomes.md`.
 
 Everything on these pages is read from the contract definitions, so a new contract appears automatically.
 
@@ -32,14 +32,14 @@ signature; role; side; `iat`; the record; the state; the conditions (*guards*) o
 has passed by the time of a block, it takes effect before the first statement of that block.
 
 In the tables, the state `-` means that there is no record yet. *Who* is a role, and the authority to which the
-participant must belong. Every payload has a [JSON Schema](schemas). [Outcomes](outcomes.md) says what each outcome
-means and what to do. [Writing a contract](writing-a-contract.md) builds one step by step.
+participant must belong. Every payload has a [JSON Schema](../schemas). [Outcomes](outcomes.md) says what each outcome
+means and what to do. [Writing a contract](../contribute/writing-a-contract.md) builds one step by step.
 """
 
 _EARLIER_INTRODUCTION = """# Earlier contract versions
 
 How each earlier version differs from [today's](contracts.md). A network runs a version until both authorities
-[upgrade it](upgrade.md#contract-versions), and an audit executes every block under the version of its time.
+[upgrade it](../guides/upgrade.md#contract-versions), and an audit executes every block under the version of its time.
 `make generate` writes this page; do not edit it by hand.
 """
 
@@ -74,7 +74,7 @@ def diagram_name(contract: Contract, machine: Machine) -> str:
 
 
 def anchor(outcome: Outcome) -> str:
-    """Return the link anchor of an outcome in `docs/outcomes.md`."""
+    """Return the link anchor of an outcome in `docs/reference/outcomes.md`."""
     return f"{outcome.value}-{outcome.fact}"
 
 
@@ -83,7 +83,7 @@ def _link(outcome: Outcome) -> str:
 
 
 def _machine(contract: Contract, machine: Machine) -> Iterator[str]:
-    yield f"![{contract.name}: {machine.name}](diagrams/{diagram_name(contract, machine)}.svg)"
+    yield f"![{contract.name}: {machine.name}](../diagrams/{diagram_name(contract, machine)}.svg)"
     yield ""
     yield "| state | | meaning |"
     yield "| --- | --- | --- |"
@@ -177,7 +177,11 @@ def _schema(schema: Schema) -> Iterator[str]:
     for field in schema.fields:
         needed = "required" if field.required else "optional"
         general = field.superseded_by and f"only for earlier programs: use {field.superseded_by}"
-        lasting = "[never erased](privacy.md#what-can-never-be-erased)" if field.name in RETENTION_WARNINGS else ""
+        lasting = (
+            "[never erased](../explanations/privacy.md#what-can-never-be-erased)"
+            if field.name in RETENTION_WARNINGS
+            else ""
+        )
         meaning = "; ".join(filter(None, (field.meaning, general, lasting)))
         yield f"| `{field.name}` | {needed} | {field.type.description} | {meaning} |"
     if schema.exactly_one:
@@ -226,7 +230,7 @@ def _older(contract: Contract, newest: Contract) -> Iterator[str]:
     yield f"It differs from version {newest.version} in these rows:"
     yield ""
     for machine in contract.machines:
-        yield f"![{contract.name}: {machine.name}](diagrams/{diagram_name(contract, machine)}.svg)"
+        yield f"![{contract.name}: {machine.name}](../diagrams/{diagram_name(contract, machine)}.svg)"
         yield ""
     yield f"| from | event | in version {contract.version} | in version {newest.version} |"
     yield "| --- | --- | --- | --- |"
@@ -306,7 +310,7 @@ def lines() -> Iterator[str]:
     yield from _parameters()
     yield "## Payloads"
     yield ""
-    yield "A field that is not listed on this page is refused. Each has a schema document in [`schemas`](schemas)."
+    yield "A field that is not listed on this page is refused. Each has a schema document in [`schemas`](../schemas)."
     yield ""
     yield from _payloads(contracts)
     yield "## Outcomes"

@@ -1,4 +1,4 @@
-"""Generates the mapping tables in docs/wco.md and docs/epcis.md from the tables that the code uses."""
+"""Generates the tables of the reference from the tables that the code uses."""
 
 from __future__ import annotations
 
@@ -60,10 +60,10 @@ def verdicts() -> Iterator[str]:
 
 
 PAGES: dict[str, dict[str, Callable[[], Iterator[str]]]] = {
-    "docs/wco.md": {"elements": elements, "notifications": notifications},
-    "docs/tables.md": {"tables": analyst_tables},
-    "docs/movements.md": {"verdicts": verdicts},
-    "docs/epcis.md": {"events": events},
+    "docs/reference/wco.md": {"elements": elements, "notifications": notifications},
+    "docs/reference/tables.md": {"tables": analyst_tables},
+    "docs/guides/exceptions.md": {"verdicts": verdicts},
+    "docs/reference/epcis.md": {"events": events},
 }
 
 

@@ -1,6 +1,7 @@
 """Indexes over the ledger's entries: where each identifier is mentioned, and how long each passage took.
 
-They are derived from the entries and the movements' records, and never hashed (docs/design.md#look-up-and-dwell-times).
+They are derived from the entries and the movements' records, and never hashed
+(docs/contribute/design.md#look-up-and-dwell-times).
 
 The index covers exactly the entries up to `covered`, and a block's rows are written atomically with that block. If the
 index is missing, incomplete or of another version, for example after a snapshot or a repair, it is rebuilt while the

@@ -1,7 +1,7 @@
 """Lists of state records: by status, by who may see them, and by who must act next.
 
 `contracts.queries.lists` defines which record is in which list. The lists are derived from the state alone, and never
-hashed (docs/design.md#lists-of-records).
+hashed (docs/contribute/design.md#lists-of-records).
 
 Guarantees:
 - The time to read a page does not depend on the total number of records.

@@ -2,7 +2,7 @@
 
 A gateway calls a validator of its own authority. That validator signs, and requests signatures from as many validators
 of each authority as the current policy requires. If one does not return a valid signature of exactly the same content,
-it tries the next (docs/design.md#receipts, #crossing-pass).
+it tries the next (docs/contribute/design.md#receipts, #crossing-pass).
 
 Guarantees:
 - A root is signed only if it matches this ledger and its tree is a prefix of a final one.

@@ -5,7 +5,7 @@ that is reachable. The others send only if nothing becomes final within `LATE_S`
 authorities, neutral voters and observers.
 
 If the policy needs several validators of an authority, all send immediately, and to every peer
-(docs/design.md#how-many-validators-must-cosign). The periodic exchange, once a second, would be too slow.
+(docs/contribute/design.md#how-many-validators-must-cosign). The periodic exchange, once a second, would be too slow.
 """
 
 from __future__ import annotations

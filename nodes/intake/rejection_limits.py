@@ -1,8 +1,8 @@
 """Limits how many statements of one participant the contracts may reject, so that one key cannot fill the Raft log.
 
-A rejected statement leaves no trace on the ledger (docs/design.md#rejected-statements-leave-no-trace), but takes space
-in a block and in every validator's Raft log. So each participant has a token bucket of rejections. When it is empty,
-the validator refuses further statements before they reach the Raft log, and says how long to wait.
+A rejected statement leaves no trace on the ledger (docs/contribute/design.md#rejected-statements-leave-no-trace), but
+takes space in a block and in every validator's Raft log. So each participant has a token bucket of rejections. When it
+is empty, the validator refuses further statements before they reach the Raft log, and says how long to wait.
 
 A participant without a recent rejection is never limited. Every validator counts all rejections that it executes, so
 using another gateway does not help. Anyone who has a rejected statement can resend it, so repetitions have a separate

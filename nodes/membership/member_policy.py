@@ -22,7 +22,8 @@ def policy_of_members(
     """Return the policy text for an authority's verifiers: its own log key, and cosignatures from every authority.
 
     `log_key` is the current key, if it has replaced the one in the genesis record. With `majority`, more than half of
-    each authority's validators must cosign instead of any one (docs/design.md#how-many-validators-must-cosign).
+    each authority's validators must cosign instead of any one
+    (docs/contribute/design.md#how-many-validators-must-cosign).
     """
     lines = [
         f"log {format_vkey(VerifierKey(genesis.origin, ED25519, log_key or member.log_key))}"

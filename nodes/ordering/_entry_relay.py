@@ -6,7 +6,7 @@ follower that has fallen behind catches up at home in the same way.
 
 The core sees only appends as the leader made them, in the order in which it sent them, so the colleague is not trusted.
 If it does not deliver, the follower drops the append, as a network might, and the leader sends entries whole for a
-while. See docs/design.md#the-link.
+while. See docs/contribute/design.md#the-link.
 """
 
 from __future__ import annotations

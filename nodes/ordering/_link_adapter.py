@@ -1,6 +1,6 @@
 """Adapts ordering to the measured link: time-outs, windows, early commits, and how large the next block may be.
 
-On one site nothing here has any effect. See docs/design.md#the-link.
+On one site nothing here has any effect. See docs/contribute/design.md#the-link.
 """
 
 from __future__ import annotations

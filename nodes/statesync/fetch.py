@@ -1,6 +1,6 @@
 """Fetches a snapshot for a validator that needs Raft log entries which all other validators have compacted.
 
-Rationale: docs/design.md#snapshots.
+Rationale: docs/contribute/design.md#snapshots.
 
 A new ledger is built in a staging folder, and each piece is verified (`ledger.chain.snapshot_builder`). A validator
 that has executed at least half of the Raft log builds only an increment to its ledger

@@ -8,7 +8,7 @@ Guarantees: the Raft log is not compacted beyond the pinned state. A newer state
 entries, so that LevelDB need not retain old records for long.
 
 The pin does not survive a restart. If every validator that has the ledger restarts while finality is stalled, the
-authority must recover as if it had lost all its validators (docs/repair.md).
+authority must recover as if it had lost all its validators (docs/guides/repair.md).
 """
 
 from __future__ import annotations

@@ -8,7 +8,8 @@ for byte. Guarantees:
   of each block.
 - If the restore is interrupted at any point, the validator remains in its never-started state.
 - The restored ledger has no position in the Raft log, so the validator never executes on it. It serves the data it has,
-  and resumes from a peer's snapshot, which must contain the archive (docs/design.md#mirrors-and-restored-validators).
+  and resumes from a peer's snapshot, which must contain the archive
+  (docs/contribute/design.md#mirrors-and-restored-validators).
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Serves snapshots to lagging validators without slowing this one down (docs/design.md#snapshots).
+"""Serves snapshots to lagging validators without slowing this one down (docs/contribute/design.md#snapshots).
 
 A session is one stream, and sends the ledger as of the session's start (`ledger.chain.snapshot`). If that state does
 not become final, it sends the newest state that did (`nodes.statesync.pinned_snapshot`). Sessions are limited to one

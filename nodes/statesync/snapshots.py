@@ -1,7 +1,7 @@
 """A validator's snapshot handling: serving snapshots, fetching one when needed, and compacting the Raft log.
 
 Executed blocks stay in the Raft log for a while (`nodes.ordering.log_retention`), so a validator that was briefly
-offline gets them from the leader. After a longer outage it gets a snapshot (docs/design.md#snapshots).
+offline gets them from the leader. After a longer outage it gets a snapshot (docs/contribute/design.md#snapshots).
 
 Guarantees: a block is deleted from the Raft log only after the ledger has persisted it.
 """

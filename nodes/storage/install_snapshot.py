@@ -1,4 +1,4 @@
-"""Replaces the ledger with one built from a snapshot. Rationale: docs/design.md#snapshots.
+"""Replaces the ledger with one built from a snapshot. Rationale: docs/contribute/design.md#snapshots.
 
 This runs at every startup, before the stores are opened for use, so it makes no difference whether the validator
 stopped for the installation or crashed during it. An increment (`ledger.chain.increment_builder`) is merged into the

@@ -1,10 +1,10 @@
 """Detects a validator that runs on an older copy of its `data`, or was initialised again under an old name.
 
 The validator cannot detect this alone, because its stores are consistent with each other
-(docs/design.md#checksums-and-repair). But its peers keep its newest cosignature, which nobody else can create, and
-present it when they connect. If that is for a larger size than this validator can have signed, the validator has lost
-votes, acknowledgements and signatures. It then exits, and writes a marker file that prevents it from starting in this
-folder again.
+(docs/contribute/design.md#checksums-and-repair). But its peers keep its newest cosignature, which nobody else can
+create, and present it when they connect. If that is for a larger size than this validator can have signed, the
+validator has lost votes, acknowledgements and signatures. It then exits, and writes a marker file that prevents it from
+starting in this folder again.
 
 A rollback goes undetected if nothing was signed after the copy was made, or if all peers have restarted since: they
 keep the cosignature only in memory.

@@ -4,7 +4,7 @@ Envelopes travel in lanes, and keep their order within a lane. Heartbeats, votes
 first and never wait for the window (`_window`). Blocks and snapshots are cut into chunks, take turns, and leave only as
 fast as the peer acknowledges them. So a slow link delays blocks, and costs nobody the leadership.
 
-Frames must be delivered reliably and in order, as TCP does. See docs/design.md#the-link.
+Frames must be delivered reliably and in order, as TCP does. See docs/contribute/design.md#the-link.
 """
 
 from __future__ import annotations

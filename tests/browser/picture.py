@@ -18,10 +18,10 @@ from tests.browser.console_support import Computers, browsing, go, settled
 from tests.browser.corridor import Corridor
 from tests.docs.tutorial_support import DOCS, steps, terminals
 
-PICTURE = DOCS / "console.png"
-DECLARATION_PICTURE = DOCS / "start" / "tutorial-console.png"
-DECISION_PICTURE = DOCS / "console-decision.png"
-CERTIFICATE_PICTURE = DOCS / "certificate.png"
+PICTURE = DOCS / "pictures/console.png"
+DECLARATION_PICTURE = DOCS / "pictures/tutorial-console.png"
+DECISION_PICTURE = DOCS / "pictures/console-decision.png"
+CERTIFICATE_PICTURE = DOCS / "pictures/certificate.png"
 HISTORY_DAYS = 14
 POINTS = 40
 # How far each truck has come, in points of its route, and what happens to it there.

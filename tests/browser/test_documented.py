@@ -1,4 +1,4 @@
-"""The command in docs/proofs.md serves the page as a browser needs it."""
+"""The command in docs/reference/proofs.md serves the page as a browser needs it."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.waiting import PATIENCE_S, wait_until
 
 
 def test_the_page_is_served_by_the_command_that_the_document_gives() -> None:
-    (words,) = documented_commands(ROOT / "docs" / "proofs.md", "In the browser")
+    (words,) = documented_commands(ROOT / "docs" / "reference/proofs.md", "In the browser")
     port = free_port()
     command = [sys.executable, *(str(port) if word == "8090" else word for word in words[1:])]
     server = subprocess.Popen(command, cwd=ROOT, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)

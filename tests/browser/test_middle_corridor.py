@@ -1,4 +1,4 @@
-"""One run of the demo `middle-corridor` serves the commands of docs/journeys.md, the console and the verify page."""
+"""One run of the demo `middle-corridor` serves the documented commands, the console and the verify page."""
 
 import asyncio
 import json
@@ -28,7 +28,7 @@ from tests.browser.console_support import (
 from tests.commands import run_command
 from tests.docs.documented_commands_support import ROOT
 
-PAGE = (ROOT / "docs" / "journeys.md").read_text()
+PAGE = (ROOT / "docs" / "reference/journeys.md").read_text()
 DEMO, ENTER, *COMMANDS = "".join(re.findall(r"(?s)```sh\n(.*?)```", PAGE)).splitlines()
 SAMPLE = ROOT / "docs" / "examples" / "transit-r048.xml"
 LOSS = re.compile(r"gross mass: 19,000\skg arrived, and 12,000\skg go on")

@@ -1,4 +1,4 @@
-"""docs/client.md can be followed without an authority, using a truck of the shared demo network."""
+"""docs/reference/client.md can be followed without an authority, using a truck of the shared demo network."""
 
 from __future__ import annotations
 

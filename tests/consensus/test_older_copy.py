@@ -1,4 +1,4 @@
-"""The consequences of a validator that runs on an older copy of its disk and votes again (docs/threat-model.md)."""
+"""What follows if a validator votes again from an older copy of its disk (docs/explanations/threat-model.md)."""
 
 from __future__ import annotations
 

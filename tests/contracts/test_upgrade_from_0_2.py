@@ -1,4 +1,4 @@
-"""A network with the contracts of release 0.2.0 takes up today's by the proposals that docs/upgrade.md names."""
+"""A network with the contracts of release 0.2.0 takes up today's by the proposals that docs/guides/upgrade.md names."""
 
 from comity.contracts.catalogue import default_versions
 from comity.contracts.execute import contract_key

@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
-PAGE = (ROOT / "docs" / "writing-a-contract.md").read_text()
+PAGE = (ROOT / "docs" / "contribute/writing-a-contract.md").read_text()
 
 
 def _lines(text: str) -> list[str]:

@@ -14,7 +14,7 @@ from comity.ledger.statement import sign_statement
 from comity.nodes.provisioning.rehearsal_network import Network
 from tests.contracts import corridor as c
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "client.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "reference/client.md"
 PRACTICE = "Practise without an authority"  # followed in tests/browser/test_practice.py
 DOCUMENTED_GATEWAY = "http://127.0.0.1:7006"
 TRUCK, CARRIER = "kz/truck/t-001", "kz/carrier/steppe"

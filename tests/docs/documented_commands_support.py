@@ -15,7 +15,10 @@ from comity.nodes.provisioning.rehearsal_network import load_network
 from tests.waiting import PATIENCE_S, wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGES = [ROOT / "docs" / name for name in ("install.md", "repair.md", "audit.md", "members.md")]
+PAGES = [
+    ROOT / "docs" / name
+    for name in ("guides/install.md", "guides/repair.md", "reference/audit.md", "guides/members.md")
+]
 # What two real authorities do, each at home: followed in test_ceremony_processes.
 # Followed in test_recovery_processes: after it nothing on these pages is as it was.
 RECOVERY = "When an authority has lost all its validators"

@@ -1,4 +1,4 @@
-"""The certificate commands in docs/proofs.md run as written, against a stub gateway."""
+"""The certificate commands in docs/reference/proofs.md run as written, against a stub gateway."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.commands import run_command
 from tests.contracts.crossings import POLICY, crossed
 from tests.docs.documented_commands_support import ROOT, documented_commands
 
-PAGE = ROOT / "docs" / "proofs.md"
+PAGE = ROOT / "docs" / "reference/proofs.md"
 
 
 def test_the_page_can_be_followed_command_by_command(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,4 +1,4 @@
-"""docs/client.md, followed from its first line to its last against real nodes: commands and Python.
+"""docs/reference/client.md, followed from its first line to its last against real nodes: commands and Python.
 
 As a carrier would: with the installed wheel, in an environment that has no more than the extra that the page names.
 """

@@ -1,4 +1,4 @@
-"""docs/configuration.md lists every key that the loaders accept, with the code's defaults and limits."""
+"""docs/reference/configuration.md lists every key that the loaders accept, with the code's defaults and limits."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ from comity.nodes.provisioning.rehearsal_network import init_network
 from tests.nodes.config.keys_support import known_keys
 
 DOCS = Path(__file__).parents[2] / "docs"
-PAGE = (DOCS / "configuration.md").read_text()
+PAGE = (DOCS / "reference/configuration.md").read_text()
 VALIDATOR, GATEWAY = (re.split(r"(?m)^## ", part)[0] for part in re.split(r"(?m)^## `\w+\.toml`$", PAGE)[1:])
 WHOLE = {
     "validator.toml": """

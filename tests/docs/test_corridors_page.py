@@ -1,4 +1,4 @@
-"""docs/corridors.md is followed command by command, next to an existing corridor."""
+"""docs/guides/corridors.md is followed command by command, next to an existing corridor."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from comity.nodes.exit_status import EXIT_OK
 from tests.commands import run_command
 from tests.docs.documented_commands_support import PAGES, ROOT, documented_commands
 
-PAGE = ROOT / "docs" / "corridors.md"
+PAGE = ROOT / "docs" / "guides/corridors.md"
 STEPS = ("part", "terms", "agree")
 NODES = ("validators/kz-kgd-1", "validators/kz-kgd-2", "gateways/kz-kgd-gateway-1")
 

@@ -1,4 +1,4 @@
-"""`docs/decmessage.md`, command by command, on a running network, and the same procedure in the other direction."""
+"""`docs/reference/decmessage.md`, command by command, on a running network, and also in the other direction."""
 
 import asyncio
 import json

@@ -1,4 +1,4 @@
-"""docs/devices.md, followed from its first line to its last against real nodes and a real broker."""
+"""docs/guides/devices.md, followed from its first line to its last against real nodes and a real broker."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from tests.nodes.network import ORIGIN, gateway_of, running
 from tests.ports import free_port
 from tests.waiting import PATIENCE_S, wait_until
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "devices.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "guides/devices.md"
 DOCUMENTED_BROKER = "127.0.0.1:1883"
 FASTER = ("--speed 10", "--speed 1200")  # the hour in three seconds
 

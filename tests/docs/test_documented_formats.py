@@ -1,4 +1,4 @@
-"""The commands in docs/wco.md and docs/epcis.md run as written, on their example file."""
+"""The commands in docs/reference/wco.md and docs/reference/epcis.md run as written, on their example file."""
 
 from __future__ import annotations
 

@@ -36,7 +36,7 @@ def test_every_section_that_the_sources_cite_exists() -> None:
         (page, anchor)
         for folder in ("api", "consensus", "contracts", "ledger", "nodes", "tests")
         for source in (ROOT / folder).rglob("*.py")
-        for page, sections in re.findall(r"(docs/[a-z0-9-]+\.md)((?:(?:, )?#[a-z0-9-]+)+)", source.read_text())
+        for page, sections in re.findall(r"(docs/[a-z0-9/-]+\.md)((?:(?:, )?#[a-z0-9-]+)+)", source.read_text())
         for anchor in re.findall(r"#([a-z0-9-]+)", sections)
     }
     assert len(named) > 15

@@ -1,4 +1,4 @@
-"""docs/first-crossing.md is followed by two administrators, each in a folder of their own, on real nodes."""
+"""docs/guides/first-crossing.md is followed by two administrators, each in a folder of their own, on real nodes."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from tests.docs.documented_commands_support import processes as processes
 from tests.ports import free_base_port
 from tests.waiting import PATIENCE_S, wait_until
 
-PAGE = (ROOT / "docs" / "first-crossing.md").read_text()
+PAGE = (ROOT / "docs" / "guides/first-crossing.md").read_text()
 BLOCKS = re.findall(r"(?s)```sh\n# (Russia|China)\n(.*?)```", PAGE)
 OTHER = {"Russia": "China", "China": "Russia"}
 SECOND_CROSSING = """
@@ -136,8 +136,10 @@ def test_two_administrators_reach_a_verified_crossing_and_add_a_post(tmp_path, p
 
 
 def _add_a_crossing(both):
-    """The commands of "Change the corridor" in docs/corridors.md. The ledger is otherwise idle."""
-    section = (ROOT / "docs" / "corridors.md").read_text().partition("## Change the corridor")[2].partition("\n## ")[0]
+    """The commands of "Change the corridor" in docs/guides/corridors.md. The ledger is otherwise idle."""
+    section = (
+        (ROOT / "docs" / "guides/corridors.md").read_text().partition("## Change the corridor")[2].partition("\n## ")[0]
+    )
     for side, block in re.findall(r"(?s)```sh\n# (Russia|China)\n(.*?)```", section):
         both.caught_up(side)
         for line in block.splitlines():

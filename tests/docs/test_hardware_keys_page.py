@@ -1,4 +1,4 @@
-"""docs/hardware-keys.md, followed by a shell from its first command to its last."""
+"""docs/guides/hardware-keys.md, followed by a shell from its first command to its last."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.nodes.network import make_network
 from tests.tokens import MODULE, forget_tokens
 from tests.waiting import PATIENCE_S, scaled
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "hardware-keys.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "guides/hardware-keys.md"
 
 
 def test_the_page_can_be_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

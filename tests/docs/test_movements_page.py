@@ -1,4 +1,4 @@
-"""`docs/movements.md`, block by block, on the network of `comity up`: each block prints what the page shows."""
+"""`docs/guides/exceptions.md`, block by block, on the network of `comity up`: each block prints what the page shows."""
 
 import asyncio
 import os
@@ -18,7 +18,7 @@ END = "--- end of a block\n"
 
 @pytest.mark.processes
 async def test_one_truck_goes_through_a_finding_an_amendment_and_a_ruling(tmp_path):
-    page = (DOCS / "movements.md").read_text(encoding="utf-8")
+    page = (DOCS / "guides/exceptions.md").read_text(encoding="utf-8")
     blocks = re.findall(r"(?s)```sh\n(.*?)```\n(?:\n```json\n(.*?)```)?", page)
     script = "".join(f"{commands}echo {END}" for commands, _ in blocks)
     (tmp_path / "docs").symlink_to(DOCS)

@@ -1,4 +1,4 @@
-"""docs/national-formats.md on a real network: lodged once, sealed, amended, and exported in each way."""
+"""docs/reference/national-formats.md on a real network: lodged once, sealed, amended, and exported in each way."""
 
 import asyncio
 import json
@@ -13,7 +13,7 @@ from tests.commands import run_command
 from tests.docs.documented_commands_support import documented_commands
 from tests.nodes.network import gateway_of, running
 
-PAGE = ROOT / "docs" / "national-formats.md"
+PAGE = ROOT / "docs" / "reference/national-formats.md"
 POLICY = ("--policy", "border/policy/kz-kgd.policy")
 DECLARANT = ("--as", "kz/declarant/agro", "--key", "declarant.key")
 OFFICER = ("--as", "kz-kgd/officer", "--key", "officer.key")

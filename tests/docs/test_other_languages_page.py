@@ -1,4 +1,4 @@
-"""The test vectors of docs/other-languages.md are true, and its programs reproduce them."""
+"""The test vectors of docs/guides/other-languages.md are true, and its programs reproduce them."""
 
 import hashlib
 import re
@@ -17,7 +17,7 @@ from comity.verify import Context, verify_file
 from tests.docs.tutorial_support import DOCS
 from tests.installed_typescript import run
 
-PAGE = (DOCS / "other-languages.md").read_text()
+PAGE = (DOCS / "guides/other-languages.md").read_text()
 VECTORS = dict(re.findall(r"(?m)^(\w+) +(\S{12,})$", PAGE))
 (CROSSING,) = re.findall(r"certificate of movement `(\w+)`, which is `(\w+)`", PAGE)
 COMMANDS = dict(re.findall(r"(?m)^\| \[`(\S+)`\].*\| `([^`]+)`[^|]*\|$", PAGE))

@@ -1,4 +1,4 @@
-"""`docs/privacy.md`, command by command, on a real network: sealed, submitted, copied, opened, disclosed, deleted."""
+"""`docs/explanations/privacy.md`, command by command, on a real network."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.docs.documented_commands_support import documented_commands
 from tests.docs.privacy_page_support import CONTENT, enrol, must
 from tests.nodes.network import Processes, gateway_of, running
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "privacy.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "explanations/privacy.md"
 DOCUMENTED = {"kz-kgd": "http://127.0.0.1:7006", "cn-gacc": "http://127.0.0.1:7014"}
 
 

@@ -1,4 +1,4 @@
-"""Follows `docs/start/tutorial.md` as a reader does: `comity up` in one terminal, and the commands in another."""
+"""Follows the tutorial or a guide as a reader does: `comity up` in one terminal, and the commands in another."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from tests.waiting import PATIENCE_S, wait_until
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 PAGE = DOCS / "start" / "tutorial.md"
+PRACTICE = DOCS / "start" / "practice.md"
 _END = "--- end of a block"
 # What the page says will differ: times, hashes and entry numbers. So does the count of the demo's reports.
 _VARYING = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:[\d:+]+|\b[0-9a-f]{64}\b|(?<=entry )\d+|\d+(?= statements final)")
@@ -26,15 +27,18 @@ class Step(NamedTuple):
     shown: str
 
 
-def steps():
-    blocks = re.findall(r"(?s)```sh\n(.*?)```\n(?:\n```output\n(.*?)```)?", PAGE.read_text(encoding="utf-8"))
+def steps(page=PAGE):
+    blocks = re.findall(r"(?s)```sh\n(.*?)```\n(?:\n```output\n(.*?)```)?", page.read_text(encoding="utf-8"))
     return [Step(*block) for block in blocks]
 
 
 def is_shown(printed, shown):
-    """Say whether a page shows this output. A line with only `...` stands for at least one other line."""
+    """Say whether a page shows this output.
+
+    A line with only `...` stands for at least one other line, and `…` for any text within a line.
+    """
     lines = _VARYING.sub("?", shown).splitlines(keepends=True)
-    pattern = "".join(r"(?:.*\n)+" if line == "...\n" else re.escape(line) for line in lines)
+    pattern = "".join(r"(?:.*\n)+" if line == "...\n" else re.escape(line).replace("…", ".*") for line in lines)
     return re.fullmatch(pattern, _VARYING.sub("?", printed)) is not None
 
 
@@ -54,6 +58,14 @@ class Terminals:
             printed += line
         return printed
 
+    def follow(self, page):
+        """Run each block of a page, and compare what it prints with the output that the page shows below it."""
+        printed = []
+        for step in steps(page):
+            printed.append(self.run(step.commands))
+            assert not step.shown or is_shown(printed[-1], step.shown), f"{step.commands}printed:\n{printed[-1]}"
+        return "".join(printed)
+
     def stop_network(self):
         """Press Ctrl-C in the first terminal, and return the exit status."""
         self._network.send_signal(signal.SIGINT)
@@ -61,9 +73,9 @@ class Terminals:
 
 
 @contextmanager
-def terminals(folder):
+def terminals(folder, page=PAGE):
     """Start the page's practice network in `folder`, and a shell that knows its addresses."""
-    (options,) = re.findall(r'make up UP="(.*)"', PAGE.read_text(encoding="utf-8"))
+    (options,) = re.findall(r'make up UP="(.*)"', page.read_text(encoding="utf-8"))
     (folder / "docs").symlink_to(DOCS)
     log = folder / "up.log"
     environment = os.environ | {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"}
@@ -81,3 +93,11 @@ def terminals(folder):
     finally:
         network.terminate()
         network.wait(PATIENCE_S)
+
+
+@contextmanager
+def practice_network(folder):
+    """Do what every guide asks of its reader first: follow `docs/start/practice.md`."""
+    with terminals(folder, PRACTICE) as reader:
+        reader.follow(PRACTICE)
+        yield reader

@@ -1,4 +1,4 @@
-"""Each definition of docs/figures.md, on a case whose right answer is known."""
+"""Each definition of docs/reference/figures.md, on a case whose right answer is known."""
 
 from collections import Counter
 from unittest.mock import AsyncMock

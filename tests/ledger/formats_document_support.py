@@ -1,4 +1,4 @@
-"""Builds the example records, receipts and proofs shown in docs/formats.md."""
+"""Builds the example records, receipts and proofs shown in docs/reference/formats.md."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The worked examples of docs/formats.md are what the code produces, and its tables say the limits that the code has.
+"""The examples in docs/reference/formats.md are what the code produces, and its limits are those of the code.
 
 `python -m tests.ledger.test_formats_document` writes the examples into the document again.
 """
@@ -33,7 +33,7 @@ from tests.ledger.formats_document_support import (
     two_roots,
 )
 
-DOCUMENT = Path(__file__).parents[2] / "docs" / "formats.md"
+DOCUMENT = Path(__file__).parents[2] / "docs" / "reference/formats.md"
 _BLOCK = re.compile(r"<!-- example: ([a-z-]+) -->\n```text\n(.*?)```\n", re.DOTALL)
 _LIMIT = re.compile(r"^\| `(MAX_[A-Z_]+)` \| ([0-9 ]+) ", re.MULTILINE)
 

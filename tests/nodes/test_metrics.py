@@ -24,7 +24,7 @@ def exposed() -> set[str]:
     )
 
 
-@pytest.mark.parametrize("page", sorted(DOCS.glob("*.md")), ids=lambda page: page.stem)
+@pytest.mark.parametrize("page", sorted(DOCS.rglob("*.md")), ids=lambda page: page.stem)
 def test_every_metric_that_a_page_names_is_one_that_a_validator_or_a_gateway_has(page: Path) -> None:
     named = set(re.findall(r"`((?:comity|process)_[a-z0-9_]+)`", page.read_text()))
     assert named - exposed() - PREFIXES - NOT_METRICS == set()

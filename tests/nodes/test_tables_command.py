@@ -56,7 +56,7 @@ def test_the_commands_of_the_page_work(archives, tmp_path, monkeypatch):
     archive, policy = archives[0]
     shutil.copytree(archive, "archive")
     shutil.copytree(policy.parent, "border/policy")
-    for _, *words in documented_commands(ROOT / "docs/tables.md"):
+    for _, *words in documented_commands(ROOT / "docs/reference/tables.md"):
         assert run_command(*words).exit_code == 0
     assert (tmp_path / "january/goods.xlsx").exists()
 

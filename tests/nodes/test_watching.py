@@ -30,7 +30,7 @@ from tests.waiting import PATIENCE_S, scaled
 
 ROOT = Path(__file__).resolve().parents[2]
 WATCH = ROOT / "docker" / "watch"
-PAGE = ROOT / "docs" / "monitoring.md"
+PAGE = ROOT / "docs" / "guides/monitoring.md"
 GRID_COLUMNS = 24
 METRIC = re.compile(r"\b(?:comity|process)_[a-z0-9_]+")
 

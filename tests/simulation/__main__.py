@@ -50,7 +50,7 @@ def _hunt(name: str) -> tuple[str, Found | None]:
 def hunt_all(processes: int, page: Path | None = None) -> bool:
     """The table: bug, how many seeds until one found it, by which invariant. One that is not found is a hole.
 
-    In Markdown, as it stands in docs/test-results.md; `page` is one to put it into.
+    In Markdown, as it stands in docs/contribute/test-results.md; `page` is one to put it into.
     """
     missed = []
     lines = ["| planted bug | seeds until found | of at most | invariant that failed |", "| --- | --: | --: | --- |"]

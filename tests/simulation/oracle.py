@@ -2,7 +2,7 @@
 
 Everything is recomputed from the observations by simple, independent rules that do not call the code under test.
 References: the invariants of the Raft thesis, figure 3.2; "persist before answering", figure 3.1; the commit rule with
-a voter of each authority and the finality rule, `docs/architecture.md`.
+a voter of each authority and the finality rule, `docs/explanations/architecture.md`.
 """
 
 from __future__ import annotations

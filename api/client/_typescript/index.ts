@@ -1,4 +1,4 @@
-// The public names of the TypeScript package. docs/typescript.md is its guide.
+// The public names of the TypeScript package. docs/guides/typescript.md is its guide.
 
 import type { SealReading } from "./payloads.js";
 

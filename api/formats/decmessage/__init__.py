@@ -1,6 +1,7 @@
 """China's single-window customs declaration, `DecMessage`, and the receipts that answer it.
 
-No official schema is public. The mapping rests on third parties' samples; docs/decmessage.md lists what to confirm.
+No official schema is public. The mapping rests on third parties' samples; docs/reference/decmessage.md lists what to
+confirm.
 """
 
 from comity.api._messages import Message

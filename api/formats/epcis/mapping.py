@@ -1,4 +1,4 @@
-"""The mapping from escort events to EPCIS events, used by the export and shown in docs/epcis.md.
+"""The mapping from escort events to EPCIS events, used by the export and shown in docs/reference/epcis.md.
 
 Business steps and dispositions are those of the Core Business Vocabulary 2.0. An event without a row is exported with
 the step `other`, so that events of later contract versions are not omitted.

@@ -1,4 +1,4 @@
-"""Goods lists, invoices and packing lists as workbooks or CSV. See docs/spreadsheets.md.
+"""Goods lists, invoices and packing lists as workbooks or CSV. See docs/reference/spreadsheets.md.
 
 A file becomes a grid of cells (`_workbook`, `_xls`, `_ods`, `_csv`). `_headings` finds the table, and `_vocabulary`
 proposes what its words mean. `_columns` and `_rows` decide by the sheet's arithmetic, or ask. `_listing` reads the

@@ -1,7 +1,7 @@
 """The mapping table of the WCO import: what happens to each element and attribute of a declaration.
 
-The page docs/wco.md is generated from this table. A pattern is the path below `Declaration`, with `@` before an
-attribute. A pattern that begins with `/` starts at the root. One that ends in `/…` matches everything below it.
+The page docs/reference/wco.md is generated from this table. A pattern is the path below `Declaration`, with `@` before
+an attribute. A pattern that begins with `/` starts at the root. One that ends in `/…` matches everything below it.
 
 Values without a row are dropped, and the report lists each of them.
 """

@@ -51,7 +51,7 @@ def traffic_command(
     """Show the trucks admitted and the tonnes that crossed, by day and post, from an archive alone.
 
     Every entry that the index lacks is compared with the checkpoint that both authorities cosigned, and re-executed.
-    `comity audit` checks the rest. docs/figures.md defines the figures.
+    `comity audit` checks the rest. docs/reference/figures.md defines the figures.
 
     Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read.
     """

@@ -62,7 +62,7 @@ def trade_command(
     """Show what was declared and recognised by month, HS heading and direction, from an archive alone.
 
     Every entry that the index lacks is compared with the checkpoint that both authorities cosigned, and re-executed.
-    `comity audit` checks the rest, such as signatures. docs/figures.md defines the figures.
+    `comity audit` checks the rest, such as signatures. docs/reference/figures.md defines the figures.
 
     Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read.
     """

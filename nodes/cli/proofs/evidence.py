@@ -42,8 +42,8 @@ MAX_LISTED = 10_000
 def evidence() -> None:
     """List, show, create and verify evidence: signatures that contradict each other, or that no honest log can have.
 
-    docs/repair.md explains what to do if you have evidence. Exit status: 0 success or valid, 1 invalid, 2 usage error,
-    3 a file or the gateway is unavailable.
+    docs/guides/repair.md explains what to do if you have evidence. Exit status: 0 success or valid, 1 invalid, 2 usage
+    error, 3 a file or the gateway is unavailable.
     """
 
 

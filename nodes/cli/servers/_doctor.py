@@ -91,7 +91,11 @@ def _run_checks(kind: str, config_path: Path, wait_s: float, report: Callable[[F
         click.echo(f"peers are checked last, and awaited for up to {wait_s:g} s", err=True)
         return asyncio.run(check_validator(config_path, wait_s, report))
     except ConfigError as error:
-        report(failed("configuration", "", str(error), "Correct that line: docs/configuration.md lists every key."))
+        report(
+            failed(
+                "configuration", "", str(error), "Correct that line: docs/reference/configuration.md lists every key."
+            )
+        )
         return {}
 
 

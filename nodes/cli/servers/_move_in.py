@@ -66,7 +66,9 @@ def gateway_move_in(folders: tuple[Path, ...], config_path: Path, skip_erased: b
         config = load_gateway_config(config_path)
         limits = config.attachments
         if limits is None or limits.shared is None:
-            raise Misuse(f"{config_path}: add [attachments.database] and [attachments.bucket] (docs/shared-storage.md)")
+            raise Misuse(
+                f"{config_path}: add [attachments.database] and [attachments.bucket] (docs/guides/shared-storage.md)"
+            )
         roots = dict.fromkeys(each.resolve() for each in folders)
         sources = [stack.enter_context(locked_folder(root, config.authority)) for root in roots]
         shared = stack.enter_context(closing(SharedState(limits.shared)))

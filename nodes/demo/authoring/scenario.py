@@ -1,7 +1,7 @@
 """The data model of a TOML scenario: the corridor, its participants, declarations and crossings.
 
 A loaded scenario has no dangling references or duplicates, and its identifiers have valid forms and check digits.
-Rejections that depend on the ledger's state show only during the run. docs/demo.md describes the format.
+Rejections that depend on the ledger's state show only during the run. docs/reference/demo.md describes the format.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Builds the access table by sending every request as every participant to both authorities' gateways.
 
-`python -m tests.generated --write` writes it into docs/access.md.
+`python -m tests.generated --write` writes it into docs/reference/access.md.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from tests.api.access import story as s
 from tests.api.access.network import AUTHORITIES, Answer, GatewayProbe, both_gateways
 from tests.api.access.questions import Call, Question, calls, questions, route_of, served, uncovered_handlers
 
-PAGE, NAME = "docs/access.md", "access"
+PAGE, NAME = "docs/reference/access.md", "access"
 NOBODY = ""
 OWN_SIDE, OTHER_SIDE = AUTHORITIES
 # The labels in the table and their participants. All participants of one label must get the same result.

@@ -1,4 +1,4 @@
-"""Access matches docs/access.md, so that every change of access and every new route is visible in review."""
+"""Access matches docs/reference/access.md, so that every change of access and every new route is visible in review."""
 
 from __future__ import annotations
 

@@ -34,7 +34,7 @@ from comity.contracts.telemetry import Fix, encode_telemetry
 from comity.ledger.errors import Malformed, Untrue
 
 TRUCK, OTHER = "kz/truck/t-001", "kz/truck/t-002"
-GATEWAYS_PAGE = Path(__file__).resolve().parents[3] / "docs" / "gateways.md"
+GATEWAYS_PAGE = Path(__file__).resolve().parents[3] / "docs" / "guides/gateways.md"
 NOW_MS = 1_795_000_000_000
 
 

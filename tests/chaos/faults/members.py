@@ -82,7 +82,7 @@ def _until_ready(hands: Hands, held: Held, name: str, when: str) -> None:
 
 
 def replace_lost(hands: Hands, lost: str) -> str:
-    """Replace a validator whose Raft log is damaged, as docs/repair.md describes, and return the new name.
+    """Replace a validator whose Raft log is damaged, as docs/guides/repair.md describes, and return the new name.
 
     The new validator joins as an observer, catches up, and becomes a voter in the change that removes the lost one.
     Its authority's gateways are then reconfigured. Raises ChangeFailed or ClusterFailed.

@@ -54,7 +54,7 @@ def test_a_commitment_is_the_hash_of_salt_name_and_value_in_deterministic_cbor()
 
 
 def test_the_documented_example_matches_the_code() -> None:
-    page = (Path(__file__).parents[3] / "docs" / "formats.md").read_text()
+    page = (Path(__file__).parents[3] / "docs" / "reference/formats.md").read_text()
     opening = Opening("consignee", bytes(range(16)), "Mill")
     shown = re.sub(r"\s", "", page)
     assert encode(opening.fields()).hex() in shown

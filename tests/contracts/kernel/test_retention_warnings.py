@@ -10,7 +10,7 @@ from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.kernel.retention_warnings import RETENTION_WARNINGS
 from comity.contracts.kernel.schema import Schema
 
-PAGE = Path(__file__).resolve().parents[3] / "docs" / "privacy.md"
+PAGE = Path(__file__).resolve().parents[3] / "docs" / "explanations/privacy.md"
 FREE_TEXT_CHARS = 100
 # Long texts that are not free text: a treaty, a signed change, a plant, keys, a document, a place.
 NOT_FREE = {

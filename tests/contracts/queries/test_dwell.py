@@ -358,6 +358,6 @@ def test_days_are_counted_from_1970_and_the_default_period_is_a_week() -> None:
 
 
 def test_the_page_describes_every_interval_as_the_code_defines_it() -> None:
-    page = (Path(__file__).parents[3] / "docs" / "dwell-times.md").read_text()
+    page = (Path(__file__).parents[3] / "docs" / "reference/dwell-times.md").read_text()
     rows = [f"| `{name}` | {', '.join(each.sides)} | {each.begins} | {each.ends} |" for name, each in INTERVALS.items()]
     assert [line for line in page.splitlines() if line.startswith("| `")] == rows

@@ -612,6 +612,6 @@ def test_the_naive_root_is_that_of_the_chain(world: World) -> None:
 
 
 def test_the_document_lists_the_checks_as_the_code_does() -> None:
-    document = (Path(__file__).parents[3] / "docs/audit.md").read_text()
+    document = (Path(__file__).parents[3] / "docs/reference/audit.md").read_text()
     rows = [line for line in document.splitlines() if line.startswith("| ") and line[2].isdigit()]
     assert rows == [f"| {int(check)} | `{check.name.lower()}` | {check.sentence} |" for check in AuditCheck]

@@ -180,7 +180,7 @@ def test_truck_and_gate_report_the_border_in_either_order(shipped: Scenario) -> 
 
 
 async def test_the_documented_scenario_is_complete_and_plays_to_its_end(tmp_path: Path) -> None:
-    page = (Path(__file__).parents[3] / "docs" / "demo.md").read_text()
+    page = (Path(__file__).parents[3] / "docs" / "reference/demo.md").read_text()
     text = page.split("<!-- scenario: begin -->\n```toml\n")[1].split("```\n<!-- scenario: end -->")[0]
     path = tmp_path / "small.toml"
     path.write_text(text)
@@ -189,7 +189,7 @@ async def test_the_documented_scenario_is_complete_and_plays_to_its_end(tmp_path
 
 
 async def test_the_documented_custom_story_plays_to_its_end(tmp_path: Path) -> None:
-    page = (Path(__file__).parents[3] / "docs" / "demo.md").read_text()
+    page = (Path(__file__).parents[3] / "docs" / "reference/demo.md").read_text()
     whole = page.split("<!-- scenario: begin -->\n```toml\n")[1].split("```\n<!-- scenario: end -->")[0]
     told = page.split("<!-- steps: begin -->\n```toml\n")[1].split("```\n<!-- steps: end -->")[0]
     usual = whole.split("[crossings.seal_broken]")[0]

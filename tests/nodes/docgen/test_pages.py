@@ -8,7 +8,7 @@ from comity.nodes.docgen.pages import text
 
 
 def test_the_reference_in_docs_is_up_to_date() -> None:
-    path = Path(__file__).parents[3] / "docs" / "contracts.md"
+    path = Path(__file__).parents[3] / "docs" / "reference/contracts.md"
     assert path.read_text(encoding="utf-8") == text(), (
-        "write it again: python -m comity.nodes.docgen.pages > docs/contracts.md"
+        "write it again: python -m comity.nodes.docgen.pages > docs/reference/contracts.md"
     )

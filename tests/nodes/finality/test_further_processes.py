@@ -1,8 +1,8 @@
 """A policy that wants both authorities, their ML-DSA-44 and national keys, and a third party's witness, on a network of
 processes.
 
-Set up as docs/configuration.md says, with its commands and its configuration keys. The witness is the one that others
-wrote (`tests/interop`) where it can be built; where not, the one that `test_further` writes down from the
+Set up as docs/reference/configuration.md says, with its commands and its configuration keys. The witness is the one
+that others wrote (`tests/interop`) where it can be built; where not, the one that `test_further` writes down from the
 specification.
 """
 
@@ -41,7 +41,7 @@ from tests.waiting import PATIENCE_S
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
 PROOF_WAIT_S = str(min(PATIENCE_S, 600))  # the most that the command accepts
 
-PAGE = Path(__file__).resolve().parents[3] / "docs" / "configuration.md"
+PAGE = Path(__file__).resolve().parents[3] / "docs" / "reference/configuration.md"
 KZ, CN = "kz-kgd-1", "cn-gacc-1"
 BY = {KZ: "kz-kgd-1-ml-dsa", CN: "cn-gacc-1-ml-dsa"}
 NATIONAL = {KZ: "gost", CN: "sm2"}

@@ -22,7 +22,7 @@ from tests.contracts import corridor as c
 from tests.docs.documented_commands_support import documented_commands
 from tests.nodes.network import Client, Processes, all_final, gateway_of, running
 
-PAGE = Path(__file__).resolve().parents[3] / "docs" / "proofs.md"
+PAGE = Path(__file__).resolve().parents[3] / "docs" / "reference/proofs.md"
 
 
 class Cast:
@@ -141,7 +141,7 @@ async def _passes(client: AsyncClient, network: Any) -> None:
 
 
 def _follow_the_page(directory: Path, cast: Cast, url: str, statements: list[Statement]) -> None:
-    """What docs/proofs.md says of proofs and passes, with the names of this network in the place of the page's."""
+    """What docs/reference/proofs.md says of proofs and passes, with the names of this network."""
     released = next(each for each in statements if each.kind == "declaration.release")
     (directory / "release.cose").write_bytes(released.raw)
     (directory / "officer.key").write_bytes(cast.keys["kz-kgd/officer"].to_pem())

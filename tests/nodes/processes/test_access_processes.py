@@ -1,4 +1,4 @@
-"""Read access on a running network matches docs/access.md, with real validators, gateways and sockets.
+"""Read access on a running network matches docs/reference/access.md, with real validators, gateways and sockets.
 
 `pytest -m soak tests/nodes/processes/test_access_processes.py`
 """

@@ -80,7 +80,7 @@ def test_the_command_of_the_page_makes_a_network_that_has_the_contract(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    commands = documented_commands(ROOT / "docs" / "writing-a-contract.md")
+    commands = documented_commands(ROOT / "docs" / "contribute/writing-a-contract.md")
     assert [command[:3] for command in commands] == [["comity", "network", "init"]]
     done = run_command(*commands[0][1:])
     assert done.exit_code == 0, done.output

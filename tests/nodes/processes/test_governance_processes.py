@@ -21,7 +21,7 @@ from tests.ports import free_base_port
 __all__ = ["processes"]
 
 ROOT = Path(__file__).resolve().parents[3]
-GOVERNANCE = ROOT / "docs" / "governance.md"
+GOVERNANCE = ROOT / "docs" / "guides/governance.md"
 DOCUMENTED_BASE_PORT = 7000
 DOCUMENTED_GATEWAYS = ("127.0.0.1:7003", "127.0.0.1:7008")
 

@@ -20,7 +20,7 @@ from tests.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.processes
 
-PAGE = manual.ROOT / "docs" / "official-documents.md"
+PAGE = manual.ROOT / "docs" / "guides/permits.md"
 SCENARIOS = files("comity.nodes.demo") / "scenarios"
 CERTIFICATE = "phytosanitary/KZ/0702-4711"
 PEOPLE = {

@@ -65,7 +65,7 @@ def test_the_page_restores_the_complete_ledger(
         shutil.move(folder / "data", tmp_path / f"found-{number}")
 
     audited = ""
-    for words in documented_commands(ROOT / "docs" / "repair.md", RECOVERY):
+    for words in documented_commands(ROOT / "docs" / "guides/repair.md", RECOVERY):
         arguments = [word.replace(DOCUMENTED_GATEWAY, gateway) for word in words[1:]]
         if arguments[:2] == ["validator", "run"]:
             processes.append(start_node("validator", tmp_path / arguments[-1]))

@@ -291,7 +291,9 @@ async def test_the_third_release_is_upgraded_and_rolled_back(tmp_path: Path) -> 
 
 
 def test_the_rehearsal_on_the_page_selects_the_upgrade_from_the_latest_release() -> None:
-    (command,) = re.findall(r"To rehearse, run `\.venv/bin/(pytest [^`]+)`", (ROOT / "docs" / "upgrade.md").read_text())
+    (command,) = re.findall(
+        r"To rehearse, run `\.venv/bin/(pytest [^`]+)`", (ROOT / "docs" / "guides/upgrade.md").read_text()
+    )
     listed = subprocess.check_output([sys.executable, "-m", *command.split(), "--collect-only", "-q"], cwd=ROOT)
     assert re.findall(r"::(\w+)", listed.decode()) == [test_the_latest_release_is_upgraded_and_rolled_back.__name__]
 
@@ -350,7 +352,7 @@ def test_the_page_names_the_configuration_keys_that_the_previous_release_does_no
     done = subprocess.run(
         [sys.executable, "-c", SETTINGS, *paths], cwd=released.program, capture_output=True, text=True, check=True
     )
-    page = (ROOT / "docs" / "upgrade.md").read_text()
+    page = (ROOT / "docs" / "guides/upgrade.md").read_text()
     for line, (file, _, key) in zip(done.stdout.splitlines(), cases, strict=True):
         assert line == key or re.search(rf"\b{key}: is (not a known key|missing)", line), line
         (row,) = re.findall(rf"(?m)^\| `{file.name}` \| (.*) \|$", page)

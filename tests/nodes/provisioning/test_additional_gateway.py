@@ -1,4 +1,4 @@
-"""An additional gateway of a running network, created as docs/gateways.md describes."""
+"""An additional gateway of a running network, created as docs/guides/gateways.md describes."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from comity.nodes.transport.certificates import PeerDirectory
 from tests.commands import run_command
 from tests.docs.documented_commands_support import documented_commands
 
-PAGE = Path(__file__).resolve().parents[3] / "docs" / "gateways.md"
+PAGE = Path(__file__).resolve().parents[3] / "docs" / "guides/gateways.md"
 
 
 @pytest.fixture

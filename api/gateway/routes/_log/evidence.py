@@ -63,7 +63,7 @@ async def list_evidence(gateway: GatewayDep, caller: CallerDep) -> Response:
             "content": {
                 MEDIA_TYPE: {
                     "schema": {"type": "string", "format": "binary"},
-                    "example": "(deterministic CBOR; docs/formats.md)",
+                    "example": "(deterministic CBOR; docs/reference/formats.md)",
                 }
             },
         },

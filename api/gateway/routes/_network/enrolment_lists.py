@@ -66,7 +66,7 @@ _ROW = {
     "/v1/enrolment-lists",
     operation_id="readEnrolmentList",
     summary="Turn a spreadsheet of participants into payloads of `registry.enrol`",
-    description="For registrars. The gateway signs nothing and keeps nothing. docs/console.md names the columns.",
+    description="For registrars. The gateway signs and keeps nothing. docs/reference/console.md names the columns.",
     response_model=EnrolmentList,
     openapi_extra={
         "requestBody": {

@@ -226,7 +226,7 @@ async def _replayed_certificate(gateway: Gateway, caller: Principal, mrn: str, d
     description=(
         "For those who take part in the movement: one file with every statement about it except positions, "
         "and about those of its declarations that the caller may see, proven under the newest final "
-        "checkpoint. `comity verify` verifies it offline (docs/proofs.md). If possible, it has the "
+        "checkpoint. `comity verify` verifies it offline (docs/reference/proofs.md). If possible, it has the "
         "movement's record with its proof: the record shows whether a statement of the movement is missing, "
         "but not what became of the declarations. From `escort` 4 it always has the record, with readings, findings "
         "and rulings, and the records of those declarations and supporting documents that the caller may see. "

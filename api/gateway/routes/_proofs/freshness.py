@@ -50,7 +50,9 @@ router = APIRouter(tags=["proofs"])
     responses={
         200: {
             "description": "Freshness proof",
-            "content": {MEDIA_TYPE: {"schema": _BINARY, "example": "<Freshness proof, as docs/formats.md has it>"}},
+            "content": {
+                MEDIA_TYPE: {"schema": _BINARY, "example": "<Freshness proof, as docs/reference/formats.md has it>"}
+            },
         },
         **problems(
             "bad_request",

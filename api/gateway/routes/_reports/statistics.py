@@ -164,7 +164,7 @@ Interval = Literal[
         " So both authorities, and `comity dwell` with an archive, give the same bytes for the same `size`."
         " An interval "
         "belongs to the day on which it ended: the UTC day, or with `utc_offset_min` that of another official time. "
-        "Percentiles are nearest-rank. docs/dwell-times.md defines each "
+        "Percentiles are nearest-rank. docs/reference/dwell-times.md defines each "
         "interval."
     ),
     response_model=DwellTimes,
@@ -218,7 +218,7 @@ async def get_passages(
     gateway: GatewayDep,
     caller: CallerDep,
     within: WithinDep,
-    interval: Annotated[Interval, Query(description="docs/dwell-times.md defines each.")],
+    interval: Annotated[Interval, Query(description="docs/reference/dwell-times.md defines each.")],
     side: Annotated[
         Literal["departure", "destination"] | None, Query(description="Only as counted for this side.")
     ] = None,
@@ -299,7 +299,7 @@ def _days(first: datetime.date | None, last: datetime.date | None) -> tuple[int,
     summary="What was declared, and how much of it the other side has recognised",
     description=(
         "For customs of either authority and auditors. By month of lodging, heading of the Harmonized System, and "
-        "direction: net masses in grams, without transit (docs/figures.md). These are sums over the "
+        "direction: net masses in grams, without transit (docs/reference/figures.md). These are sums over the "
         "present records, so two gateways give the "
         "same bytes for the same `size`, and so does `comity trade` with an archive. If the two columns differ, "
         "`/v1/declarations` lists the declarations."

@@ -108,7 +108,8 @@ async def get_posts(gateway: GatewayDep) -> Response:
     summary="How many trucks crossed on each day, and the mass of their goods",
     description=(
         "For customs and auditors. A truck counts on the day of its handover, with the gross mass of the goods that "
-        "crossed (docs/figures.md). `by_post` has the trucks admitted at each post. Days without traffic are left out."
+        "crossed (docs/reference/figures.md). `by_post` has the trucks admitted at each post. "
+        "Days without traffic are left out."
     ),
     response_model=TrafficDocument,
     responses={

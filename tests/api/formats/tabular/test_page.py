@@ -1,4 +1,4 @@
-"""The commands of docs/spreadsheets.md work as the page says."""
+"""The commands of docs/reference/spreadsheets.md work as the page says."""
 
 import csv
 import json
@@ -21,7 +21,7 @@ from tests.commands import run_command
 DOCS = Path(__file__).parents[4] / "docs"
 
 
-PAGE = (DOCS / "spreadsheets.md").read_text(encoding="utf-8")
+PAGE = (DOCS / "reference/spreadsheets.md").read_text(encoding="utf-8")
 
 
 def blocks(language):

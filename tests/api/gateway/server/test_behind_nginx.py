@@ -1,4 +1,4 @@
-"""A gateway behind nginx, with the file that docs/gateways.md gives: what clients and devices send comes through."""
+"""What clients and devices send passes through nginx, with the file that docs/guides/gateways.md gives."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from tests.api.gateway.nginx_support import start_nginx
 from tests.ports import free_port
 from tests.waiting import PATIENCE_S, until
 
-PAGE = Path(__file__).resolve().parents[4] / "docs" / "gateways.md"
+PAGE = Path(__file__).resolve().parents[4] / "docs" / "guides/gateways.md"
 TRUCK = "kz/truck/t-001"
 
 pytestmark = pytest.mark.skipif(shutil.which("nginx") is None, reason="there is no nginx here")

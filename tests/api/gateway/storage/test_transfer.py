@@ -45,7 +45,7 @@ from tests.commands import run_command
 from tests.docs.documented_commands_support import documented_commands
 from tests.ports import free_port
 
-PAGE = Path(__file__).resolve().parents[4] / "docs" / "shared-storage.md"
+PAGE = Path(__file__).resolve().parents[4] / "docs" / "guides/shared-storage.md"
 CONFIG = Path("border/gateways/kz-kgd-gateway-1/gateway.toml")
 
 

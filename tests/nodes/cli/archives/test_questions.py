@@ -1,4 +1,4 @@
-"""Each of an auditor's questions in docs/audit.md takes the one command or query that the page shows."""
+"""Each of an auditor's questions in docs/reference/audit.md takes the one command or query that the page shows."""
 
 import json
 import re
@@ -23,7 +23,7 @@ from tests.ledger.archives import edit, flip
 
 
 def answer(question):
-    (row,) = re.findall(rf"(?m)^\| {question}.*\? \| (.*) \|$", (ROOT / "docs/audit.md").read_text())
+    (row,) = re.findall(rf"(?m)^\| {question}.*\? \| (.*) \|$", (ROOT / "docs/reference/audit.md").read_text())
     return row
 
 
