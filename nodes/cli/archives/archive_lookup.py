@@ -80,8 +80,9 @@ class ArchiveLookup:
         return archive.ask(lambda index: _certificate_of_index(self._directory, policy, archive.note, index, mrn))
 
     def declaration(self, ucr: str) -> dict[str, Any]:
-        """Return the current record of a declaration that was found."""
-        return dict(declaration_view(read_record("declaration", self.record(f"declaration/{ucr}") or b"")[1]))
+        """Return the current record of a declaration that was found, in the form in which a gateway gives it."""
+        _, record = read_record("declaration", self.record(f"declaration/{ucr}") or b"")
+        return {"record": dict(declaration_view(record))}
 
     def record(self, key: str) -> bytes | None:
         return self._archive.ask(lambda index: index.get(key))

@@ -124,7 +124,7 @@ def _with_movements(found: Iterator[dict[str, Any]], source: Client | ArchiveLoo
     for each in found:
         by, ucr = each["found_by"], each["subject"]
         is_of_party = (each["contract"], by["kind"]) == ("declaration", "participant")
-        is_own = is_of_party and source.declaration(ucr)["declarant"] == by["identifier"]
+        is_own = is_of_party and source.declaration(ucr)["record"]["declarant"] == by["identifier"]
         movements = (other for other in source.find(ucr, kind="ucr") if other["contract"] == "escort") if is_own else ()
         for record in chain([each], movements):
             if record["key"] not in seen:

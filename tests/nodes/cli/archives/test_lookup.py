@@ -65,7 +65,7 @@ def test_movements_follow_a_declaration_only_for_its_declarant_and_come_once(
             return iter(FOUND if identifier == "KZ26-1" else [each | by for each in FOUND[1:]])
 
         def declaration(self, ucr: str) -> dict[str, Any]:
-            return {"ucr": ucr, "declarant": declarant}
+            return {"record": {"ucr": ucr, "declarant": declarant}}
 
     monkeypatch.setattr(lookup, "open_client", lambda *_: nullcontext(Firm()))
     done = run_command("find", "kz/firm", "--gateway", "http://127.0.0.1:1", "--as", "kz/auditor", "--json")

@@ -286,6 +286,16 @@ async def test_the_command_shows_the_matches_and_its_exit_status_says_whether_th
     assert (unsigned.exit_code, "identify yourself with --as and --key" in unsigned.output) == (EXIT_USAGE, True)
 
 
+async def test_the_command_finds_a_declarants_movements_through_a_gateway(running: Running, tmp_path: Path) -> None:
+    fill(running)
+    declarant, key = "kz/declarant/astyk", tmp_path / "officer.key"
+    running.ledger.mentioned["participant", declarant] = [f"declaration/{UCR}"]
+    key.write_bytes(running.people[OFFICER].to_pem())
+    signer_of = ("--gateway", running.url, "--as", OFFICER, "--key", str(key))
+    found = await asyncio.to_thread(run_command, "find", declarant, *signer_of, "--json")
+    assert [each["key"] for each in json.loads(found.stdout)["found"]] == BOTH[::-1]
+
+
 async def test_next_is_only_there_where_the_caller_may_see_more(running: Running) -> None:
     """A caller does not even learn that a hidden record exists."""
     fill(running)
