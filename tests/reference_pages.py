@@ -33,7 +33,7 @@ def _part(part):
     if "/" not in path:
         return "\n".join(pkgutil.resolve_name(part)())
     source = (ROOT / path).read_text(encoding="utf-8")
-    return published(_first_comment(source) if path.endswith(".js") else _docstring(source, name), part)
+    return published(_first_comment(source) if path.endswith((".js", ".ts")) else _docstring(source, name), part)
 
 
 def published(docstring, origin):

@@ -1,4 +1,22 @@
-"""The exceptions of the HTTP and gRPC clients, and the mapping from problem documents to them."""
+"""The exceptions of the HTTP and gRPC clients, and the mapping from problem documents to them.
+
+## Errors
+
+All of these are in `comity.client`. If an error has a `receipt`, the statement was recorded: do not sign it again.
+
+| exception | do |
+| --- | --- |
+| `Unreachable`, `Unavailable`, `GatewayDown`, `Overloaded` | Repeat the call, or send the same bytes later. |
+| `PayloadError` | Correct the field that it names. Nothing was signed. |
+| `Misuse`, `Malformed` | Correct the argument or the file that it names. Nothing was sent. |
+| `RejectedStatement` | Read its message, and the advice for its [outcome](docs/reference/outcomes.md). |
+| `MalformedStatement`, `UntrueStatement` | Fix the program that signs. |
+| `NotAuthenticated` | Check the clock, the id, the enrolment, and that the trust file is of this gateway's authority. |
+| `NotFound` | It does not exist, or you may not see it. |
+| `NotFinal`, `NotCopied` | Try again shortly. |
+| another `ProblemError` | Look up its [`code`](docs/reference/http.md#problems). |
+| `UntrueAnswer`, `UnexpectedAnswer` | Distrust this gateway, and tell its operator. |
+"""
 
 from __future__ import annotations
 

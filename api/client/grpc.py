@@ -1,5 +1,7 @@
 """The gRPC client for devices: a stream that resends every statement until the gateway responds.
 
+## gRPC
+
 Guarantees: a statement passed to `submit` stays queued until it is committed, rejected or refused. A broken stream, a
 stopped gateway or an unavailable authority only delays it. Statements are sent in submission order, also after a
 reconnection; the ledger accepts each once.

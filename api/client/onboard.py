@@ -1,5 +1,7 @@
 """Signs, stores and sends statements on a truck, terminal or seal with an unreliable connection.
 
+## The outbox of a device
+
 The device's disk contains the outbox (signed statements), the track (positions that are not signed yet) and batches
 (files whose hash is signed, and that no gateway has yet).
 
@@ -18,6 +20,8 @@ about finality.
 Statements are bound to the ledger that `genesis_sha256` or a trust file names. Without either, the device queries the
 first gateway that it reaches and saves the result; until then it signs unbound. At a gateway of another ledger it keeps
 everything, and `SendResult.last_error` gives the reason.
+
+To send positions in batches, call `record` and `flush`, and from time to time `close_batch`.
 
 Nothing runs in the background. Call `send` (or await `send_async`) whenever there may be a connection. It tries each
 item once, and stops if the gateway is unreachable.

@@ -55,7 +55,7 @@ def _kept_files(report: Mapping[str, Any], out: Path) -> Iterator[tuple[str, str
     if papers := report.get("papers"):
         if papers["printed"]:
             yield "read a certificate", str(out / papers["printed"])
-        policy = shlex.quote(str(out / report["network"]["authorities"][0]["policy"]))
+        policy = shlex.quote(str((out / report["network"]["authorities"][0]["policy"]).with_suffix(".trust")))
         yield (
             "verify the certificates",
             f"comity verify {shlex.quote(str(out / 'papers'))}/*.crossing --policy {policy}",

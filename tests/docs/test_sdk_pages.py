@@ -12,7 +12,7 @@ import cddl_verifier
 import pytest
 
 from tests import installed, installed_typescript
-from tests.docs.tutorial_support import DOCS, terminals
+from tests.docs.tutorial_support import DOCS, is_shown, practice_network, steps
 from tests.waiting import PATIENCE_S, scaled
 
 BLOCK = re.compile(r"(?s)```(\w+)\n(.*?)```\n(?:\n```output\n(.*?)```)?")
@@ -22,13 +22,13 @@ EXAMPLES = {"python.md": "crossing.py", "typescript.md": "crossing.mts"}
 
 def blocks(page):
     """Return the language, the text and the shown output of each block."""
-    return BLOCK.findall((DOCS / page).read_text(encoding="utf-8"))
+    return BLOCK.findall((DOCS / "guides" / page).read_text(encoding="utf-8"))
 
 
 class Reader:
-    def __init__(self, folder, gateways):
-        self.folder = folder
-        self.environment = os.environ | dict(zip(("GATEWAY", "GATEWAY_CN"), gateways, strict=True))
+    def __init__(self, folder, terminals):
+        self.folder, self.terminals = folder, terminals
+        self.environment = os.environ | dict(zip(("GATEWAY", "GATEWAY_CN"), terminals.gateways, strict=True))
         self.environment["PATH"] = f"{folder}/env/bin:{Path(sys.executable).parent}:{os.environ['PATH']}"
 
     def run(self, script, status=0):
@@ -44,7 +44,9 @@ class Reader:
             if language in ("python", "ts"):
                 names.append(f"program_{len(names)}{suffix}" if names else f"declare{suffix}")
                 (self.folder / names[-1]).write_text(text)
-                text = runner.format(name=Path(names[-1]).stem)
+                # The installed environment has only the extra `client`, and so lacks gRPC.
+                python = shlex.quote(sys.executable) if "DeviceClient" in text else "python"
+                text = runner.format(python=python, name=Path(names[-1]).stem)
             if shown:
                 assert self.run(text) == shown
         return names
@@ -56,10 +58,9 @@ def reader(tmp_path_factory):
     wheel = installed.build("wheel", installed.ROOT, folder / "dist")
     installed.pip(installed.empty_environment(folder / "env", "client"), "install", f"{wheel}[client]")
     installed_typescript.project(folder)
-    with terminals(folder) as network:
-        found = Reader(folder, network.gateways)
-        found.run(next(text for language, text, _ in blocks("python.md") if language == "sh"))
-        yield found
+    with practice_network(folder) as terminals:
+        terminals.run(next(text for language, text, _ in blocks("python.md") if language == "sh"))
+        yield Reader(folder, terminals)
 
 
 @pytest.mark.parametrize(("page", "name"), EXAMPLES.items())
@@ -72,7 +73,7 @@ def test_the_page_shows_the_whole_crossing_in_30_lines(page, name):
 
 @pytest.mark.processes
 def test_the_python_page_runs_and_passes_the_type_checker(reader):
-    names = reader.follow("python.md", ".py", "python {name}.py")
+    names = reader.follow("python.md", ".py", "{python} {name}.py")
     crossing = (reader.folder / "examples/crossing.py").read_text()
     misspelt = crossing.replace("tare_g", "tara_g").replace('"class"', '"klass"').replace(".open_findings", ".open")
     (reader.folder / "misspelt.py").write_text(misspelt)
@@ -110,3 +111,9 @@ def test_generated_clients_compile_and_read_a_real_movement(reader):
     assert int(planned_ms) > 2**32
     for program in ("node read.mjs", "./read-go"):
         assert reader.run(f"{token} {program} {mrn}") == expected
+
+
+@pytest.mark.processes
+def test_curl_reads_a_record_with_a_token(reader):
+    (step,) = (each for each in steps(DOCS / "guides/other-languages.md") if "comity token" in each.commands)
+    assert is_shown(reader.terminals.run(f"{step.commands}echo\n"), step.shown)

@@ -42,26 +42,6 @@ def wrapped(data: bytes) -> str:
     return "\n".join(textwrap.wrap(data.hex(), 64))
 
 
-def saved_header() -> audit_saved.SavedAuditHeader:
-    record = block_record().encode()
-    return audit_saved.SavedAuditHeader(
-        program="comity 0.1.0 00000000000000000000000000000000",
-        policy_sha256=sha256(corridor.policy_text("kz")).digest(),
-        note=corridor.PROOF.checkpoint_note,
-        origin=corridor.ORIGIN,
-        size=corridor.CHECKPOINT.size,
-        root=corridor.CHECKPOINT.root,
-        genesis=merkle.leaf_hash(genesis().encode()),
-        record=record,
-        upper=(),
-        keys=(corridor.TRUCK.public.cose_key,),
-        statements=2,
-        blocks=1,
-        records=5,
-        state_root=bytes(32),
-    )
-
-
 def crossing_certificate() -> str:
     """The parts of the golden certificate, how each begins; it is too long to be shown whole."""
     raw = CROSSING.read_bytes()
@@ -126,7 +106,6 @@ def examples() -> dict[str, str]:
         "transparent-statement": wrapped(transparent()),
         "status-proof": wrapped(status().encode()),
         "pass": wrapped(crossing().encode()),
-        "saved-audit": wrapped(saved_header().encode()),
         "evidence": wrapped(two_roots().encode()),
         "crossing-certificate": crossing_certificate(),
         "bundle": f'entries "a", "", "bc"\n{tiles.encode_entry_bundle([b"a", b"", b"bc"]).hex()}',

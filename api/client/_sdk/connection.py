@@ -1,9 +1,25 @@
 """A participant's connection to a gateway. `make generate` derives `blocking_connection` from this module.
 
-Guarantees: a call signs at most once, and a call that failed without a verdict is not signed again if it is repeated. A
-result has been verified against the trust file. A record or a certificate is never older than a statement that this
-connection has seen to be final. Nothing is submitted before the gateway has accepted the token and proven itself
-against the trust file, and an error after the statement is recorded says so.
+## Connections
+
+A connection has a handle for each record: `movement(mrn)`, `declaration(ucr)`, `document(id)`, `enrolment(id)`,
+`trip(reference)` and `proposal(id)`. `submit(kind, subject, payload)` takes any kind of statement by name. Fields are
+signed in the open, whereas `comity import` encrypts prices.
+
+Nothing is submitted before the gateway has accepted the token and proven itself against the trust file. A call signs at
+most once, and sends the same bytes again after a temporary failure. Each of its eight attempts waits `timeout_s` plus
+two seconds. If there is still no verdict, the statement stays in `unconfirmed`, and the same call sends it again. That
+list is in memory: to survive a restart, sign first and save the bytes, or use an outbox.
+
+### What is verified
+
+Crossing certificates, and all records except trips and proposals, are verified against the trust file. They are never
+older than a statement that this connection has seen to be final. Of a result or an event, the statement and its index
+are verified.
+
+The gateway reports the rest without proof: lists, figures, the completeness of a stream of events, a result's `state`
+and `later`, and an event's `state`, `states`, `version`, `height` and `block_time_ms`. For a proven state, call `get()`
+on the handle. The connection's `client` verifies no proof, so pass what it fetches to `comity.verify.verify_file`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Official documents on real nodes: the manual's commands, a kind added without code, and the demo."""
+"""Official documents on real nodes: the commands, a kind added without code, and the demo."""
 
 import asyncio
 import datetime
@@ -20,7 +20,6 @@ from tests.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.processes
 
-PAGE = manual.ROOT / "docs" / "guides/permits.md"
 SCENARIOS = files("comity.nodes.demo") / "scenarios"
 CERTIFICATE = "phytosanitary/KZ/0702-4711"
 PEOPLE = {
@@ -43,7 +42,7 @@ CONTENT = {
 
 
 class Desk:
-    """Runs commands in the present folder, as the manual's participants."""
+    """Runs commands in the present folder, as the participants in `PEOPLE`."""
 
     def __init__(self, network, urls, folder):
         self.urls, self.people = urls, People(network)
@@ -78,22 +77,29 @@ class Desk:
             wait_until(lambda: kz.status()["final_size"] == cn.status()["final_size"])
         return done.output
 
-    def follow(self, section):
-        return "".join(self.run(command[1:]) for command in manual.documented_commands(PAGE, section))
 
-
-def follow_the_manual(desk, folder):
-    desk.follow("Agree on what is required")
+def require_issue_and_recognise(desk, folder):
+    rule = "phytosanitary=10,12,-1006 --exporting kz-kgd --importing cn-gacc"
+    desk.run(f"governance require-documents kz-kgd/grain {rule} $KZ_REGISTRAR")
+    desk.run("governance approve kz-kgd/grain $CN_REGISTRAR")
+    agency = "--participant kz/plants --public-key plants.key.pub --role agency --document-kind phytosanitary"
+    desk.run(f"enrol {agency} $KZ_REGISTRAR")
     assert "required from kz-kgd to cn-gacc: 10 12 -1006" in desk.run(f"document kinds --gateway {desk.urls['kz']}")
     lacking = "Phytosanitary certificate for goods 100199 is missing"
     assert lacking in desk.run("document check KZ-WHEAT-1 $DECLARANT", 1)
     imported = f"import {SCENARIOS / 'wheat.xml'} --home kz-kgd --partner cn-gacc --out signed --open --submit"
     assert f"LACKING: {lacking[:30]}" in desk.run([*imported.split(), *desk.options["$DECLARANT"][1:]])
-    desk.follow("Issue and recognise")
+    desk.run("document import ephyto.xml --holder kz/agro --policy kz-kgd.policy $AGENCY")
+    assert CERTIFICATE in desk.run("document records --waiting $CN_OFFICER")
+    desk.run(f"document recognise {CERTIFICATE} $CN_OFFICER")
+    desk.run(f"document export {CERTIFICATE} --out exported.xml $CN_OFFICER")
+    desk.run("document issue aeo 0017 --holder kz/agro $KZ_OFFICER")
     exported = read_certificate((folder / "exported.xml").read_bytes())
     assert (exported.fields["number"], exported.fields["mass_g"]) == ("0702/4711", 75_000_000)
-    assert "takes 24000 kg" in desk.follow("Find out what is lacking")
-    assert "has the status in force" in desk.follow("Prove the status")
+    desk.run(f"document present {CERTIFICATE} --ucr KZ-WHEAT-1 $DECLARANT")
+    assert "takes 24000 kg" in desk.run("document check KZ-WHEAT-1 $DECLARANT")
+    desk.run(f"status-proof document {CERTIFICATE} --out wheat.status-proof $DECLARANT")
+    assert "has the status in force" in desk.run("verify wheat.status-proof --policy kz-kgd.policy")
     wait_until(lambda: "ephyto.xml" in desk.run(f"document original {CERTIFICATE} --out china $CN_OFFICER", None))
     assert (folder / "china" / "ephyto.xml").read_bytes() == (folder / "ephyto.xml").read_bytes()
 
@@ -135,7 +141,9 @@ def decide_and_misuse(desk):
 
 
 def add_a_kind(desk):
-    desk.follow("Add a kind")
+    kind = "halal --title Halal --applies-to goods --unit mass"
+    desk.run(f"governance define-document kz-kgd/halal {kind} $KZ_REGISTRAR")
+    desk.run("governance approve kz-kgd/halal $CN_REGISTRAR")
     desk.run("document authorise kz/plants phytosanitary halal --reason agreed $KZ_REGISTRAR")
     desk.run("document issue halal HL-2026-0815 --holder kz/agro --mass 20t --goods 02 $AGENCY")
     with desk.client("cn-gacc/officer") as officer:
@@ -149,7 +157,7 @@ def add_a_kind(desk):
         assert item["key"] in [each["key"] for each in officer.find("hl 2026 0815")]
 
 
-async def test_the_manual_works_and_a_new_kind_reaches_the_partners_queue(tmp_path, monkeypatch):
+async def test_the_commands_work_and_a_new_kind_reaches_the_partners_queue(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     options = {"contracts": contracts_of([]), "parameters": {"effect_lead_blocks": 1}, "documents": True}
     async with (
@@ -158,7 +166,7 @@ async def test_the_manual_works_and_a_new_kind_reaches_the_partners_queue(tmp_pa
         gateway_of(processes, "cn-gacc") as cn,
     ):
         desk = await asyncio.to_thread(Desk, processes.network, {"kz": kz, "cn": cn}, tmp_path)
-        await asyncio.to_thread(follow_the_manual, desk, tmp_path)
+        await asyncio.to_thread(require_issue_and_recognise, desk, tmp_path)
         await asyncio.to_thread(check_before_lodging, desk)
         await asyncio.to_thread(decide_and_misuse, desk)
         await asyncio.to_thread(add_a_kind, desk)

@@ -1,8 +1,7 @@
-"""Each of an auditor's questions in docs/reference/audit.md takes the one command or query that the page shows."""
+"""Each of an auditor's usual questions takes one command, or one of the example queries."""
 
 import json
 import re
-import shlex
 import shutil
 import sqlite3
 from contextlib import closing
@@ -22,20 +21,13 @@ from tests.installed import ROOT
 from tests.ledger.archives import edit, flip
 
 
-def answer(question):
-    (row,) = re.findall(rf"(?m)^\| {question}.*\? \| (.*) \|$", (ROOT / "docs/reference/audit.md").read_text())
-    return row
+def compare(ours="archive", theirs="their-archive"):
+    return ["evidence", "compare", ours, theirs, "--policy", "my.trust"]
 
 
-def command(question, replacements=None):
-    words = shlex.split(re.fullmatch("`comity (.*)`", answer(question))[1])
-    return [(replacements or {}).get(word, word) for word in words]
-
-
-def query(question):
-    text = (ROOT / "docs" / re.search(r"\((.*\.sql)\)", answer(question))[1]).read_text()
+def query(name):
     with closing(sqlite3.connect("tables.sqlite")) as database:
-        return database.execute(text).fetchall()
+        return database.execute((ROOT / "docs/examples/queries" / name).read_text()).fetchall()
 
 
 @pytest.fixture(scope="module")
@@ -70,8 +62,8 @@ def _in_a_copy(month, tmp_path, monkeypatch):
 
 
 def test_an_exporters_crossings_in_a_month(month):
-    replacements = {"kz/abai-agro": AGRO, "2027-01-01": month.days[0], "2027-01-31": month.days[1]}
-    result = run_command(*command("Which crossings", replacements))
+    period = ("--from", month.days[0], "--to", month.days[1])
+    result = run_command("find", AGRO, "--archive", "archive", "--policy", "my.trust", *period, "--out", "crossings")
     files = sorted(f"crossings/{mrn}.crossing" for mrn in month.crossings)
     assert (result.exit_code, sorted(map(str, Path("crossings").iterdir()))) == (0, files)
     assert sorted(re.findall("certificate written to (.*)", result.stdout)) == files
@@ -88,20 +80,20 @@ def test_find_names_its_files_in_json_and_says_when_there_are_none(month):
 
 def test_releases_without_a_control_and_rulings(month):
     assert run_command("audit", "archive", "--policy", "my.trust", "--jobs", 1, "--tables", "tables").exit_code == 0
-    assert query("Who released") == [("kz-kgd", KZ_SYSTEM, 3, 3), ("kz-kgd", KZ, 1, 0)]
-    ((_, mrn, _, result, tonnes, *_, in_breach),) = query("Was anything ruled")
+    assert query("releases-without-control.sql") == [("kz-kgd", KZ_SYSTEM, 3, 3), ("kz-kgd", KZ, 1, 0)]
+    ((_, mrn, _, result, tonnes, *_, in_breach),) = query("rulings.sql")
     assert (mrn, result, tonnes, in_breach) == (month.crossings[-1], "delivered", 12, "yes")
 
 
 def test_two_archives_of_one_history_get_a_plain_yes(month):
-    result = run_command(*command("Do both sides"))
+    result = run_command(*compare())
     more = month.size - month.their_size
     assert (result.exit_code, result.output) == (
         0,
         f"yes: their-archive and archive have one history: the same {month.their_size} entries, "
         f"and archive has {more} more\n",
     )
-    same = run_command(*command("Do both sides", {"their-archive": "archive"}), "--json", "--out", "bundle")
+    same = run_command(*compare(theirs="archive"), "--json", "--out", "bundle")
     assert (same.exit_code, json.loads(same.stdout)["one_history"], Path("bundle").exists()) == (0, True, False)
 
 
@@ -109,7 +101,7 @@ def test_two_histories_get_a_no_with_evidence():
     other = ChainedPost(5)
     other.declare(31)
     other.book.export(Path("fork"))
-    result = run_command(*command("Do both sides", {"their-archive": "fork"}), "--out", "bundle")
+    result = run_command(*compare(theirs="fork"), "--out", "bundle")
     assert (result.exit_code, result.stdout[:29]) == (1, "no: fork and archive differ w")
     assert run_command("evidence", "verify", "bundle", "--policy", "my.trust").exit_code == 0
 
@@ -118,6 +110,6 @@ def test_two_histories_get_a_no_with_evidence():
 def test_an_altered_or_missing_archive_gets_no_answer(name):
     bundle = max(path for path in Path(name, "tile/entries").rglob("*") if path.is_file())
     edit(bundle, flip(-3))
-    altered = run_command(*command("Do both sides"))
+    altered = run_command(*compare())
     assert (altered.exit_code, altered.stdout, f"{name}: " in altered.stderr) == (1, "", True)
-    assert run_command(*command("Do both sides", {name: "nowhere"})).exit_code == 3
+    assert run_command(*("nowhere" if word == name else word for word in compare())).exit_code == 3

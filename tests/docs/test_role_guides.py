@@ -1,0 +1,45 @@
+"""Each guide is followed block by block, and each block prints what the page shows."""
+
+import os
+import shutil
+import subprocess
+
+import pytest
+
+from tests import installed
+from tests.docs.tutorial_support import DOCS, is_shown, practice_network, steps
+
+GUIDES = DOCS / "guides"
+pytestmark = pytest.mark.processes
+
+
+def test_a_carrier_an_officer_and_an_agency_follow_their_guides(tmp_path):
+    with practice_network(tmp_path) as reader:
+        # The last guide requires a document, which would stop the wheat of the others.
+        for name in ("carrier", "officer", "exceptions", "permits"):
+            reader.follow(GUIDES / f"{name}.md")
+    assert (tmp_path / "trip.pdf").read_bytes().startswith(b"%PDF")
+
+
+@pytest.mark.skipif(not shutil.which("sqlite3"), reason="the guide queries the tables with sqlite3")
+def test_an_auditor_needs_a_server_only_to_fetch_an_archive(tmp_path):
+    programs = installed.empty_environment(tmp_path / "light")
+    installed.pip(programs, "install", str(installed.build("wheel", installed.ROOT, tmp_path / "dist")))
+    every = steps(GUIDES / "auditor.md")
+    offline = next(at for at, step in enumerate(every) if "$GATEWAY" in step.commands)
+    done = subprocess.run(
+        ["bash", "-euc", "echo END\n".join(step.commands for step in every[:offline])],
+        cwd=tmp_path,
+        env={"PATH": f"{programs}:{os.defpath}", "HOME": str(tmp_path), "LANG": "C.UTF-8"},
+        capture_output=True,
+        text=True,
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+    for step, printed in zip(every[:offline], done.stdout.split("END\n"), strict=True):
+        assert not step.shown or is_shown(printed, step.shown), f"{step.commands}printed:\n{printed}"
+    assert "26KZBDR000000021J7" in (tmp_path / "report.html").read_text(encoding="utf-8")
+
+    (tmp_path / "online").mkdir()
+    with practice_network(tmp_path / "online") as reader:
+        for step in every[offline:]:
+            assert is_shown(printed := reader.run(step.commands), step.shown), printed
