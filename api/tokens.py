@@ -6,8 +6,9 @@ fraction. Ed25519 keys sign as EdDSA, or as Ed25519 (RFC 9864); P-256 keys sign 
 accepted, and the algorithm must be that of the enrolled key, whatever the token says.
 
 The audience is `<origin>#<authority>`: the log, and the authority whose gateways may accept the token. One side's
-gateway therefore cannot replay a token at the other side. Tokens of older clients name only the origin; a gateway
-accepts them as long as its operator allows it (`unbound_tokens`).
+gateway therefore cannot replay a token at the other side. Binding a token to TLS or to a URL would fail behind proxies.
+Tokens of older clients name only the origin; a gateway accepts them as long as its operator allows it
+(`unbound_tokens`).
 
 The claim `genesis_sha256` (hex) binds a token to one ledger: a rehearsal may have the same origin, but never the same
 genesis record. Gateways of older releases ignore it.

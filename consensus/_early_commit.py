@@ -8,6 +8,9 @@ these reports. `docs/model/Comity.tla` specifies this as `Countable`. The condit
   disk. Its report is also a promise to make linearizable reads wait for that entry (`consensus.reads`); a leader of an
   earlier release sends no reports, so its followers wait for its notice.
 - No membership change is in progress, so the membership is the one at that entry.
+
+A statement is then final after one round trip from the leader's side, and two from the other. One for both would need a
+signature before the commit. If the link fails just after a report, linearizable reads fail until it is back.
 """
 
 from __future__ import annotations

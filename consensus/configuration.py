@@ -4,7 +4,8 @@ Follows chapter 4 of Ongaro's thesis. A single-step change adds, removes or chan
 and after it overlap, so it takes effect directly (section 4.2). A multi-step change goes through a joint configuration
 (section 4.3), in which the old and the new members must both agree; a change without steps leaves it. Every change
 takes effect when its entry is *appended*, committed or not (section 4.1), and is reverted if that entry is truncated
-from the log. `ConfigurationHistory` keeps the state needed for that.
+from the log. `ConfigurationHistory` keeps the state needed for that. Applying a change later, as etcd does, would need
+an extra rule for leaders.
 
 Guarantees: the set of authorities never changes. A change that leaves an authority without a voter, or adds a new
 authority, is refused, in both halves of a joint configuration. The leader checks this before proposing and every
@@ -17,7 +18,9 @@ not proposed to a leader. The operators pass it to the surviving voters (`RawNod
 of them elect appends it as its first entry. Every committed entry is on the disk of a voter of every authority, so a
 surviving voter has it. No member votes for a candidate whose log is behind its own, so the elected member has all
 committed entries. From then on the lost voters can commit nothing, because the surviving voters ignore them. The
-recovery is committed when all surviving voters have it and the new configuration agrees.
+recovery is committed when all surviving voters have it and the new configuration agrees. It is refused if the other
+authority has also lost a voter, which might have had the only copy of an entry, or if nobody knows whether the last
+removal of a vote was committed.
 """
 
 from __future__ import annotations

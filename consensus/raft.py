@@ -9,7 +9,8 @@ detectably false is refused with `MessageRefused`.
 Follows Ongaro's thesis (*Consensus: Bridging Theory and Practice*, 2014): chapter 3, section 9.6 (PreVote), section 6.2
 (CheckQuorum with its lease), section 3.10 (transfer). PreVote and CheckQuorum are always on: a validator that was
 partitioned must not depose a leader that the others can reach, and a leader that cannot reach a majority must stop
-telling clients that it leads.
+telling clients that it leads. Messages are accepted from any authenticated node, because a new one does not yet know
+its leader; PreVote and the lease keep that from disrupting the others.
 """
 
 from __future__ import annotations

@@ -7,6 +7,9 @@ Any other `cti` is unbound. Parsers and verifiers see 16 opaque bytes either way
 statements of an issuer need different nonces only if they have the same subject. docs/reference/formats.md has the
 bounds.
 
+The tag commits to the genesis record, because a rehearsal may share the origin. A new claim would break existing
+verifiers, and a fixed prefix would leave no room for a nonce.
+
 Does not: decide who must bind; `contracts.governance.v4.binding` does.
 """
 

@@ -9,7 +9,8 @@ are in the protected header (RFC 9597), `kid` is the thumbprint of the key (RFC 
 8392), and `cti` is 16 bytes that the issuer never reuses. The `cti` can bind the statement to one ledger
 (`ledger.binding`).
 
-Which keys are enrolled, and what a payload means, is decided in `contracts`.
+Other SCITT tools expect `iat` in seconds; block times and payload times are milliseconds. Which keys are enrolled, and
+what a payload means, is decided in `contracts`.
 """
 
 from __future__ import annotations

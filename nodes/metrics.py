@@ -130,7 +130,7 @@ class Metrics:
         )
         self.dwell_s = Histogram(
             "comity_dwell_seconds",
-            "Intervals of the passages completed since startup: docs/reference/dwell-times.md defines each",
+            "Intervals of the passages completed since startup: docs/reference/figures.md defines each",
             ["interval", "side"],
             buckets=_DWELL_BUCKETS_S,
             registry=registry,

@@ -5,9 +5,12 @@ policy and disclosures give the same bytes; no clock is used. All external text 
 glyph is printed as its code point, so nothing is omitted or reordered. All fonts are embedded: Open Sans for Latin and
 Cyrillic (including Kazakh), Noto Sans SC for Chinese.
 
-The PDF is not signed and proves nothing by itself; its QR code identifies the file that does.
-
 Needs reportlab, segno and fontTools, and the two fonts as packages (`comity[certificate]`).
+
+### Print it
+
+The PDF is not signed, and proves nothing by itself. Its QR code identifies the file that does, with one line each for
+`comity.crossing.v1`, the MRN, the file's SHA-256, and the checkpoint's origin, size and root.
 """
 
 from __future__ import annotations

@@ -1,4 +1,11 @@
 // Starts the console.
+//
+// The page has no build step, and uses only the public HTTP API. `core` has keys, requests and formats, `ui` the design
+// system, and `vendor` the libraries with their licences. Each folder of `screens` brings its own screens and
+// navigation. Texts are in the message catalogue (CONTRIBUTING.md).
+//
+// `python -m tests.browser.screens FOLDER ru,zh` saves a picture of every screen, dialog and hand-made form at both
+// sizes. The tests fail on a route that it leaves out, on a missing translation and on clipped text.
 
 import { refreshCorridor } from "./core/corridor.js";
 import { health, refreshHealth } from "./core/gateway.js";

@@ -1,4 +1,21 @@
-"""Reads a list of participants to enrol from a workbook or CSV: one row each, with an id and a public key."""
+"""Reads a list of participants to enrol from a workbook or CSV: one row each, with an id and a public key.
+
+### Lists of participants
+
+To enrol many trucks, drop a workbook or CSV on that screen, or use `comity enrol --list`. The headings may also be
+Russian, Kazakh or Chinese.
+
+| column | content |
+| --- | --- |
+| `id` | such as `kz/truck/t-201` |
+| `key` | the public key: a `.pub` file in hex or base64, or PEM |
+| `role`, `description`, `post` | optional; the role is `truck` if empty, and may be written as on the screen |
+| `valid until` | optional: `2027-12-31` or `31.12.2027`, to the end of that day in your country's official time |
+
+A list may come from a carrier. So the console leaves out a row with a role of customs, agency or auditor until you
+confirm its 25 digits. The command warns of such a row unless `--role` names its role, but in a script it still enrols
+it.
+"""
 
 from __future__ import annotations
 

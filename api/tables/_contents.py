@@ -2,6 +2,21 @@
 
 The rows of a version are a function of its signed content and of the files that are available now. When a file arrives
 or is erased, they are simply written again.
+
+## Sealed values and goods lists
+
+Names, descriptions and values are often [sealed](docs/explanations/privacy.md), and the items of a large declaration
+are in a goods list. An archive has neither, so those cells are empty and those `goods` rows are missing.
+`versions.sealed_fields` is `none`, `sealed`, `opened` or `erased`.
+
+- `export` takes the files from `--attachment` or `--gateway`. It opens sealed fields only with `--envelope-key`, and
+  forgets them when you run it without.
+- `connect` fetches goods lists itself. It opens sealed fields only with `sealed_values = true` and an envelope key.
+- The sealed values of import declarations are never opened.
+
+**When the gateway erases a file or lets it expire, its values leave the tables** at the next update. SQLite overwrites
+them. PostgreSQL keeps no statistics of these columns, and vacuums them once no older transaction, standby or
+replication slot needs them. You must erase earlier exports, and PostgreSQL's own logs and backups, yourself.
 """
 
 from __future__ import annotations

@@ -1,4 +1,20 @@
-"""Writes tables as CSV, xlsx or Parquet files, in bounded memory. No file is replaced until all are written."""
+"""Writes tables as CSV, xlsx or Parquet files, in bounded memory. No file is replaced until all are written.
+
+## Files
+
+`comity export --format csv`, `xlsx` or `parquet` writes the tables of an archive. The last two need the extra `tables`.
+
+- **Use `xlsx` for Excel**, which drops the leading zeros of tariff codes when it opens CSV. A sheet continues on
+  another after 1,048,575 rows. Characters that XML forbids are replaced with `�`.
+- For a long log, prefer `parquet` or `csv`. `xlsx` is slower, and builds each sheet in the system's temporary folder,
+  where a killed export leaves it.
+- In CSV, texts are quoted. So that no spreadsheet runs a text as a formula, an apostrophe comes before `=`, `+`, `-` or
+  `@` at its start, and after a semicolon, tab or line end in it. Parquet has every text unchanged.
+
+`export` checks no signatures, and trusts the SQLite file that it keeps beside the folder, so an edit to that file
+reaches the next export. `comity audit --tables` checks everything, and always builds the tables anew, without sealed
+values.
+"""
 
 from __future__ import annotations
 

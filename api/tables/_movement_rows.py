@@ -1,4 +1,18 @@
-"""The rows of a movement. Readings, findings and rulings are taken as they arise: a record keeps only some."""
+"""The rows of a movement. Readings, findings and rulings are taken as they arise: a record keeps only some.
+
+### Movements
+
+- `loads` has [the account of the goods](docs/reference/border-rules.md#the-account-of-the-goods). `crossed_g` was
+  handed over lawfully, and `breach_g` against the rules. Goods that were destroyed abroad are in one of these, and in
+  `destroyed_g` too. `returned_g` is 0 for goods that never started. A declaration counts its loads only when their
+  movements have ended.
+- In `balances`, `loaded_g` and `gained_g` add up to the six other masses. `basis` is `weighed`, `assumed_tare` or
+  `not_weighed`.
+- In `movements`, `exit_code` and `entry_code` are the posts without their positions.
+- In `findings`, `authority` is the side that must answer.
+- In `rulings`, `happened_at` and `goods_g` are what the ruling states. `breach_kinds` are the movement's breaches just
+  after it.
+"""
 
 from __future__ import annotations
 

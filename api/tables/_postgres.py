@@ -7,6 +7,25 @@ session, so a pooler may give each transaction another one.
 `_change` numbers mean something only in the history of one SQLite file: a file that was restored gives them to other
 rows. So each update stores a random token, first in the file and then in the copy. A copy whose token the file does not
 have is filled again, unless another writer has a lease on it.
+
+## A database
+
+[`comity connect`](docs/reference/connect.md) keeps the tables current, under the key of an auditor or of customs. They
+are in `tables.sqlite` in its data folder, and also in PostgreSQL if you name one:
+
+```toml
+[tables]
+postgres = "postgresql://comity@db.example/analytics"
+schema = "comity"
+```
+
+- Put the password in libpq's password file. The database must be in UTF8, and the connector's user must own the tables.
+  PgBouncer works in transaction mode.
+- `comity_progress` says how many entries the tables have.
+- PostgreSQL is filled again, with a warning in the log, if the SQLite file was lost or restored, or a table or column
+  was dropped. Your views and grants stay.
+- A schema has one writer. A second connector is refused until the first has been stopped for 15 minutes, or until you
+  run its `reconcile --repair`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,14 @@
-"""Converts records and statements to rows. A list becomes one text, with semicolons between its members."""
+"""Converts records and statements to rows.
+
+### Declarations and participants
+
+- `versions.origin` is the country of dispatch. So is `goods.origin`, unless the item states its own origin.
+- An export of a period has all versions, goods and imports of the declarations that were lodged in it.
+- In `trade`, `flow` is `bilateral` or `transit`. `declarations` is 0 for a heading that only the importer uses.
+- In `controls`, an order has no `result`, and a control that could not be done has `not_done`.
+- `participants.valid_keys` is as of the row's `recorded_at`, because no entry records an expiry. `keys_expire_at` is
+  when the last active key expires. It is empty if a key never expires, or none is active.
+"""
 
 from __future__ import annotations
 

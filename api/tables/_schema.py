@@ -1,4 +1,11 @@
-"""The tables and their columns. docs/reference/tables.md lists them from here."""
+"""The tables and their columns.
+
+## Columns
+
+Each row names the `entry` of the log that proves it, that entry's `statement` (for `comity proof`) and `recorded_at`. A
+change by a deadline has the block's entry and no statement. Times end in `_at` and are UTC. Masses end in `_g` and are
+grams. `value_minor` is in the currency's smallest unit. Lists are joined with semicolons.
+"""
 
 from __future__ import annotations
 

@@ -8,7 +8,8 @@
 - `_escort_4` stands in for the released module of `escort` 4, whose rules are now part of one rule set.
 - `_finder` is the import hook that applies them, so that no other module has to mention an old name.
 
-An old name gives the same object as the new one: `isinstance` and `except` work across both.
+An old name gives the same object as the new one: `isinstance` and `except` work across both. Aliases in each module
+would clutter the code.
 """
 
 from comity.compat._finder import install

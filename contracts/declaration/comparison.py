@@ -5,7 +5,8 @@ one side states is not a difference, and neither figure replaces the other. One 
 `short` and `not_imported` may only mean that another import declaration is still to come.
 
 The contract's view passes what is open on the ledger. A holder of the envelope keys passes the revealed contents, and
-gets the differences in sealed values too.
+gets the differences in sealed values too. Differences are computed on reading, so the comparison can improve without a
+new contract version. Currencies are not converted, because no rate is agreed.
 """
 
 from __future__ import annotations

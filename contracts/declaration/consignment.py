@@ -1,7 +1,7 @@
 """Tracks the mass carried by the trucks of one declaration: what has exited, what is in transit, and what remains.
 
 A declaration of 300 t may travel on ten trucks over three days, so its record keeps the mass loaded by each movement.
-The contract `escort` calls these functions:
+It counts mass and not trucks, since trucks are planned as they come. The contract `escort` calls these functions:
 
 - `record_loading`: the goods are loaded, or their mass has changed. Call it at the start too, for plans that were
   loaded before mass was tracked.

@@ -16,6 +16,10 @@ statement repeats those that have a hash.
 Guarantees: each list has exactly one encoding. `summary_of` recomputes the summary, so any reader can detect a
 mismatch, and gateways check it. The 16-byte secret salt is only in the list, so once all copies are deleted, the hash
 reveals nothing about the goods. Validators and audits never need a list.
+
+Larger statements would cost every validator for ever. The statement keeps all dangerous goods, because rescuers cannot
+wait for a file. The list is not sealed, because carriers must read it. Disclosing one item's field needs the whole
+list.
 """
 
 from __future__ import annotations

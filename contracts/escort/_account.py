@@ -1,7 +1,23 @@
 """The account of a movement's goods: how much of each declaration is where.
 
-It is read from the lots, for a record of any version. Write-offs and figures follow from it, and count nothing
-themselves. Masses are gross masses of the goods, without the vehicle.
+It is read from the lots, for a record of any version.
+
+## The account of the goods
+
+A movement's `account` says how much of each declaration is where. Write-offs and figures follow from it. Its masses are
+gross, without the vehicle, and `balance.basis` says if they rest on an estimate or an assumed tare.
+
+| status | the goods are |
+| --- | --- |
+| `planned`, `loaded`, `under_way` | on board before the handover, or reserved by a finding |
+| `crossed` | handed over; `breach` says whether that was against the rules |
+| `returned` | at home, and may be shipped again |
+| `destroyed`, `seized` | gone, and their documents stay used |
+| `lost` | gone without an explanation, as a scale has confirmed |
+| `missing` | declared, but were never on the vehicle |
+
+Goods stay exported, whatever happens to them after the handover. Declarations share a load in proportion, unless
+`shares` gives each one's mass, container or goods (`hs`).
 """
 
 from __future__ import annotations

@@ -7,7 +7,8 @@ stopped it at the border may also resume it.
 
 A seal can report only what it can detect. The loss of goods ends a movement, so a report from a driverless truck is not
 enough: customs must be satisfied, and an officer reports the loss (Revised Kyoto Convention, general annex, standard
-3.44; TIR Convention, article 41).
+3.44; TIR Convention, article 41). After transhipment or a broken seal, goods continue under new seals (article 305
+above; TIR Convention, article 24).
 
 Versions 1 and 2 of `escort` share one table, and version 3 has its own. A released table never changes, so a new code
 belongs in the table of the next version. `INCIDENTS` has the codes of all versions, for code that reads records.

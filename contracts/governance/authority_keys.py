@@ -6,6 +6,9 @@ from the state at any height, by an audit or by a validator that was offline.
 
 A replaced key stays valid for the overlap given in the proposal, counted from the block time at which it took effect.
 An approved key that has not taken effect yet is listed separately, and must not be used.
+
+No node's clock decides. Overlaps are in block time, since heights have no predictable duration. There are no revocation
+lists: the membership removes a node, and a stolen CA is replaced without overlap.
 """
 
 from __future__ import annotations

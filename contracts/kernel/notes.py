@@ -1,7 +1,12 @@
 """Notes: facts that are added to a record in any state, without changing that state.
 
-A note holds a laboratory result, announces a pending one, or refers to another record or to another ledger's
-certificate. Every contract that has the event `note` uses this schema and stores this type.
+Every contract that has the event `note` uses this schema and stores this type.
+
+## Notes
+
+`note` adds a result, a pending result or a reference to a movement, declaration, document, trip request, participant or
+proposal, even a closed one. It blocks nothing. On a movement that has ended, the kind `recovery` says that customs has
+begun to recover duties.
 """
 
 from __future__ import annotations

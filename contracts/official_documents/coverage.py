@@ -3,7 +3,23 @@
 One computation serves the answer to a declarant, the guards of release, start and handover, and the write-off, so they
 cannot disagree. It only reads the state.
 
-A document that no rule requires never blocks anything. If it is in force, it is still written off.
+### If a required document is lacking
+
+A document is lacking if it is missing, not in force, expired or used up. A new requirement also applies to trucks that
+are already on the road.
+
+| step | result |
+| --- | --- |
+| lodging | accepted, and the declarant is told |
+| release | rejected; the home side's own documents need not be recognised yet |
+| start | rejected |
+| pass | none is issued |
+| handover | the truck is stopped, with a finding that names only the declaration and the kind |
+| clearance | rejected, if an amendment since the plan needs a document that was lacking at the crossing |
+
+If a document stops being in force on the road, its trucks lead both work queues until each side acknowledges that. The
+partner is asked to acknowledge even if the trucks have finished. A document that is not required blocks nothing, but
+while it is in force it is still written off, even beyond its quantity.
 """
 
 from __future__ import annotations

@@ -2,6 +2,23 @@
 
 The state stores only the kinds that proposals have set. Like the default of a parameter, `DEFAULT_KINDS` is part of
 version 1 of the contract `document` and never changes. Its Russian, Kazakh and Chinese titles are model-written.
+
+## Official documents
+
+One side's competent body issues an official document, and the other side recognises or refuses it. It is *in force*
+while it is valid and recognised. A network begins with these kinds, and requires none until both authorities agree:
+
+| kind | issued by | applies to | effect |
+| --- | --- | --- | --- |
+| `phytosanitary`, `veterinary` | an agency | a declaration that cites its number | net mass is written off |
+| `origin`, `quota` | an agency or customs | the same | the same |
+| `producer` | an agency or customs | a goods item that names its registration | must be in force until the handover |
+| `aeo` | customs | its holder's declarations | first in the work queue; shown in the pass |
+| `road_permit` | an agency | its holder's trucks | each uses one trip |
+| `inspection` | an agency or customs | one movement | the partner can waive its own |
+
+Spaces, case and the kind of punctuation in a number do not matter. `renew` extends a document, and `issue --replaces`
+moves its write-offs to a new number. The partner decides again on both.
 """
 
 from __future__ import annotations

@@ -27,8 +27,24 @@ statement was written to the ledger. The cosignatures show when each side signed
 Guarantees: each certificate has one canonical encoding (`encode(parse(x)) == x`, or x is malformed). Limits are checked
 before parsing. For the same checkpoint, entries and record, an archive and a gateway give the same bytes.
 
-A certificate has no positions (there are thousands), attachments, or openings of private fields.
-`contracts.proofs.certificate_check` verifies it.
+`contracts.proofs.certificate_check` verifies a certificate.
+
+## The crossing certificate
+
+A crossing certificate has a movement's signed statements under one cosigned checkpoint, with the proven records of the
+movement, its declarations and its documents. It has no positions or attachments. Sealed fields stay hidden, but plates,
+places and times are readable.
+
+A gateway includes only what you may see, so trucks and terminals get no declarations or documents. If you may not see
+one of the movement's documents, you get only your own (`visible_documents` in `--json`). The records of declarations
+and documents also name the other movements that use them; `--without-declarations` leaves them out.
+
+A joint ruling on a list of movements names all of them, so its statements are **withheld**. The record proves this
+movement's result, time and signers instead.
+
+In `--json`, `block_time_ms` says when a statement was recorded. `happened_ms` differs if it was signed offline, or if a
+joint ruling states the true time. A finding that no officer answered, such as one that a second scale contradicted, has
+`rule` in `answered_by`. A document's status is that at the checkpoint.
 """
 
 from __future__ import annotations

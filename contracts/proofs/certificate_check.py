@@ -1,23 +1,28 @@
 """Runs the numbered checks of a crossing certificate, and reports the result of each.
 
-    1 policy         the policy file is well formed (C2SP tlog-policy)
-    2 certificate    the file is a certificate in its canonical form
-    3 log            a log of the policy signed the checkpoint
-    4 quorum         the witnesses that the policy requires cosigned it
-    5 inclusion      every entry is at its index in the tree of the checkpoint
-    6 genesis        the first entry is the genesis record of this log; it shows whether the policy has its log keys
-    7 blocks         each statement's block has its block record, heights increase, and times never decrease
-    8 story          from the plan on, each statement follows from those before it, by the contracts' state machines
-    9 record         the movement's own record, proven under the last block's state root, agrees
-                     (if the certificate has it)
-
-From `escort` 4, the story is read from the record. Check 9 proves it and the other records, and check 8 that the
-certificate has every statement that the record names, and no foreign one.
+Before `escort` 4 the record is optional and has no history. Check 8 then replays the statements: from the plan on, each
+must follow from those before it, by the contracts' state machines.
 
 Guarantees: every check that can run is run. If an earlier failure prevents a check, the result says so. Invalid input
 never raises an exception. A trusted policy is all that is needed: no network, server or registry.
 
-The statements' own signatures are not checked. Both authorities checked them before they cosigned.
+### Verify it
+
+| number | check | passes if |
+| --- | --- | --- |
+| 1 | `policy` | the trust file or policy is readable |
+| 2 | `certificate` | the file is in canonical form |
+| 3 | `log` | a log key of the policy signed the checkpoint |
+| 4 | `quorum` | both authorities cosigned it |
+| 5 | `inclusion` | every entry is in the checkpoint's tree |
+| 6 | `genesis` | the first entry is this log's genesis record |
+| 7 | `blocks` | every statement has its block record, with heights and times in order |
+| 8 | `story` | the file has the statements that the record names, and no foreign one |
+| 9 | `record` | the records of the movement, its declarations and its documents are proven |
+
+A certificate cannot show that it has every decision on a declaration; the declaration's record shows where that stands.
+The statements' own signatures are not checked either. Both authorities checked them before they cosigned, and an
+[audit](docs/reference/audit.md) checks them again.
 """
 
 from __future__ import annotations

@@ -3,14 +3,20 @@
 While all statements fit, all are selected. Otherwise the certificate is abridged, and has:
 
 - the statements that the history replays: those that changed the movement or a declaration, without round trips
-  (offered,
-  refused, offered again) and without changes that the next statement overwrote;
+  (offered, refused, offered again) and without changes that the next statement overwrote;
 - the first and the last of the other statements of each signer and kind, so that a flood crowds out only its own kind;
 - the number of omitted statements, by subject and kind.
 
 Guarantees: after every replayed statement, the abridged history is exactly where the full history was. If even those
 statements do not fit, the largest declarations are no longer replayed; then the history stops early, and the
 certificate says so. The selection depends on the statements alone. Memory does not grow with the number of statements.
+
+### Abridged certificates
+
+A certificate that would exceed the [limits](docs/reference/limits.md) is abridged, and says so. Its maker keeps the
+statements that the record names, and the first and last 32 others of each signer and kind. Nothing proves that the
+maker did so, or counted the omitted statements correctly. The verifier therefore counts for itself those that the
+record names and the file lacks. The record still proves state, custody, incidents and customs seals.
 """
 
 from __future__ import annotations

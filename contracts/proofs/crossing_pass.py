@@ -10,11 +10,21 @@ may continue: everything is released, recognised in the planned version, and not
 Guarantees: each pass has one canonical encoding, small enough for one QR code. The policy file is enough to verify it.
 No authority can issue a pass alone. `check_pass` reports the result for each fact, and names what it cannot check.
 
-An offline gate cannot know whether a pass was already used at another gate. So a pass is valid for a short time only.
+State proofs would not fit a QR code, and could not show that no suspension followed. No validator signs once it has
+executed a stop, even one that is not final: otherwise one side could obtain passes by withholding its cosignatures.
 
-Two things bind a pass to its truck. It names the vehicle, containers and seals, which the gate reads and compares, so a
-copied pass on another vehicle is noticed. And it has the thumbprint of the truck's key, with which the truck can answer
-a challenge.
+A pass has the thumbprint of the truck's key, with which the truck can answer a challenge.
+
+## At a gate
+
+With a pass, a gate admits a truck without a connection. It needs a current trust file, a clock that is accurate to a
+minute, and its own reading of the plate, containers and customs seals. `comity pass verify` compares only what you give
+it. A pass that was copied for another truck fails with `other_vehicle`, `other_containers` or `other_seals`. Other
+failures are `pass_expired`, `pass_not_yet_valid` and `quorum_not_met`.
+
+Gateways issue no pass (409 `may_not_pass`) after a declaration is suspended, withdrawn or amended, or while the
+movement has a breach and is not being sent back. An earlier pass stays valid until it expires, by default after 30
+minutes. An offline gate cannot know whether a pass was used elsewhere. To detect reuse, it must keep its own list.
 """
 
 from __future__ import annotations

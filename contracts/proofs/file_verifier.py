@@ -8,6 +8,22 @@ The caller reads the files, supplies the time and prints the results.
 
 To add a kind, add a row to `KINDS`. Its `check` gets the bytes and a `Context`, and returns a `Verification`. A kind
 imports what it needs only when it is used, so a single proof is verified quickly.
+
+## Kinds of file
+
+| file | what it proves | as of |
+| --- | --- | --- |
+| `.crossing` | [a whole crossing](#the-crossing-certificate) | its checkpoint |
+| `.journey` | [a journey across several borders](docs/reference/journeys.md) | its oldest leg |
+| `.pass` | that this vehicle may cross with these customs seals | now, for `pass_minutes` |
+| `.status-proof` | a record's state, or its absence | the newest final block, which may be hours old |
+| `.tlog-proof`, beside its statement | that the statement is final | the times of both sides' cosignatures |
+| `.cose`, a SCITT transparent statement | the same, by a COSE receipt of each authority | no time |
+| `.receipt`, beside its statement | that one authority has it; for use while the other is down | no time |
+
+You can fetch proofs of whatever you may see. Only customs and auditors get proofs of absence, because these reveal
+which records exist. If your trust file requires [national signatures](docs/guides/governance.md#national-signatures),
+fetch with `--further`.
 """
 
 from __future__ import annotations

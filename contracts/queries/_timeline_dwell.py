@@ -7,6 +7,19 @@ needs no rule of its own here.
 Guarantee: the result for a statement is the same whether it is read from the state after its block or from any later
 state. A validator can therefore rebuild its index from the present records. The one exception is a movement with so
 many findings that its record has dropped one that delayed an offer, or so many rulings that it has dropped one.
+
+### Whose turn it was
+
+`offer` and `answer` show who kept whom waiting. While the departure side has a finding to answer, the other side cannot
+accept, so that time counts as `offer`. When an offer lapses, or an amendment or a ruling ends it, it is the departure
+side's turn again. The time for which that offer stood unanswered counts only in `border`.
+
+- A step counts when it **happened**: at its block time, when it was signed if it was delayed, or when a joint ruling
+  says. Only the first 64 steps of a movement count.
+- A step that was undone, or replaced by a joint ruling, ends no interval. After a change of truck, the new truck's
+  reports count.
+- The time during which customs has stopped a truck is included.
+- The count of `waiver` is the number of waived inspections. `border_not_waived` appears only beside `border_waived`.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Computes dwell times from the ledger alone: how long border passages take, and which side a truck waits for.
 
 The functions are pure and use only integers, so both authorities and any auditor get byte-identical figures.
-`INTERVALS` defines the start and end of each interval; `docs/reference/dwell-times.md` explains them.
+`INTERVALS` defines the start and end of each interval.
 
 From `escort` 4 the intervals are derived from the steps in a movement's record (`_timeline_dwell`). Earlier versions
 record no steps, so their statements are followed here.
@@ -11,8 +11,17 @@ returns the new passage and the intervals that ended. An interval that never end
 decision that was later reverted: a `PassageState` also records what the last decision changed, and `advance_state`
 tracks both.
 
-Percentiles are nearest-rank: p50 of n values is the ceil(n / 2)-th smallest, p95 the ceil(19 n / 20)-th. So each figure
-is a measured value.
+Of n values, p50 is the ceil(n / 2)-th smallest, and p95 the ceil(19 n / 20)-th.
+
+## Dwell times
+
+Dwell times show how long trucks wait at a post, and for which side. An interval counts for the post of each side that
+acts in it, on the day on which it ended. The figures count intervals, not trucks, so a truck that is offered twice has
+two of `offer`. Percentiles are nearest-rank, so each is a measured value.
+
+The **time at the border** is the median of the interval `border`, with each truck counted once. It excludes trucks that
+still wait, or whose arrival was never recorded, and it starts again after a reroute. The console shows it for the seven
+days before today, with today's beside it.
 """
 
 from __future__ import annotations

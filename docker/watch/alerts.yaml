@@ -516,7 +516,7 @@ groups:
             One truck in twenty waits {{ $value | humanizeDuration }} for the answer of the side that it enters
           description: >-
             Look at the console for trucks at the border, and ask the officers of that side.
-          runbook: docs/reference/dwell-times.md#query
+          runbook: docs/reference/figures.md#dwell-times
       - alert: ComityBorderSlow
         expr: |
           histogram_quantile(0.95, sum by (le) (increase(comity_dwell_seconds_bucket{interval="border"}[2h]))) > 4
@@ -528,7 +528,7 @@ groups:
             One truck in twenty stands {{ $value | humanizeDuration }} at the border
           description: >-
             comity dwell says at which post, and on whose side.
-          runbook: docs/reference/dwell-times.md#query
+          runbook: docs/reference/figures.md#dwell-times
   - name: comity, backups
     rules:
       - alert: ComityBackupStale

@@ -1,7 +1,22 @@
 """What needs an auditor's attention in a valid log: events that are no fault of the log, but exceptional.
 
-The contracts say what such an event is. This module only keeps them: all are counted, and the newest of each category
-are listed, so that memory does not grow with the log and routine events never push out rare ones.
+The contracts say what such an event is. This module only keeps them, by category, so that memory does not grow with the
+log and routine events never push out rare ones.
+
+## What needs attention
+
+The report of a valid archive opens with its exceptional events. They do not change the exit status.
+
+| key in `attention` (JSON) | lists |
+| --- | --- |
+| `breaches` | goods that crossed against the rules; one that a later ruling lifted says so |
+| `rulings` | joint rulings, with their result, mass and signers |
+| `withdrawals` | withdrawn recognitions and official documents, and legal bases that were struck out |
+| `authority_keys` | a registrar's key, log key or CA, at the block in which its replacement took effect |
+| `participant_keys` | participants' keys that a registrar replaced or revoked |
+
+All are counted. Of each kind, the text lists the newest 10, the HTML page 100 and JSON 1,000. The audit of a period
+lists only its own events, and every other audit lists those of the whole log.
 """
 
 from __future__ import annotations

@@ -1,15 +1,19 @@
 """Runs the parallel part of an audit on the machines of a Dask cluster (extra `dask`).
 
 The archive is read locally, and each bundle is sent together with its tile. So a worker needs no file of the archive,
-and the report is the same, byte for byte, as without a cluster. With saved states (`ledger.audit.saved_states`), the
-cluster also executes the log's segments. Without them, blocks are executed locally and in sequence, and a cluster does
-not make that part faster.
+and the report is the same, byte for byte, as without a cluster.
 
 Guarantees: results come in order, each once. Only a few per worker are in flight, so memory is bounded. Work that fails
 on the cluster is done locally. Workers of another release might give different results, so they are refused by name
 before the audit begins; work sent to one that joined later is redone locally.
 
-The workers are trusted. Anybody who runs a worker can forge its results, so use only your own.
+## On several machines
+
+`--dask ADDRESS` (extra `dask`) uses a Dask cluster whose workers run the same release. Without `--states`, blocks are
+still executed locally, and `--jobs` is usually faster.
+
+**Use your own machines on a closed network.** A worker can forge its results, and anyone who reaches a Dask port can
+run code. Start the scheduler and the workers with `--host` and `--dashboard-address 127.0.0.1:0`.
 """
 
 from __future__ import annotations

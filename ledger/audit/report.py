@@ -1,8 +1,12 @@
 """The numbered checks of an audit, and the report of the faults that it found.
 
-Code, documents and reports use the same numbers. Every fault is reported with its entry or file. Above a limit, the
-faults of one check are only counted, so no archive can make the report fill the memory. A check is "not reached" until
-it has run to its end: the absence of faults alone never makes it pass.
+Code, documents and reports use the same numbers. Above a limit, the faults of one check are only counted, so no archive
+can make the report fill the memory.
+
+## The checks
+
+Each fault is reported once, with its check's number and its entry or file, up to 1,000 for each check. A check that
+could not run to its end is `not reached`.
 """
 
 from __future__ import annotations

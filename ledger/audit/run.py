@@ -2,10 +2,29 @@
 
 Guarantees: all faults are reported, not only the first. Each fault names its entry or file and the numbered check of
 `ledger.audit.report`. A changed byte anywhere in the archive is a fault. The audit always terminates, whatever the
-archive contains. Its memory does not grow with the log or the state, because large data is in temporary files.
+archive contains. Its memory does not grow with the log or the state, because large data is in temporary SQLite files.
+So it needs no LevelDB.
 
-It uses no network, clock or server, and the caller supplies the contracts as a `Replay`. It cannot show whether the
-checkpoint is the latest, or what was never written to the log.
+It uses no network, clock or server, and the caller supplies the contracts as a `Replay`.
+
+Batch signature verification is not used, because it accepts signatures that single checks refuse.
+
+### Special cases
+
+- Check 2 also verifies that the archive's trust file is valid, and belongs to this ledger.
+- Check 3 fails for a log key's signature outside its [period](docs/guides/governance.md#a-new-log-key-a-new-ca), even
+  if your policy names the key.
+- Check 4 also compares the last checkpoint of each retired period. After validators change, use an updated trust file.
+- Check 5 fails for a validator's cosignature that is more than 5 s older than the last block. Times with an innocent
+  explanation are only `remarks`: over a day late, before the previously audited checkpoint, or early from an outside
+  witness or an ML-DSA key.
+- Check 11 finds the key anywhere in the log. Check 14 verifies that the issuer had it at that entry.
+- After the first untrustworthy entry or wrong state root, later state roots are not compared (`not_comparable_from`).
+  Everything else still is.
+- A membership change without a proposal is valid, and is listed as `membership_undecided`.
+
+An audit cannot tell whether a newer checkpoint exists, or which statements never reached the ledger. The archive may
+grow while it runs. Its memory use is constant, because old records and 24 bytes for each statement go to `TMPDIR`.
 """
 
 from __future__ import annotations

@@ -6,8 +6,7 @@ compared with the next archive before it is used.
 
 The checkpoint must be a prefix of the archive's tree (a consistency proof, computed from the tiles). The genesis record
 and the last block record must be in that tree at the indexes that the file names. The records must give the state root
-of that block record. A file is valid for one program and one policy only, because the earlier entries were not checked
-with another release or other rules.
+of that block record.
 
     comity audit state 1 LF
     length in four bytes, then that many bytes of deterministic CBOR: the header
@@ -17,6 +16,12 @@ with another release or other rules.
 
 Only an audit without a fault is saved. The file is written atomically and read with bounded memory. Damage is detected,
 but tampering is not: an attacker can recompute the hash.
+
+## From one audit to the next
+
+After a clean audit, `--save` lets the next one read only the new entries, with `--since`. The file is valid for one
+release and one trust file, including its updates, because a corrected program might find more. An archive that does not
+extend the earlier one fails check 8, and is audited from the start.
 """
 
 from __future__ import annotations

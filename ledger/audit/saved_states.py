@@ -4,11 +4,21 @@
     <entry>.state    the partial state needed to execute the blocks from this entry on (`ledger.audit.partial_state`)
     <entry>.increment    a whole state, from which a period is audited (`ledger.audit._periods.states`)
 
-Nothing in this folder is trusted. Before anything is executed on a state, its root is compared with the root that the
-log records at that entry. So anybody may supply the folder; a wrong one only costs time.
+A segment's state has only the records that it uses, and hashes of the rest: full states would cost each worker far
+more.
 
 Only an audit without a fault saves states. The file ``states`` is written last and atomically, and files that it does
 not list are ignored. A folder has the states of one log only.
+
+## All of it again, on all cores
+
+`--states FOLDER` saves intermediate states, so that later audits execute the log in parallel, with an identical report.
+It applies to logs of at least 8,192 entries, and cannot be combined with `--since`. Each process keeps about 16,384
+entries in memory.
+
+Anybody may supply the folder, because each state is compared with the log's state root. If a state or the archive is
+invalid, the audit runs again serially, and takes up to twice as long. The folder contains ledger data, so protect it
+like the archive.
 """
 
 from __future__ import annotations

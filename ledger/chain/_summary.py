@@ -5,7 +5,9 @@
 
 The summaries form a hash chain, so one digest commits to all of them, and each can be verified on arrival if they are
 sent newest first. Validators of both authorities compute that digest from their own entries and cosign it. The log's
-tree cannot serve instead: a leaf hash proves a `cti` only to someone who has the whole statement.
+tree cannot serve instead: a leaf hash proves a `cti` only to someone who has the whole statement, and no proof shows
+that a list omits none. Putting the digest into the state would add a write to every block, and would not cover existing
+ledgers.
 """
 
 from __future__ import annotations

@@ -11,8 +11,8 @@ any sender. The state changes with each block, so its transfer restarts. If an a
 nothing becomes final until it has new ones; the checkpoint may then be smaller than the snapshot, and the receiver
 executes the rest itself.
 
-`applied`, the block's Raft log index, is the only number that the ledger cannot prove.
-docs/contribute/design.md#snapshots says who must confirm it.
+`applied`, the block's Raft log index, is the only number that the ledger cannot prove. `nodes.statesync.positions`
+confirms it.
 
 This module does no networking, and holds one piece in memory at a time.
 """

@@ -7,7 +7,7 @@ refused is not tried again, because tokens lock themselves after a few wrong PIN
 Private keys are never exported or imported.
 
 Each PKCS #11 library is called from one dedicated thread. It may not allow concurrent calls, and some libraries block
-for ever when a token is removed.
+for ever when a token is removed. A helper process would be one more thing that can hang.
 """
 
 from __future__ import annotations

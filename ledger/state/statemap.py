@@ -1,7 +1,5 @@
 """A Merkle map of all state records, with one root hash and proofs that a key has a value or has none.
 
-Rationale: docs/contribute/design.md#state-map.
-
 Guarantees: the root depends only on the contents, not on the order of writes. `StateMap.update` only computes: the
 caller writes the returned batch together with the rest of the block, and then calls `adopt`. If that write fails, the
 map is unchanged.
@@ -16,7 +14,7 @@ whose paths share the first *d* digits is:
 
 So a single entry is stored as high as possible, and removing an entry gives the same map as if it had never existed. A
 page has sixteen children because pages are read and written as a unit. Four children share a hash because that keeps
-proofs short.
+proofs short; a binary trie would need more hashing for each write.
 
 Store keys, under a prefix: ``r`` the root; ``p`` + depth + path digits, a page; ``v`` + path, a key and its value.
 """

@@ -1,6 +1,40 @@
-"""`comity demo` and `comity up`: a complete corridor on one machine. See docs/reference/demo.md.
+"""`comity demo` and `comity up`: a complete corridor on one machine.
 
 The demo runs the same programs as a real network, checks every result, and listens only on loopback.
+
+## What happens
+
+1. Two authorities found a network, and enrol their participants.
+2. Each [national file](nodes/demo/scenarios/national) is lodged with sealed prices, released at home, and recognised by
+   the partner, which also records its import. The files are model-written, and no national system is contacted.
+3. Trucks cross in both directions. One customs seal opens on the way, and one mass differs at the handover.
+4. Both validators of one authority are killed, and a truck loses power. Devices keep signing, and every crossing
+   finishes after the restart.
+5. With all servers stopped, the proofs, crossing certificates and archive verify offline. Forged copies fail.
+
+The demo exits with 1 if a step fails, and names the step and its logs. It always stops its processes. `--bridge` needs
+mosquitto, and `--connect` the extra `connect`.
+
+In the timelines of `--verbose`, *device* is the signer's clock and *block* the ledger's time, both in UTC. Each
+authority's column is its first cosignature, and *final after* is the time from the first sending to finality.
+
+## What `--out` keeps
+
+```text
+report.json     every step, for programs
+shift.txt       the shift's log, if crossings have a title
+national/       national files, invoices, drafts, receipts
+archive/        the ledger, for auditors
+policy/         each authority's trust file and policy
+proofs/         proofs with their statements
+papers/         passes, receipts, crossing certificates, PDFs
+formats/        EPCIS and WCO exports
+telemetry/      tracks with their proofs
+disclosure/     a sealed declaration, one field disclosed
+logs/           the nodes' logs
+```
+
+Private keys are not kept.
 """
 
 from comity.nodes.demo.run import DemoOptions, run_demo

@@ -41,7 +41,6 @@ def events() -> Iterator[str]:
         )
 
 
-# page -> name of the table -> its lines
 def analyst_tables() -> Iterator[str]:
     yield from ("| table | one row is | key | period by | other columns |", "| --- | --- | --- | --- | --- |")
     for table in TABLES.values():
@@ -59,11 +58,9 @@ def verdicts() -> Iterator[str]:
         yield f"| {', '.join(names)} | {confirmed} | {verdict.misread} |"
 
 
+# page -> name of the table -> its lines
 PAGES: dict[str, dict[str, Callable[[], Iterator[str]]]] = {
     "docs/reference/wco.md": {"elements": elements, "notifications": notifications},
-    "docs/reference/tables.md": {"tables": analyst_tables},
-    "docs/guides/exceptions.md": {"verdicts": verdicts},
-    "docs/reference/epcis.md": {"events": events},
 }
 
 

@@ -1,7 +1,8 @@
 """Takes committed blocks from the Raft log and executes them: on the event loop, or in a thread if they are large.
 
-Each block is executed once, in order, until this validator halts. Execution, signing and index building never run in
-two threads at once. If the disk cannot be written, execution waits and retries.
+Handing a small block to a thread would take longer than executing it. Each block is executed once, in order, until this
+validator halts. Execution, signing and index building never run in two threads at once. If the disk cannot be written,
+execution waits and retries.
 
 `nodes.execution.executor` executes a single block, and the validator sends the responses.
 """

@@ -1,7 +1,8 @@
 """Indexes over the ledger's entries: where each identifier is mentioned, and how long each passage took.
 
 They are derived from the entries and the movements' records, and never hashed
-(docs/contribute/design.md#look-up-and-dwell-times).
+(docs/contribute/design.md#indexes-outside-the-state). Every identifier in the history is indexed: an index of the
+current records would forget an amended container.
 
 The index covers exactly the entries up to `covered`, and a block's rows are written atomically with that block. If the
 index is missing, incomplete or of another version, for example after a snapshot or a repair, it is rebuilt while the

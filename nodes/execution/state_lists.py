@@ -1,7 +1,10 @@
 """Lists of state records: by status, by who may see them, and by who must act next.
 
 `contracts.queries.lists` defines which record is in which list. The lists are derived from the state alone, and never
-hashed (docs/contribute/design.md#lists-of-records).
+hashed (docs/contribute/design.md#indexes-outside-the-state). Scanning and filtering would leave most pages empty. The
+lists note which other records a task was derived from, so a withdrawn document reaches the queue without a write to the
+movement. Listing waits until after the block, so the signature waits for no list, and a record that changes often is
+listed once.
 
 Guarantees:
 - The time to read a page does not depend on the total number of records.

@@ -2,7 +2,8 @@
 
 Key decisions and the retirement of log keys follow from the ledger, and the end of a set of voters from the Raft log
 (`_history_ends`). An end that was signed before stays as it is. A validator that has neither seen an end nor learnt it
-from its own authority does not guess: it drafts and signs nothing, unless its operator allows an estimate.
+from its own authority does not guess: it drafts and signs nothing, unless its operator allows an estimate. A missing
+update can be repaired, but a wrong end cannot.
 """
 
 from __future__ import annotations

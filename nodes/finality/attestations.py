@@ -2,7 +2,7 @@
 
 A gateway calls a validator of its own authority. That validator signs, and requests signatures from as many validators
 of each authority as the current policy requires. If one does not return a valid signature of exactly the same content,
-it tries the next (docs/contribute/design.md#receipts, #crossing-pass).
+it tries the next.
 
 Guarantees:
 - A root is signed only if it matches this ledger and its tree is a prefix of a final one.
@@ -11,7 +11,8 @@ Guarantees:
 - A restart cannot lead to a contradicting signature, because both kinds follow from stored, final data.
 - A peer may send `PEER_MAX_PER_S` queries a second, and each gets one response.
 
-Access control is the gateways' job.
+Both are signed with the cosigner key, which every policy lists; a dedicated key would have no place in the policy
+format. Each kind of signed message has a distinct prefix. Access control is the gateways' job.
 """
 
 from __future__ import annotations

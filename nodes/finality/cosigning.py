@@ -2,7 +2,8 @@
 
 A validator signs each ledger size at most once. It writes the size, root and time of the signature (the *intent*) in
 the same atomic batch as the block, and only then signs. Ed25519 is deterministic, so signing again after a crash gives
-the same bytes. `Cosigner` refuses to sign anything that contradicts its last intent.
+the same bytes, whereas storing the signature would need a second sync. Final notes are not synced, since every
+cosignature can be made again. `Cosigner` refuses to sign anything that contradicts its last intent.
 
 `FinalityTracker` collects valid signatures by known keys, for sizes that this validator has executed itself. A
 checkpoint is final when the policy's quorum has cosigned it and the log key of every authority has signed it. A valid

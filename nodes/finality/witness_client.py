@@ -4,7 +4,8 @@ A witness gets one request at a time, starting from the size that it last cosign
 is stored. An unresponsive witness is retried with exponential backoff. One that refuses is named in the status, and
 retried with a later checkpoint.
 
-Requests may be slow, so they run in threads, never on the event loop.
+Validators contact witnesses themselves, because a separate feeder would need its own tiles and store. Requests may be
+slow, so they run in threads, never on the event loop.
 """
 
 from __future__ import annotations

@@ -6,7 +6,8 @@ A budget may be spent all at once, and refills evenly within a day. Its size dep
 Only statements that the ledger accepted are charged, each once, so nobody can spend another's budget with forged or
 replayed statements. Every validator charges all that it executes, so using another gateway does not help.
 
-Budgets do not affect execution. They are kept in memory and start full after a restart.
+Budgets do not affect execution. They are kept in memory and start full after a restart. As rules of a contract, they
+could be adjusted only with both authorities' approval.
 """
 
 from __future__ import annotations

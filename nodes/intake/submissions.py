@@ -5,8 +5,9 @@ on the ledger; otherwise when it is executed here, or after a timeout if it cann
 the enrolment may be pending, so the check is retried briefly before the statement is refused. A permanent refusal that
 depends on this validator's state is given only once that state is confirmed (`nodes.intake.freshness_check`).
 
-Other modules check signatures (`nodes.execution.signature_checks`), propose blocks (`nodes.intake.pending`) and
-authenticate the caller (`nodes.intake.service`).
+Unknown keys are refused before ordering, or anyone could fill both authorities' disks. The response does not reveal who
+is enrolled. Other modules check signatures (`nodes.execution.signature_checks`), propose blocks
+(`nodes.intake.pending`) and authenticate the caller (`nodes.intake.service`).
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
 """Estimates the other validators' clocks: the last time that each one sent, plus the time elapsed here since.
 
 A leader checks these estimates before timestamping a block, so that it does not propose a block that the others would
-refuse (docs/contribute/design.md#a-leader-whose-clock-is-ahead).
+refuse, and hands over instead. Raft cannot forget a stored block, so one clock that is ahead could stall both sides. A
+validator that watched only its own clock could not tell a fault from its correction.
 
 It cannot tell whose clock is right. A delayed message makes the sender's clock look slow. A peer that has sent no time,
 such as one running an earlier release, is assumed to agree.

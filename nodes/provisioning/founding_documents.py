@@ -6,7 +6,8 @@ share. Neither file proves who sent it: people verify that by telephone.
 
 From the same terms and parts, in any order, everyone computes the same genesis record and the same `Agreement.text`.
 Each authority has its own fingerprint of that text. Hearing the right fingerprint shows that the other side has the
-same text. An operator's screen never shows the fingerprint that they must hear.
+same text. An operator's screen never shows the fingerprint that they must hear: with one shared number, people would
+copy their own screen. Shorter fingerprints would need another exchange.
 
 Each file has one canonical form. This module uses no disk, and holds a private key only while signing.
 """

@@ -8,8 +8,10 @@ that has executed at least half of the Raft log builds only an increment to its 
 continues to vote and to store the Raft log. The old ledger is untouched until the new one is complete. Then the process
 exits, the new ledger or the increment is installed (`nodes.storage.install_snapshot`), and the validator restarts.
 
-A new validator first asks for summaries in the place of the old entries (`nodes.statesync._summary_fetch`), and fetches
-those after the restart (`nodes.statesync._backfill`).
+The changed records of an increment are found by comparing page hashes in one exchange, since the state would move
+between several. A repaired ledger takes all entries first, because it must check what it has signed. A new validator
+first asks for summaries in the place of the old entries (`nodes.statesync._summary_fetch`), and fetches those after the
+restart (`nodes.statesync._backfill`).
 
 Guarantees: verified pieces survive a lost connection, a dead sender or a restart. Only entries beyond the final
 checkpoint, which no cosignature covers, are discarded if a peer has different ones. Entries that the current ledger has

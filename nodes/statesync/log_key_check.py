@@ -1,9 +1,9 @@
 """Checks that a ledger from a snapshot or an archive is signed with log keys that are valid at its end.
 
 A policy file lists the log keys that its owner knew. The ledger itself records which were replaced, and when
-(`contracts.governance.authority_keys`, docs/contribute/design.md#log-keys-and-cas). So once a ledger is complete and
-verified, its own records decide whether its checkpoint's signature is valid: a replaced key is refused even if the
-policy file lists it, and a new key is accepted because both authorities approved it.
+(`contracts.governance.authority_keys`). So once a ledger is complete and verified, its own records decide whether its
+checkpoint's signature is valid: a replaced key is refused even if the policy file lists it, and a new key is accepted
+because both authorities approved it.
 
 Cosignatures are not counted here; `ledger.tlog.policy` checks the quorum before anything is accepted.
 """

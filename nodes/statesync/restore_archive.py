@@ -8,8 +8,11 @@ for byte. Guarantees:
   of each block.
 - If the restore is interrupted at any point, the validator remains in its never-started state.
 - The restored ledger has no position in the Raft log, so the validator never executes on it. It serves the data it has,
-  and resumes from a peer's snapshot, which must contain the archive
-  (docs/contribute/design.md#mirrors-and-restored-validators).
+  and resumes from a peer's snapshot, which must contain the archive. A wrong guess of the position would execute a
+  block twice.
+
+The validator is always a new one, since a lost vote cannot be restored. If both sides lose all their validators, they
+must found a new network.
 """
 
 from __future__ import annotations

@@ -2,7 +2,8 @@
 
 Envelopes travel in lanes, and keep their order within a lane. Heartbeats, votes, acknowledgements and cosignatures go
 first and never wait for the window (`_window`). Blocks and snapshots are cut into chunks, take turns, and leave only as
-fast as the peer acknowledges them. So a slow link delays blocks, and costs nobody the leadership.
+fast as the peer acknowledges them. So a slow link delays blocks, and costs nobody the leadership. Between sites, a
+message is compressed if that shrinks it by a tenth.
 
 Frames must be delivered reliably and in order, as TCP does. See docs/contribute/design.md#the-link.
 """

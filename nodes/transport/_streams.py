@@ -1,7 +1,8 @@
 """The open streams to one peer, and the choice of the one to send on.
 
 Between current releases a stream carries frames in both directions (`_link`), so one stream is enough, whoever dialled
-it. With an earlier release, each side sends plain batches on the stream that it dialled.
+it. With an earlier release, each side sends plain batches on the stream that it dialled. Such a peer acknowledges no
+bytes, so a distant one gets at most 64 KiB of entries at a time.
 """
 
 from __future__ import annotations

@@ -1,9 +1,8 @@
-"""One run of the demo `middle-corridor` serves the documented commands, the console and the verify page."""
+"""One run of the demo `middle-corridor` serves the commands for journeys, the console and the verify page."""
 
 import asyncio
 import json
 import re
-import shlex
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
@@ -28,8 +27,18 @@ from tests.browser.console_support import (
 from tests.commands import run_command
 from tests.docs.documented_commands_support import ROOT
 
-PAGE = (ROOT / "docs" / "reference/journeys.md").read_text()
-DEMO, ENTER, *COMMANDS = "".join(re.findall(r"(?s)```sh\n(.*?)```", PAGE)).splitlines()
+ONWARD = "--other-ledger policy/cn-kz.trust --home kz-kgd --partner az-dgk --contract-version 4"
+BOTH = "--policy policy/cn-kz.trust --policy policy/kz-az.trust"
+# Each command, and what it prints if it is to exit with 1.
+COMMANDS = {
+    f"import papers/whole-1.crossing --opened-by papers/whole-1.openings {ONWARD} --out onward": "",
+    f"import transit-r048.xml --cites papers/whole-1.crossing {ONWARD} --out transit": "",
+    f"journey make papers/whole-2.crossing papers/whole-1-ended.crossing {BOTH} --out apples.journey": "",
+    f"verify apples.journey {BOTH}": "",
+    f"journey pdf apples.journey {BOTH} --out apples.pdf": "",
+    f"verify papers/short.journey {BOTH}": "gross mass: 19000 kg arrived, and 12000 kg go on",
+    "verify apples.journey --policy policy/kz-az.trust": "needs the trust file of comity.example/cn-kz",
+}
 SAMPLE = ROOT / "docs" / "examples" / "transit-r048.xml"
 LOSS = re.compile(r"gross mass: 19,000\skg arrived, and 12,000\skg go on")
 
@@ -161,11 +170,11 @@ def steps(monkeypatch, people):
 
 
 @pytest.mark.processes
-def test_two_consignments_cross_two_ledgers_and_the_page_can_be_followed(tmp_path, monkeypatch, people, steps):
+def test_two_consignments_cross_two_ledgers_and_their_journeys_verify(tmp_path, monkeypatch, people, steps):
     monkeypatch.chdir(tmp_path)
-    played = run_command(*shlex.split(DEMO)[1:])
+    played = run_command("demo", "--scenario", "middle-corridor", "--out", "out")
     assert (played.exit_code, steps) == (0, ["saved", "lodged", "answered"]), played.output
-    out = tmp_path / ENTER.removeprefix("cd ")
+    out = tmp_path / "out"
     monkeypatch.chdir(out)
     assert [each["result"] for each in json.loads((out / "report.json").read_text())["journeys"]] == [
         "holds",
@@ -175,13 +184,11 @@ def test_two_consignments_cross_two_ledgers_and_the_page_can_be_followed(tmp_pat
     people.do(people.verify, out).result()
 
     shutil.copy(SAMPLE, out)
-    for line in COMMANDS:
-        command, _, failure = line.partition("# exits with 1: ")
-        result = run_command(*shlex.split(command)[1:])
-        assert (result.exit_code, failure in result.output) == (int(bool(failure)), True), (line, result.output)
+    for command, failure in COMMANDS.items():
+        result = run_command(*command.split())
+        assert (result.exit_code, failure in result.output) == (int(bool(failure)), True), (command, result.output)
     assert (out / "apples.journey").read_bytes() == (out / "papers" / "whole.journey").read_bytes()
     assert "in agreement" in pypdfium2.PdfDocument(out / "apples.pdf")[0].get_textpage().get_text_range()
 
-    [printing] = (line for line in COMMANDS if "journey pdf" in line)
-    lost = printing.replace("apples.journey", "papers/short.journey").replace("apples.pdf", "short.pdf")
-    assert (run_command(*shlex.split(lost)[1:]).exit_code, (out / "short.pdf").exists()) == (1, True)
+    lost = f"journey pdf papers/short.journey {BOTH} --out short.pdf"
+    assert (run_command(*lost.split()).exit_code, (out / "short.pdf").exists()) == (1, True)

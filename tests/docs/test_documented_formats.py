@@ -1,4 +1,4 @@
-"""The commands in docs/reference/wco.md and docs/reference/epcis.md run as written, on their example file."""
+"""The commands in docs/reference/wco.md run as written, on their example file."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.nodes.cli.declarations.exports_support import STATEMENTS, entries_of
 EXAMPLE = ROOT / "docs" / "examples" / "wheat.xml"
 
 
-@pytest.mark.parametrize("page", ["wco.md", "epcis.md"])
+@pytest.mark.parametrize("page", ["wco.md"])
 def test_the_page_can_be_followed_command_by_command(
     page: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -17,7 +17,6 @@ from comity.ledger.audit._attention import Category
 from comity.ledger.audit.report import AuditCheck
 from tests.benchmarks.auditing import make_archives
 from tests.commands import run_command
-from tests.docs.documented_commands_support import documented_commands
 from tests.installed import ROOT
 from tests.nodes.cli_support import run_light
 
@@ -51,13 +50,10 @@ def test_an_audit_takes_nothing_from_an_edited_database(archives, tmp_path):
     assert {path.name: path.read_bytes() for path in (tmp_path / "t").iterdir()} == true
 
 
-def test_the_commands_of_the_page_work(archives, tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
+def test_a_period_is_exported_as_workbooks_under_a_trust_file(archives, tmp_path):
     archive, policy = archives[0]
-    shutil.copytree(archive, "archive")
-    shutil.copytree(policy.parent, "border/policy")
-    for _, *words in documented_commands(ROOT / "docs/reference/tables.md"):
-        assert run_command(*words).exit_code == 0
+    options = ("--format", "xlsx", "--out", tmp_path / "january", "--from", "2027-01-01", "--to", "2027-01-31")
+    assert run_command("export", archive, "--policy", policy.with_name("kz-kgd.trust"), *options).exit_code == 0
     assert (tmp_path / "january/goods.xlsx").exists()
 
 

@@ -1,4 +1,8 @@
 // Loads data for screens. What was loaded before is shown at once and then refreshed, and stays while offline.
+//
+// The data stays in the tab's memory, and is dropped when the user changes. If a refresh fails or takes more than 3 s,
+// a banner gives the age of data older than 10 s. A record is read again before a decision on it is signed; if the
+// gateway does not answer, the signer is told the record's age.
 
 import { useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
 import { GatewayError, get, health } from "./gateway.js";

@@ -1,4 +1,14 @@
 // The people who use this browser, each with a key of their own.
+//
+// ## Your key
+//
+// Everybody signs with a key of their own, also on a shared computer. The page makes the key on your first visit, and
+// shows 25 digits: the first 80 bits of its thumbprint (RFC 9679). Your registrar compares them with you, in person or
+// by telephone, and enrols the key.
+//
+// The browser stores the key encrypted, and unlocks it only in one tab's memory. If you forget the PIN, lose the
+// computer or clear the browser's data, make a new key under the same id. The registrar adds it, and revokes the old
+// one.
 
 import { hex } from "./bytes.js";
 import { duration } from "./format.js";

@@ -1,4 +1,9 @@
 // Reads numbers and identifiers as people type them. Ambiguous input is queried, never guessed.
+//
+// ### Typing
+//
+// Type a mass as the page shows it (`33,400` in English and Chinese, `33 400` in Russian and Kazakh), or with a unit,
+// as `33.4 t`. Positions are in degrees, and times are in your authority's zone.
 
 import { language } from "./i18n.js";
 import { gramsIn } from "./lookup.js";

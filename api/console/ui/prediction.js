@@ -1,4 +1,15 @@
 // Says what signing will do. The gateway runs the contracts on the unsigned statements, so no rule is repeated here.
+//
+// ## Signing
+//
+// Every form leads to a review, which shows every field of the statement. The review also predicts what will happen, or
+// why the ledger would reject the statement. *Sign* tries this once more, and signs nothing if the answer has changed.
+//
+// - For a decision on a declaration, the prediction names the trucks under way that would be stopped. It checks up to
+//   50, and none that has yet to start.
+// - The first signer of a joint ruling sees what follows once the other side signs.
+// - A firm's new record is tried as if nobody else had used its reference.
+// - There is no prediction without a connection, or if it depends on a record that you may not see.
 
 import { withHex } from "../core/bytes.js";
 import { GatewayError, get, health } from "../core/gateway.js";

@@ -1,4 +1,7 @@
 // Review, then sign. Submitting a form, as Enter or a barcode scanner does, only ever leads to the review.
+//
+// A review always shows the whole payload; a form can only add context or put a value into words. A test changes each
+// field of every schema, and fails if the review stays the same.
 
 import { hex } from "../core/bytes.js";
 import { GatewayError } from "../core/gateway.js";

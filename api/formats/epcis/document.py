@@ -1,11 +1,29 @@
 """Writes a movement as an EPCIS 2.0 document in JSON-LD, with one or more events for each ledger entry.
 
-The document is valid under GS1's JSON Schema. Each event has the hash id of the Core Business Vocabulary, and names its
-entry and statement in an extension. It has the time by its signer's clock (`eventTime`), and the block time
-(`recordTime`). The document depends only on the ledger up to a given size, so every copy of the ledger gives the same
-bytes.
+## Fields
 
-An expired deadline is not an entry, and has no event. It shows in the movement's state and in the officer's decision.
+The document is valid under GS1's JSON Schema, and uses the Core Business Vocabulary (CBV) 2.0. Every copy of the ledger
+gives the same bytes, and a longer one only appends events. Each entry gives at least one event. A deadline that passes
+is no entry, and gives none.
+
+| field | value |
+| --- | --- |
+| `eventID` | the hash id of CBV 2.0 section 8.9 |
+| `eventTime` | the signer's UTC time: of the position, the batch's end or the signature |
+| `recordTime` | the block time; not part of the id |
+| `bizTransactionList` | the MRN and UCRs |
+| `epcList`, `parentID`, `childEPCs` | `urn:comity:vehicle:…`, `urn:epc:id:bic:…` for containers, `urn:comity:seal:…` |
+| `readPoint` | a `geo` URI, or `urn:comity:place:` and the UN/LOCODE |
+| `sensorElementList` | mass (`GRM`), speed in mm/s (`C16`), a batch's count and hash |
+| `sourceList`, `destinationList` | the liable party before and after the handover |
+| `comity:entry`, `comity:statement` | log index and statement id, for fetching a proof |
+| `comity:issuer`, `comity:authority` | the signer and its side |
+| `comity:custody`, `comity:liable` | custody and liability after the event |
+
+Other fields of the statement also have the prefix `comity`, which is `urn:comity:epcis:`. No GS1 keys are used.
+
+Event ids match the examples that the algorithm's authors publish. Their Python program, version 1.9.3, sorts some lists
+differently, and agrees only on events without them.
 """
 
 from __future__ import annotations

@@ -1,7 +1,11 @@
-"""The mapping from escort events to EPCIS events, used by the export and shown in docs/reference/epcis.md.
+"""The mapping from escort events to EPCIS events.
 
-Business steps and dispositions are those of the Core Business Vocabulary 2.0. An event without a row is exported with
-the step `other`, so that events of later contract versions are not omitted.
+An event without a row is exported with the step `other`, so that events of later contract versions are not omitted.
+
+## Events
+
+A statement that led to a finding or a breach has the disposition `non_conformant`, and an `accept` then passes no
+possession. One that was undone, or replaced by a ruling, has the extension `void`.
 """
 
 from __future__ import annotations

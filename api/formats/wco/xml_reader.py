@@ -5,8 +5,9 @@ reason. A document type declaration is refused before anything in it takes effec
 outside the document is fetched. Elements of other namespaces (which XInclude needs) and processing instructions are
 refused too. Size, depth and the numbers of elements and attributes are limited while parsing.
 
-Malformed XML is never repaired, because a guess, such as where a comment ends, could change what is declared. This
-module does not interpret elements or validate against a schema.
+Malformed XML is never repaired, because a guess, such as where a comment ends, could change what is declared. It uses
+Python's expat, which has a smaller attack surface than lxml. This module does not interpret elements or validate
+against a schema.
 """
 
 from __future__ import annotations

@@ -1,7 +1,36 @@
 """Compares onward declarations and their trucks with the legs that they cite.
 
-Nothing is stored: a result follows from the ledger's records and the cited certificates, whenever it is asked for. An
-officer answers a result with a note that has its digest, so the answer lapses when something else is found.
+Nothing is stored: a result follows from the ledger's records and the cited certificates, whenever it is asked for.
+
+## Check citations at the gateway
+
+An operator gets the previous ledger's trust file from one of its authorities, over a trusted channel, and names it in
+[`other_ledgers`](docs/reference/configuration.md#gatewaytoml). The gateway then opens each cited certificate with its
+envelope key, verifies it, and compares the legs. Customs and auditors see the result on the declaration's page, or at
+`GET /v1/declarations/{ucr}/citations`.
+
+| result | meaning | in the work queue |
+| --- | --- | --- |
+| `agrees` | the certificate is valid, and at most lawful changes were found | no |
+| `agrees_so_far` | the same, but the onward truck has no customs seal yet | no |
+| `differs` | the certificate is valid, but something differs or it records adverse facts | yes |
+| `invalid` | the certificate is invalid, or is of another movement | yes |
+| `not_checked` | the trust file, envelope key or certificate is missing, or something is not shown | yes |
+
+A citation in a note is `not_checked`, and is not queued. Neither is a certificate that is still being copied from the
+other side, or any citation at a gateway without `other_ledgers`.
+
+A gateway compares one declaration at a time. So a convoy stays in the queue until its last truck is loaded, and goods
+that two declarations share are reported as `cited_twice`.
+
+## Answer a difference
+
+**A difference stops nothing by itself**: stopping the truck is the officer's decision. The work queue lists the
+declaration at every post until it is answered or cleared, and the truck's page shows the difference too. A loss of mass
+appears once the onward truck's loading is recorded.
+
+**Answer**, on the declaration's page, signs a `declaration.note` whose `sha256` is the result's `digest`. That takes
+the declaration off the queue of the officer's own side. It returns if the findings change.
 """
 
 from __future__ import annotations

@@ -1,10 +1,9 @@
 """Finds the records whose statements mention an identifier.
 
-The validators' index maps identifiers to records (docs/contribute/design.md#look-up-and-dwell-times). Each record is
-then read from the state and returned with all its identifiers: a declaration with its UCR, national numbers and
-containers; a movement with its MRN, declarations, containers, seals and vehicle. A national number also finds the
-movements of its declaration. If a typed text matches no visible record exactly, it is searched as a part of any
-identifier or name.
+The validators' index maps identifiers to records (`nodes.execution.log_index`). Each record is then read from the state
+and returned with all its identifiers: a declaration with its UCR, national numbers and containers; a movement with its
+MRN, declarations, containers, seals and vehicle. A national number also finds the movements of its declaration. If a
+typed text matches no visible record exactly, it is searched as a part of any identifier or name.
 
 Guarantees: the caller gets only records that it may see. Others are omitted as if they did not exist, so a page may be
 shorter than requested.

@@ -12,6 +12,10 @@ is held. A restore returns each file of the backup unless a deletion that stands
 
 A crash leaves either a row that is not copied yet, or an entry whose rows the database has. Neither is a disagreement,
 and the next comparison completes it. Rows from releases without a journal are copied in the same way.
+
+Databases are restored, copied and failed over on purpose, so no file is deleted on a database's word alone. The costs
+are one small object for each deletion, and that a hold is not acknowledged while the file store is down. A rollback of
+both stores to one moment shows only against a backup.
 """
 
 from __future__ import annotations

@@ -3,9 +3,10 @@
 Guarantees: a response is used only if its validator has every entry that this gateway knows to be final. Otherwise the
 query fails.
 
-The pool keeps one stream open to each validator, and polls each one's status every second to detect a validator that is
-connected but unresponsive. It checks no signatures or access rights, and stores nothing.
-`api.gateway.upstream.submit_streams` submits statements.
+It follows finality at the validator that it submits to, and briefly at any that is ahead; following all would add a
+message for each block and validator. The pool keeps one stream open to each validator, and polls each one's status
+every second to detect a validator that is connected but unresponsive. It checks no signatures or access rights, and
+stores nothing. `api.gateway.upstream.submit_streams` submits statements.
 """
 
 from __future__ import annotations

@@ -13,7 +13,8 @@ that gave it (`contracts.declaration.numbers`). The declarant or the home author
 
 **A wrong decision can be reverted.** The partner can recognise after refusing or withdrawing. An officer of the home
 authority can reopen a declaration that was rejected, refused, invalidated or cleared, and can revert a release as long
-as no goods are loaded or have left. The log keeps every statement.
+as no goods are loaded or have left. The log keeps every statement. There is no time limit, since customs law allows
+years. Lodging again instead would change every reference for a typing error.
 
 **Customs cannot reveal what the declarant has sealed** (`contracts.declaration.sealed_field_rules`). **If a company was
 taken over**, its successor acts for it (`contracts.registry.succession`).

@@ -1,7 +1,8 @@
 """The importing side's procedure: one state machine for each of the partner's import declarations, by its number.
 
 It is independent of the export's status and recognition, except that it begins only after the home authority has
-accepted the export. Each side decides on its own declaration, and keeps its own figures.
+accepted the export. Each side decides on its own declaration, and keeps its own figures, so neither waits for the
+other. One export may become several imports.
 
 An import number leads to its export through the index `number/<country>/<number>`, as every national number does. So
 one import declaration belongs to one export.

@@ -1,8 +1,10 @@
 """Position reports, which a truck that was offline may send after its part of the journey has ended.
 
 A late report is accepted and counted, and changes neither custody nor state nor deadlines. By the device's clock it
-must fall in the truck's own part of the journey, so that no track continues after the goods have left the vehicle.
-That part must have ended at most `late_report_s` ago in block time, so that every record eventually closes.
+must fall in the truck's own part of the journey, so that no track continues after the goods have left the vehicle. That
+part must have ended at most `late_report_s` ago in block time, so that every record eventually closes. This window is
+separate from the limit on clock skew, because a batch is signed long after its first position. The statements of gates,
+officers and seals decide something, so they have no such window.
 """
 
 from __future__ import annotations

@@ -1,6 +1,16 @@
 """The second mechanism: the side with custody restates parts of a movement.
 
-`amend` restates anything. `resume`, `reroute` and `send_back` are amendments too.
+Changing vehicles needs no weighing, because a road has no weighbridge. `amend` restates anything. `resume`, `reroute`
+and `send_back` are amendments too.
+
+## Amendments
+
+An officer of the side with custody sends `amend`, with a reason, to restate the vehicle, trailer, containers, customs
+seals, declarations, route, time limit, carrier or receiver. Its customs system may amend the route and the time limit.
+
+- A new carrier or receiver, which may be a terminal, becomes liable when it sends `consent`.
+- Another vehicle has no on-board computer unless `truck` names one. A movement has at most one trailer.
+- To swap two trucks, first report the incident `vehicle_changed` on one movement, which frees its vehicle.
 """
 
 from __future__ import annotations

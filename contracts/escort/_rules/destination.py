@@ -1,4 +1,22 @@
-"""The events after the handover: arrival, unloading, onward transit, the way back, and the discharge."""
+"""The events after the handover: arrival, unloading, onward transit, the way back, and the discharge.
+
+### Differences at the destination
+
+After unloading, `read` reports differences in `by_declaration`. A loss that a scale has shown is put down first to a
+declaration that is reported short.
+
+A tariff code that the declaration lacks is the finding `undeclared`, which blocks the clearance until a ruling. Such
+goods use up their declaration as a breach, and the rest is exported. They also use its documents, unless the ruling
+names all the goods.
+
+## Transit
+
+Goods for a third country end their movement with `forward` instead of `unload`, which also frees the guarantee. **Send
+it at the office where they leave the destination side's country**, once the onward declaration has a number. The ledger
+would accept it at the entry post too, but the road across the country would then be uncovered. The plan's
+`limit_to_destination_s` must allow for that road. [Journeys](docs/reference/journeys.md) link the movement to the next
+ledger.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,26 @@
 """Matches a movement's goods with their documents, as of a given time.
 
-Goods need documents both as the partner recognised them and as they are declared now, so an amendment can neither
-escape a document nor use less of one.
+### How much a truck uses
+
+At its start, a truck writes off its share of the declared net mass. Customs must check that this mass is plausible.
+
+- All loads together may exceed a document by [the tolerance](#tolerances).
+- A load that is heavier than the declared gross mass, beyond the tolerance, uses more in proportion.
+- Each goods line of a document covers only its own tariff code, up to its own mass.
+- If only some goods of a declaration need a kind of document, a document that names no goods is used by those alone.
+  Give it goods lines to have the others written off too.
+- After an amendment, the documents must cover both the recognised and the present version of the goods.
+- The summary of a goods list does not say which producer made which item. In a mixed list, an unapproved producer can
+  therefore go unnoticed.
+
+### Which document it uses
+
+Documents for goods are used up in order, unless one names its truck by `mrn` in `issue` or `present`. No other truck
+can then use it, and that truck uses no other for those goods. If it stops being in force, only customs or the issuer
+can give the truck another.
+
+A truck whose `shares` name its goods (`hs`) uses only the documents of those goods. No more of them can cross than were
+declared.
 """
 
 from __future__ import annotations

@@ -1,4 +1,15 @@
-"""Turns an inspection or a control that found something into a finding, under `Rules.inspections_open_findings`."""
+"""Turns an inspection or a control that found something into a finding, under `Rules.inspections_open_findings`.
+
+### Inspections
+
+An inspection is of one load. The movement's `load_number` rises when its vehicle, containers, declarations or confirmed
+mass change, or a customs seal ends. Note the number when you inspect, and give it as `issue --load`. Without it, the
+result is of the load at the time of signing.
+
+A required inspection counts only if it found nothing and is of the present load. A result that differs opens a finding,
+whether or not the inspection was required. An inspection's `mass_g` is that of the goods, without the vehicle. If the
+record has another mass, that is a `mass` finding, whatever the result.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,24 @@
 
 A decision that breaks one is rejected. A reading that meets a broken one becomes a finding. A joint ruling records it
 as a breach. The remaining rule needs no check: the record has exactly one list of custody periods.
+
+## The rules
+
+A movement goes through `plan`, `load`, `seal`, `start`, `reach_border`, `offer`, `accept`, `arrive` and `unload`. An
+`incident` stops it until `resume`, and `end` ends it early. After the handover, `send_back` and `take_back` bring it
+home. `discharge` closes a movement that did not end plainly, and `undo` takes back a wrong click. Six rules always
+apply:
+
+1. **One authority has custody**, and one party is liable, at every instant. A truck, trailer, container or customs seal
+   is on one movement at a time.
+2. **Goods cross only if** they are released, recognised, within their declaration, and [covered by their
+   documents](#official-documents). `GET /v1/movements/{mrn}/obstacles` lists what stands in the way.
+3. **Mass is conserved.** What was loaded and gained equals what is on board, crossed, returned, destroyed, seized or
+   lost. The record's `balance` shows this equation.
+4. **The recorded mass stands until a difference is confirmed.** A reading within the tolerance is only evidence.
+5. **Confirming a finding changes the record.** If it cannot, it is rejected, and the rejection names the statement to
+   use.
+6. **Only a joint ruling lowers what has crossed**, or shifts it between declarations or their goods.
 """
 
 from __future__ import annotations

@@ -1,4 +1,12 @@
-"""Goods that leave the vehicle while the rest goes on, under `Rules.tracks_parts_of_load`."""
+"""Goods that leave the vehicle while the rest goes on, under `Rules.tracks_parts_of_load`.
+
+### Goods that leave early
+
+An officer names goods that leave the vehicle early in `removed` of `amend`, with their `hs` if the load is mixed. A
+ruling that divides a mixed load names the goods too. If at least that much was already confirmed as lost, the removal
+explains that loss. Otherwise, or to be sure, add a weighing. The same removal is rejected a second time, unless
+`removals_before` states the movement's count of `removals`.
+"""
 
 from __future__ import annotations
 

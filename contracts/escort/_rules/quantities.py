@@ -1,4 +1,14 @@
-"""Turns weighings into the mass of the goods, divides it between declarations, and knows the tolerances."""
+"""Turns weighings into the mass of the goods, divides it between declarations, and knows the tolerances.
+
+### Tolerances
+
+Weighings, declarations and documents share one tolerance: `mass_tolerance_permille` of the goods, or that of their kind
+in `goods_tolerances`. Weighings may always differ by `mass_tolerance_g`, and counts may not differ at all. A weighing
+counts with its own tare if that is within `empty_tolerance_g` of the tare on record.
+
+The [defaults](docs/reference/contracts.md#parameters), such as 1.5% for cereals and 3% for coal, come from no
+regulation, so [agree on your own](docs/guides/governance.md).
+"""
 
 from __future__ import annotations
 

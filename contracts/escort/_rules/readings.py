@@ -2,6 +2,22 @@
 
 The record follows a reading that agrees with it at once, and one that differs only when an officer has confirmed it
 (`answers`).
+
+## Readings and findings
+
+No reading is rejected for what it saw, and `read` records one in any phase. A difference that no scale or camera shows
+goes in its field `found`. Each difference from the record is a finding, which blocks the handover and the clearance.
+The movement's `state` is then `held` or `disputed`.
+
+An officer of the finding's `authority` answers it with `answer`; `resume` and `discharge` confirm it too. After a
+dispute, the receiving gate accepts again.
+
+- **Only the side that has the truck changes facts about it**, or either side at the border. The other side's
+  differences are findings for the side with custody.
+- **A statement that arrives over five minutes late counts as of when it was signed.** Its weighing replaces no newer
+  one. A late acceptance passes custody if an offer was open then. Otherwise it is the finding `out_of_place`.
+- Parcels cross under one declaration with a `manifest`, and findings name its lines. The parcels' own declarations stay
+  in the national systems.
 """
 
 from __future__ import annotations

@@ -1,8 +1,38 @@
 """The third mechanism: an officer of each side signs the same account of what happened, and the record follows it.
 
-The first signature is kept as a proposal. It lapses after `dispute_s`, or when something is decided about one of its
-movements. A ruling is never rejected for breaking an invariant: it records a breach, and those goods never count as
-exported. `ruling_guards` has the conditions that it must meet.
+A ruling is never rejected for breaking an invariant; `ruling_guards` has the conditions that it must meet. A ruling on
+a list is one statement, so that an outage takes only two signatures. A statement cannot be shown in part, so parties
+get none of it, and the proven record stands in for it in their certificates.
+
+## Joint rulings
+
+An officer of each side signs the same `rule`, in any phase. It says where the truck is (`departing`, `handed_over`,
+`delivered`, `returned` or `lost`), and since when. The first signature lapses after `dispute_s`, or when anything else
+is decided. A ruling confirms the open findings, and so books a missing mass as lost, unless its `verdict` is `misread`.
+
+`account` restates all the goods, and may add a declaration. It must add up to what was loaded and gained, or to a
+corrected `loaded_g`. If 0.4 t of 20 t came back, the result is `returned`, with this account:
+
+```json
+[{"ucr": "KZ-1", "status": "crossed", "mass_g": 19600000}, {"ucr": "KZ-1", "status": "returned", "mass_g": 400000}]
+```
+
+### After a time on paper
+
+Plan each new movement with `on_paper`, and sign one ruling with the true times and masses. `also` lists up to 99
+further movements. Only customs and auditors can read that list, so name none of them in the reason. A crossing time
+that contradicts a report is rejected, unless the ruling restates the time of that report or `denies` it.
+
+### Breaches
+
+The crossing is judged as of its own time. If it broke a rule, the ruling records a breach. Those goods use up their
+declaration but never count as exported, and the lawful part is cleared with `rest`. A ruling with `lift_breaches`
+judges the crossing again.
+
+A late ruling may find that later trucks have used up the same declaration. The ruled truck then has the breach until
+the declaration is corrected. If they have used up the same document, no truck gets a breach. The document is
+*overdrawn*, and lets no further truck cross. It leads both work queues until each side acknowledges that, or it is
+replaced.
 """
 
 from __future__ import annotations

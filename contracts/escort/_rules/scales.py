@@ -2,6 +2,12 @@
 
 These rules apply under `Rules.second_scale_outvotes`. The row `scale/<terminal>` has the latest times at which a scale
 was outvoted. Under `Rules.second_camera_outvotes`, a second camera does the same for a plate.
+
+### A second scale
+
+If another scale or camera of the same side agrees with the record, the first one's finding closes as `misread`. A scale
+that is outvoted `outvoted_scale_limit` times in a week reaches the work queue. The parameter `second_scale` turns this
+off.
 """
 
 from __future__ import annotations

@@ -1,7 +1,24 @@
 """Makes every balance follow the lots, under `Rules.balances_follow_account`: declarations, documents and the request.
 
 Each is computed from the movement as it is now, never from the difference that a statement made. So an undo, a ruling
-and an amendment need no rule of their own. The exception is what has been spent of a document: only a ruling frees it.
+and an amendment need no rule of their own. The exception is what has been spent of a document.
+
+### What is credited again
+
+If goods come back, their mass is credited to the document again. These stay used:
+
+- the trip of a road permit, once the truck has crossed;
+- the documents of destroyed or seized goods, so replacements need further cover, even on the same truck;
+- the documents of goods that are refused or come back with the reason `health`, until an officer of either side sends
+  `free_documents`.
+
+An amendment of the declaration frees nothing that has crossed or was destroyed, even if it names less, other goods or
+another document. Only a joint ruling on the movement does that: it writes off anew, by the declaration as it then
+stands. Goods that are cleared on other evidence than a movement are not written off.
+
+An amendment of the goods is rejected (`too_many_movements_affected`) if more than 10,000 goods lines would have to be
+matched again. The lines are added up over the declaration's movements, with six more for each declaration on a
+movement.
 """
 
 from __future__ import annotations

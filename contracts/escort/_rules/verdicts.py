@@ -1,7 +1,12 @@
 """What the verdict `confirmed` does for each kind of finding, under `Rules.confirming_changes_record`.
 
-Either the record follows the finding (`answers`), or another statement must change the record first. The manual's table
-is generated from `VERDICTS`.
+The manual's table is generated from `VERDICTS`.
+
+### What an answer does
+
+Either the record follows a confirmed finding, or another statement must mend the record first. For equipment, that
+amendment itself closes the finding. A difference in mass that is confirmed before the handover with the reason
+`data_error` corrects the loaded mass.
 """
 
 from __future__ import annotations

@@ -21,6 +21,10 @@ Guarantees, in addition to those of version 2:
 
 The contract does not order the queue at a gate (`priority` is information only), or track goods beyond the second
 country.
+
+Empty vehicles are weighed too, against a known tare, or a loaded one could pass as empty. Late movements can still
+cross, or every closure of the border would leave a queue of decisions. They never end automatically, because only a
+person declares goods lost.
 """
 
 from __future__ import annotations

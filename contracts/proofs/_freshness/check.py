@@ -1,15 +1,32 @@
 """Compares an authentic file with a source of its ledger.
 
-1. The source's checkpoint must be valid under the caller's policy, as an answer about the present.
-2. The file's tree must be a prefix of that checkpoint. Otherwise the check `history` fails, or `pin` for retired keys.
-3. The source proves the present hash of each record in the file. Any difference is a change, even another truck's
-   write-off against a shared declaration or document, because a hash cannot show what kind of change it was.
+Guarantees: nothing is taken on the source's word. Its checkpoint must be valid under the caller's policy, as an answer
+about the present. A source that cannot prove its answer raises `SourceUnavailable`, and never passes or fails a file. A
+file is presented only to a source whose history contains it.
 
-Guarantees: nothing is taken on the source's word. A source that cannot prove its answer raises `SourceUnavailable`, and
-never passes or fails a file. A file is presented only to a source whose history contains it. A file that lacks a record
-is never current.
+## Ask whether a file is current
 
-Does not: prove that the source has shown its newest checkpoint. The result has the time at which it holds.
+A file stays authentic after a later ruling or withdrawal. To learn of those, `comity verify --against` compares it with
+a gateway or an archive. You need no key, and need not trust the source.
+
+The source first proves that the file is part of its history. Otherwise the check `history` fails, or `pin` if retired
+keys signed the file. This also rules out [backdating](docs/reference/security.md#retired-keys), except of a pass. The
+source then proves the present hash of each record in the file.
+
+| current | meaning |
+| --- | --- |
+| `yes` | at the stated time, every record of the file was unchanged |
+| `no` | the named records have changed: ask for a new file |
+| `not_shown` | nothing in the file has changed, but it lacks records, as a pass or the proof of a statement does |
+
+- **Any change counts**, because a hash cannot show what has changed. Another truck that uses the same declaration or
+  permit also gives `no`.
+- A source can withhold its newest checkpoint. Read the time in the answer, or refuse an old one with `--max-age`. Only
+  new entries make a new checkpoint, so allow for quiet nights.
+- A source that is older than the file, or signed with retired keys, gives exit status 3.
+- A proof of absence can be compared only with an archive, and so can records under a policy that requires national
+  signatures. An archive is executed from its first entry. Evidence cannot be compared at all.
+- In Python, pass the result of `comity.verify.open_source` in `Context.sources`.
 """
 
 from __future__ import annotations

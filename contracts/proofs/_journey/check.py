@@ -1,8 +1,30 @@
 """Verifies a journey file offline: each leg under its own ledger's trust file, then the links, then the differences.
 
-A journey holds only if every leg holds, the legs lead from the country of dispatch to that of destination, and nothing
-adverse stands on a leg or between two. Invalid input never raises an exception. `api/verify/journey.js` repeats this
-module.
+Invalid input never raises an exception. `api/verify/journey.js` repeats this module.
+
+## Make, verify and print a journey file
+
+A journey file has a certificate of every truck on every leg. Fetch each **after its leg has ended**, because the cited
+one usually stops at the handover.
+
+A journey is authentic if every leg is. Whether it is in order follows from its legs, and from the gaps and differences
+between them. It is current only if `--against` confirms every leg. It is *whole* if its legs lead from the country of
+dispatch to that of destination.
+
+| `result` in `--json` | meaning |
+| --- | --- |
+| `holds` | the journey is whole, and nothing adverse is on record on a leg or between two |
+| `differs` | it is whole, but something adverse is on record |
+| `not_compared` | it is whole and nothing adverse was found, but a comparison is not shown |
+| `incomplete` | a leg or a truck is missing, repeated, out of order, not cited, or has not crossed |
+| `not_checked` | a trust file is missing |
+| `fails` | a certificate is invalid |
+
+Only `holds` exits with 0. Such a journey may still have a leg that has not ended, or whose documents are not shown;
+`--require in-order` then exits with 1. With the last two results, no journey file or PDF is written.
+
+A journey file cannot show what happened between two legs, such as whether customs watched a transshipment. Nor can it
+show that a declaration outside it cites the same goods: only the next ledger's gateways see that.
 """
 
 from __future__ import annotations

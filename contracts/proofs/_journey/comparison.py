@@ -1,8 +1,41 @@
-"""Compares the goods that go on from a country with those that arrived. Gateways, importers and verifiers use this.
+"""Compares the goods that go on from a country with those that arrived.
 
-Amounts are added up on each side, so any number of trucks and declarations can arrive and go on. Scales are compared
-with scales, and declarations with declarations. `api/verify/comparison.js` repeats this module, and tests compare the
-two.
+`api/verify/comparison.js` repeats this module, and tests compare the two.
+
+## What is compared
+
+Importers, gateways and verifiers use the same rules. All that arrived is added up, and so is all that goes on, so there
+may be any number of trucks and declarations. Parties, values and descriptions are not compared.
+
+- **The mass that arrived** is the last weighing that nobody disputed, or that an officer confirmed.
+- **Tolerances** are those for two weighings on the earlier ledger. They are taken from its founding, because a
+  certificate proves no later parameters. Pieces and packages have none.
+- **Declarations are compared with declarations** if the whole load arrived: at least nine tenths of its declared mass,
+  with no other truck on record. Of a part, only the tariff codes and the gross mass are known.
+- **Trucks are paired** by their customs seals, or else by their containers, trailer or vehicle.
+
+These kinds of difference are adverse:
+
+| `kind` | reported when |
+| --- | --- |
+| `mass`, `declared_mass` | the gross mass on the onward trucks, or in their declarations, is not what arrived |
+| `goods`, `packages` | the six-digit tariff codes differ, or the number of packages |
+| `net_mass`, `quantity` | the net mass or a quantity of one code differs |
+| `seals` | the same load space goes on without a seal that arrived intact, and no split or merge explains it |
+| `time` | goods went on before they arrived |
+| `country` | the goods go on from another country than they arrived in |
+| `route` | their country of dispatch or destination has changed |
+| `cited_twice` | several declarations cite the same goods, and declare more than arrived |
+| `not_carried` | the cited goods did not cross |
+| `irregular` | a leg has adverse facts of its own |
+
+Three kinds count as not shown: `unweighed` for a truck that was not weighed, `hidden` for a declaration that its
+certificate leaves out, and `not_compared` if there are several codes and the net mass of one is not known for both
+legs.
+
+The others are only information. They report a transshipment (`vehicle`, `tractor`, `trailer`, `containers`, `resealed`,
+`unsealed`), a divided or combined load (`split`, `merged`, `part`), or a count that one leg lacks
+(`quantity_not_compared`, `packages_not_compared`).
 """
 
 from __future__ import annotations

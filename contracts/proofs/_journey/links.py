@@ -1,7 +1,15 @@
 """Follows the citations between the verified legs of a journey file. `api/verify/links.js` repeats this module.
 
-A citation names a movement, and the latest certificate of that movement counts. The cited hash decides which movement
-is meant. Without that very file, the ledger's name does: a leg must hold under every trust file of that name.
+The cited hash decides which movement is meant. Without that very file, the ledger's name does: a leg must hold under
+every trust file of that name.
+
+### Which certificate counts
+
+A citation names a movement, and the latest certificate of that movement in the file counts. The cited file itself need
+not be there. Without it, the certificate should be dated after the onward declaration. An earlier one gets a remark:
+
+- `predates`, for information, if customs have forwarded the goods;
+- `maybe_older` otherwise, which counts as not shown. Add the cited file, or fetch a new certificate.
 """
 
 from __future__ import annotations

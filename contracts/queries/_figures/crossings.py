@@ -1,4 +1,18 @@
-"""Crossings, their tonnes by day, and the vehicles that they bring into a country."""
+"""Crossings, their tonnes by day, and the vehicles that they bring into a country.
+
+## Crossings
+
+- A **crossing** is a movement of which the destination side got custody, by a gate's acceptance or a joint ruling. It
+  counts once, on the day of its last handover. Empty trucks and breaches count. Trucks that were turned back do not,
+  and goods that are sent back make no second crossing.
+- **Trucks admitted** are the crossings of a day, by exit and entry post.
+- **Tonnes** are the gross mass that crossed, including transit. They exclude the vehicle, goods that came back, and
+  goods that were lost without a handover. A later ruling or return changes the figure for the day of the crossing.
+- The **average a day** divides the total by the days of the period, counted from the first crossing at that post until
+  today.
+- **Foreign vehicles** are those whose last crossing took them into a country other than that of their plate, or of
+  their carrier if they have no plate. A vehicle that left without a movement on this ledger is still listed.
+"""
 
 from __future__ import annotations
 

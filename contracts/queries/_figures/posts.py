@@ -1,4 +1,13 @@
-"""Which posts a record belongs to."""
+"""Which posts a record belongs to.
+
+## One post
+
+A movement belongs to its exit post and its entry post. A declaration belongs, with its whole mass, to each post that
+its goods pass. So the trade of the posts need not add up to the total.
+
+Whatever has no post is listed at every post: an official document, a declaration whose goods no truck has taken or have
+all come back, and the alert of a gate that has no post and names no movement.
+"""
 
 from __future__ import annotations
 

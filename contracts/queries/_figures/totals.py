@@ -1,4 +1,5 @@
-"""The running totals that validators keep, so that a figure costs the same however long the ledger is.
+"""The running totals that validators keep, so that a figure costs the same however long the ledger is. Only the list of
+foreign vehicles grows, with the number of vehicles that have ever crossed.
 
 A record adds amounts to groups. A group is a tuple of texts, whose first names the kind of total.
 

@@ -1,12 +1,22 @@
 """Audits one period of an archive, and joins consecutive periods into a full audit.
 
-A period assumes one thing: that the state with which it begins is the right result of the entries before it. That state
-has the root in the block record before the period, which both authorities cosigned, and the audit of the previous
-period ends by computing that root. Its cost, after the state is loaded, does not depend on the rest of the log.
+The cost of a period, after its state is loaded, does not depend on the rest of the log. The state does not say which
+`cti` were used, and reading all earlier ones would cost as much as the whole history. So each period saves 24 bytes for
+each statement, and `join_periods` compares them. States lie beside the archive, which stays a plain tiled log.
 
-Two things cannot be seen within a period: a statement or `cti` that repeats one from an earlier period, and files that
-do not belong to the archive. `join_periods` checks both, hashes every file again, and so gives the verdict of a full
-audit.
+## Audit one period
+
+The audit of a period (`--from`, `--to`) assumes one thing: that the state before it is right. Both authorities cosigned
+the root of that state, and the audit of the previous period ends by computing it. So periods add up, whoever supplied
+the states. Copy them from your authority's backup, or make them with `comity state export`. A state's file is named by
+its number of entries, which `--from` also takes.
+
+**A period cannot show that a statement repeats one from another period**, or that the archive has stray files. `--join`
+checks both, hashes all files again, executes whatever follows the saved periods, and gives the verdict of a full audit.
+A period at whose end no state is kept, such as an unfinished month, is executed again.
+
+A saved period vouches for its entries, so protect it like the trust file. It stays valid for any later release, and the
+joined report names the release that checked each period.
 """
 
 from __future__ import annotations

@@ -3,6 +3,15 @@
 Promises: a `TrustFile` exists only if every step verifies by the step before it, from the genesis record on. `updated`
 returns a new value, so a failed update changes nothing. It takes only signed steps from the other file, never the
 genesis record or the verifier's own terms. It never alters what the file knows: a change, a decision or an end.
+
+## The trust file
+
+A trust file, such as `kz-kgd.trust`, contains the genesis record and every signed change of validators and keys. **Get
+it from your own authority**, never from whoever shows you a proof. Every `--policy` option accepts it. A plain [policy
+file](docs/reference/formats.md#policy) covers the keys of only one period.
+
+[Retired keys](docs/reference/security.md#retired-keys) count only up to the last checkpoint of their period. A newly
+fetched proof of an old statement has the keys and times of a recent checkpoint.
 """
 
 from __future__ import annotations

@@ -1,8 +1,15 @@
 """Opens an archive's index for a command, brings it up to date, and builds it anew if it cannot be used.
 
-The index is in the user's cache, not with the archive: an archive may be read-only, and may come from the party that is
-being audited. It opens only with a secret that depends on the user and on the program's source, because another
-release may compute other rows.
+Sums and search terms are not in the cosigned state, so nothing can prove them to a reader. The index is therefore in
+the user's cache, not with the archive: an archive may be read-only, and may come from the party that is being audited.
+It opens only with a secret that depends on the user and on the program's source, because another release may compute
+other rows.
+
+### The index
+
+The first `comity find`, `dwell`, `trade` or `traffic` executes the archive into an index in `~/.cache/comity`, and
+later ones read only new entries. The index is built anew if it is damaged, of another history, or from another user or
+release. It contains ledger data, so delete it with the archive, or pass `--no-index`.
 """
 
 from __future__ import annotations

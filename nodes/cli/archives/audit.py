@@ -82,7 +82,7 @@ _folder = click.Path(path_type=Path, file_okay=False)
     type=click.Choice(["en", "ru", "kk", "zh"], case_sensitive=False),
     default="en",
     show_default=True,
-    help="The language of the HTML page. Descriptions of faults stay in English.",
+    help="The language of the HTML page, in a model-written translation. Descriptions of faults stay in English.",
 )
 @click.option(
     "--tables",

@@ -50,7 +50,7 @@ def dwell_command(
     """Show how long passages took at each post and side, from an archive alone.
 
     Every entry that the index lacks is compared with the checkpoint that both authorities cosigned, and re-executed.
-    `comity audit` checks the rest. docs/reference/dwell-times.md defines the intervals.
+    `comity audit` checks the rest. docs/reference/figures.md defines the intervals.
 
     Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read.
     """

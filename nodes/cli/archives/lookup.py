@@ -88,7 +88,7 @@ def find(
     that both authorities cosigned, and re-executes it.
 
     A declarant's declarations are each followed by their movements, so --from, --to and --out give a firm's crossings
-    in a period.
+    in a period. A national number is found once customs have recorded it, not from the imported file alone.
 
     Exit status: 0 found; 1 nothing that you may see was found, the gateway refused, or the archive is invalid; 2 usage
     error; 3 the gateway or a file is unavailable.

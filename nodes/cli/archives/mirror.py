@@ -3,6 +3,15 @@
 The archive is consistent at every moment, even if the command is interrupted. If the gateway serves a conflicting
 history, the command saves both checkpoints and exits. Signatures and execution of statements are checked by `comity
 audit`, not here.
+
+## Keep an archive
+
+An archive is a C2SP tlog-tiles log that any web server can serve. **It contains every entry**, so only its owner can
+read it. To share it, run `chmod -R go+rX archive`.
+
+`comity export` and `comity mirror` fetch only new entries, even after a power cut. Each run also verifies the next
+1,024 old bundles, and fetches damaged ones again with a warning. The file `archive.recheck` notes how far that has
+come.
 """
 
 from __future__ import annotations

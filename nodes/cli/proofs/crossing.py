@@ -58,9 +58,9 @@ def crossing_make(
 ) -> None:
     """Create the certificate of a movement, offline from ARCHIVE or from a gateway.
 
-    A gateway serves it to the movement's participants (--as and --key). It then contains the statements that you may
-    see, and the movement's record with its proof. The record shows whether a statement of the movement was omitted, but
-    not the current state of the declarations. The command verifies the certificate before it writes it.
+    A gateway serves it to the movement's participants (--as and --key). It then contains only the statements and
+    records that you may see. An archive is executed from its first entry. The command verifies the certificate before
+    it writes it.
 
     Exit status: 0 success, 1 there is no such movement or verification failed, 2 usage error, 3 the gateway or a file
     is unavailable.

@@ -1,4 +1,19 @@
-"""Reads the table `[declarations.national]` of a scenario file."""
+"""Reads the table `[declarations.national]` of a scenario file.
+
+### A declaration from national files
+
+Add this below a declaration, with paths relative to the scenario. The file must match the declaration, and determines
+its UCR.
+
+```toml
+[declarations.national]
+file = "national/wheat-r055.xml"                 # R.055 or DecMessage
+invoice = "national/wheat-invoice.csv"           # optional: .xlsx or CSV
+invoice_number = "AA-1101"                       # if the file lists the invoice
+importer_supplies = { CodeTS = "1001990001", CiqCode = "101" }    # filled into every item of the draft
+receipts = ["national/wheat-receipt-released.xml"]               # without any, an officer releases
+```
+"""
 
 from __future__ import annotations
 

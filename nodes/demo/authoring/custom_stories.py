@@ -1,12 +1,41 @@
 """Builds custom stories: those that a scenario lists step by step, because they differ from the standard flow.
 
-A custom step names an event and whatever is not the default: the signer, payload fields, and the expected outcome if it
-is rejected. The rest is filled in from the current seals, the crossing's masses and the truck's last position. Four
-shorthands expand to several steps: `depart` (plan, load, seal, start), `border` (truck and gate report), `hand_over`
-(offer, accept), `finish` (arrive, unload, clear each declaration). `batch` signs the track that the truck has recorded.
-
 An invalid step raises an error with its number and what was expected. Rejections that depend on the ledger's state are
 not predicted.
+
+### Step by step
+
+For an unusual crossing, replace the `positions_` keys and the optional branches with `steps` and the expected result. A
+step states only what is unusual. The rest is filled in from the seals, the masses and the truck's last position.
+
+```toml
+ends = "discharged"                        # required with steps
+custody = "partner"                        # home: where it departed; partner: where it went
+steps = [
+    { do = "depart" },                     # plan, load, seal, start
+    { drive = 3 },                         # three positions
+    { do = "incident", by = "seal KZE7001", with = { code = "01", seal = "KZE7001" }, say = "seal broken" },
+    { do = "arrive", refused = "movement_transition_not_allowed" },
+    { do = "resume", with = { seals = [{ id = "KZ440901", class = "H" }] } },
+    { do = "border" },                     # truck and gate report
+    { do = "offer" },
+    { do = "refuse_handover", by = "partner gate", with = { reason = "Queue closed" } },
+    { do = "hand_over" },                  # offer, accept
+    { do = "finish" },                     # arrive, unload, clear each declaration
+]
+```
+
+- `do` is one of these shorthands, `batch` to sign the track, or an [event](docs/reference/contracts.md). Qualify an
+  event of another contract, as in `declaration.suspend_recognition`.
+- `by` is a participant id, `truck`, `declarant` or `seal NUMBER`. It may also be `home` or `partner`, followed by
+  `gate`, `weighbridge`, `officer`, `system` or `registrar`.
+- `with` overrides the payload. An empty text removes a field, a `sha256` takes text to hash, and a `key` or `kid` takes
+  any name. The times of a `rule` count from the crossing's first statement, and may be negative.
+- `wait` names a state to wait for in real time, such as `overdue`.
+- `about` names another subject, `clock_s` offsets the device's clock, and `again = true` resends the statement.
+
+Declarations take `steps`, `ends` and `recognition`. `[[registrations]]` take `participant` and `steps`. `[[proposals]]`
+take `id`, `authority`, `title`, `changes`, `ends` and `steps`. The scenario `everything` has examples.
 """
 
 from __future__ import annotations

@@ -1,4 +1,11 @@
-"""Reads a scenario file into a `Scenario`, or lists everything that is wrong with it."""
+"""Reads a scenario file into a `Scenario`, or lists everything that is wrong with it.
+
+## A scenario of your own
+
+A scenario is one TOML file. Copy [scenario.toml](docs/examples/scenario.toml), which explains its fields, and run it
+with `--scenario`. Mistakes are listed with their line and field. Each authority has a registrar, an officer and a
+system without your naming them.
+"""
 
 from __future__ import annotations
 

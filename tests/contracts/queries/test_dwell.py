@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 from datetime import date
 from fractions import Fraction
-from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
@@ -355,9 +354,3 @@ def test_days_are_counted_from_1970_and_the_default_period_is_a_week() -> None:
     assert dwell.date_text(dwell.day_number(date(2026, 11, 22))) == "2026-11-22"
     first, last = dwell.default_period(1_795_312_800_000)
     assert (dwell.date_text(first), dwell.date_text(last)) == ("2026-11-16", "2026-11-22")
-
-
-def test_the_page_describes_every_interval_as_the_code_defines_it() -> None:
-    page = (Path(__file__).parents[3] / "docs" / "reference/dwell-times.md").read_text()
-    rows = [f"| `{name}` | {', '.join(each.sides)} | {each.begins} | {each.ends} |" for name, each in INTERVALS.items()]
-    assert [line for line in page.splitlines() if line.startswith("| `")] == rows

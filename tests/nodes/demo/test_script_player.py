@@ -180,19 +180,16 @@ def test_truck_and_gate_report_the_border_in_either_order(shipped: Scenario) -> 
 
 
 async def test_the_documented_scenario_is_complete_and_plays_to_its_end(tmp_path: Path) -> None:
-    page = (Path(__file__).parents[3] / "docs" / "reference/demo.md").read_text()
-    text = page.split("<!-- scenario: begin -->\n```toml\n")[1].split("```\n<!-- scenario: end -->")[0]
-    path = tmp_path / "small.toml"
-    path.write_text(text)
+    path = Path(__file__).parents[3] / "docs/examples/scenario.toml"
     script, ledger = await _play_all(replace(load_scenario(path), pace=AT_ONCE), tmp_path / "outboxes")
     assert [state for state, _ in _movement_states(ledger, script).values()] == ["returned"]
 
 
 async def test_the_documented_custom_story_plays_to_its_end(tmp_path: Path) -> None:
-    page = (Path(__file__).parents[3] / "docs" / "reference/demo.md").read_text()
-    whole = page.split("<!-- scenario: begin -->\n```toml\n")[1].split("```\n<!-- scenario: end -->")[0]
-    told = page.split("<!-- steps: begin -->\n```toml\n")[1].split("```\n<!-- steps: end -->")[0]
-    usual = whole.split("[crossings.seal_broken]")[0]
+    docs = Path(__file__).parents[3] / "docs"
+    section = (docs / "reference/demo.md").read_text().split("### Step by step")[1]
+    told = section.split("```toml\n")[1].split("```")[0]
+    usual = (docs / "examples/scenario.toml").read_text().split("[crossings.seal_broken]")[0]
     path = tmp_path / "told.toml"
     path.write_text("\n".join(line for line in usual.splitlines() if not line.startswith("positions_")) + "\n" + told)
     script, ledger = await _play_all(replace(load_scenario(path), pace=AT_ONCE), tmp_path / "outboxes")

@@ -19,10 +19,7 @@ from comity.ledger.tlog.proof_check import Verdict
 from comity.ledger.tlog.receipt import parse_receipt
 from tests.commands import run_command
 from tests.contracts import corridor as c
-from tests.docs.documented_commands_support import documented_commands
 from tests.nodes.network import Client, Processes, all_final, gateway_of, running
-
-PAGE = Path(__file__).resolve().parents[3] / "docs" / "reference/proofs.md"
 
 
 class Cast:
@@ -95,7 +92,7 @@ async def test_proofs_from_a_real_network_verify_offline(tmp_path: Path) -> None
             await _receipts(client, network, statements[-1])
             await _status_proofs(client, network)
             await _passes(client, network)
-            await asyncio.to_thread(_follow_the_page, tmp_path, cast, url, statements)
+            await asyncio.to_thread(_fetch_and_verify_by_command, tmp_path, cast, url, statements)
             suspend = cast.sign("declaration.suspend_recognition", "cn-gacc/officer", c.UCR, c.decision())
             await cast.play(suspend)
             await _after_a_suspension(client, network)
@@ -140,17 +137,25 @@ async def _passes(client: AsyncClient, network: Any) -> None:
     assert all(checked(network, each).holds for each in many)
 
 
-def _follow_the_page(directory: Path, cast: Cast, url: str, statements: list[Statement]) -> None:
-    """What docs/reference/proofs.md says of proofs and passes, with the names of this network."""
+def _fetch_and_verify_by_command(directory: Path, cast: Cast, url: str, statements: list[Statement]) -> None:
     released = next(each for each in statements if each.kind == "declaration.release")
     (directory / "release.cose").write_bytes(released.raw)
     (directory / "officer.key").write_bytes(cast.keys["kz-kgd/officer"].to_pem())
     (directory / "kz-kgd.policy").write_bytes(cast.network.authorities[0].policy.read_bytes())
-    here = {"http://127.0.0.1:7006": url, "KZ-2026-000123": c.UCR, "19GBCKKCQSXV2FGVA8": c.MRN, "CSQU3054383": c.BOX}
-    commands = documented_commands(PAGE, "Fetch", "Verify", "Ask whether a file is current", "At a gate")
-    assert len(commands) == 8
-    for words in commands:
-        arguments = [here.get(word, str(directory / word) if "." in word else word) for word in words[1:]]
+    officer, policy = "--gateway URL --as kz-kgd/officer --key officer.key", "--policy kz-kgd.policy"
+    seen = f"--vehicle fleet/BKT-0001 --container {c.BOX} --seal HS00000001 --seal KZE0000001"
+    for command in (
+        f"proof release.cose {officer} --out release.tlog-proof",
+        f"proof release.cose --format scitt {officer} --out transparent.cose",
+        f"status-proof declaration {c.UCR} {officer} --out declaration.status-proof",
+        f"pass fetch {c.MRN} {officer} --out truck.pass --qr truck.svg",
+        f"verify release.tlog-proof transparent.cose declaration.status-proof {policy}",
+        f"verify declaration.status-proof {policy} --against URL --require current",
+        "pass show truck.pass",
+        f"pass verify truck.pass {policy} {seen}",
+    ):
+        words = (str(directory / word) if "." in word else word for word in command.split())
+        arguments = [url if word == "URL" else word for word in words]
         result = run_command(*arguments)
         assert result.exit_code == 0, (arguments, result.output)
     assert (directory / "truck.svg").read_bytes().startswith(b"<?xml")

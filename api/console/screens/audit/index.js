@@ -1,4 +1,9 @@
 // The screens of an auditor: the log, one entry, and the archive.
+//
+// ## Auditor
+//
+// The page of an entry in the **audit log** verifies its proof in your browser. For an independent check, choose your
+// own trust file there. **Archive and trust file** downloads what [an audit](docs/reference/audit.md) needs.
 
 import { Archive } from "./archive.js";
 import { Entry } from "./entry.js";

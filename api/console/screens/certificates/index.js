@@ -1,4 +1,10 @@
 // Official documents of every kind: certificates, permits, quotas and inspection results.
+//
+// ## Agency
+//
+// Under **Certificates and permits**, an agency issues and recognises only the kinds of document that its registrar has
+// assigned to it. An attached original is sealed for both authorities. The other side's documents wait in the work
+// queue.
 
 import { getCached } from "../../core/data.js";
 import { date, mass } from "../../core/format.js";

@@ -1,4 +1,9 @@
 // The sums of a declaration's content, and what in them deserves a second look.
+//
+// ### Warnings
+//
+// Declarants and officers are warned of items that do not add up to the totals, of another currency, and of a value per
+// kilogram that changes by 20% or more. These do not prevent signing, but a net mass above the gross mass does.
 
 import { decimal, mass, money } from "../../core/format.js";
 import { t } from "../../core/i18n.js";

@@ -1,4 +1,14 @@
 // The screens of a carrier, which customs share: the fleet board, trips, requests, plans and passes.
+//
+// ## Carrier
+//
+// **Movements** lists trucks in trouble first, and alerts you to new trouble. Trouble is a stop, a dispute, an open
+// finding, a missed time limit, a refused handover, a breach, or a journey that was aborted, sent back or unloaded with
+// differences. A suspended recognition does not count until it leads to one of these, but the truck's page shows it at
+// once.
+//
+// The page of a pass renews it while it is open. **Movement history** downloads the crossing certificates of a period
+// as one ZIP file, [up to a limit](docs/reference/limits.md#files).
 
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";

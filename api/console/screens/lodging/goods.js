@@ -1,4 +1,16 @@
 // The goods editor: one line for each item, worked like a spreadsheet.
+//
+// ### The goods editor
+//
+// - Enter, Shift+Enter and the arrow keys move between rows. Ctrl+D copies a value into the empty cells below it.
+// - Cells that you paste from Excel, without headings, fill the columns to the right and add rows. Origins, units and
+//   masses are read as in [spreadsheets](docs/reference/spreadsheets.md). You must correct an unknown spelling, or a
+//   mass with two readings such as `1,250 t`.
+// - A total follows its items until you type another figure into it.
+// - *Use codes from your earlier declarations* knows your last 200, except those with a separate goods list. It skips a
+//   description that had two codes.
+// - Changing a party's name, the first six digits of a code, or a value removes the particulars that depended on it.
+//   The form lists what it has removed, and one button puts it back.
 
 import { countryName, countryOptions } from "../../core/countries.js";
 import { decimal, mass } from "../../core/format.js";

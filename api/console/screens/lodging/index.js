@@ -1,4 +1,11 @@
 // The screens of a declarant, and the lists of declarations.
+//
+// ## Declarant
+//
+// **New declaration** takes a national declaration, an invoice with its packing list, or goods that you type. Your
+// authority's gateway [seals](docs/explanations/privacy.md) prices, names and files, and stores only the sealed form.
+// To keep them from the gateway too, lodge with `comity import`. The browser keeps an importer's profile, unencrypted,
+// until you remove it.
 
 import { NationalDraft } from "./draft.js";
 import { Attach } from "./files.js";

@@ -1,4 +1,18 @@
 // The work queue: what waits for the user, the most pressing first. Normal traffic is only counted.
+//
+// ## Officer
+//
+// The work queue lists stopped trucks first, then trusted traders, then the oldest work. It has every truck that stands
+// at your post. A truck that is driving is not in the queue: find it by its plate.
+//
+// - If the gateway or the other side is down, keep the tab open. The first 60 items still open, and what you sign is
+//   sent if the connection returns within three days.
+// - A scale appears in the queue when other scales have repeatedly contradicted it. Have it checked, then add a note.
+// - If a gate could not read a customs seal or a plate, sign in its place, or let it read again.
+// - If you sign several steps at once and the ledger rejects one, those before it stand.
+// - A decision names the version, amendment or load that the page showed. If that has changed when your signature
+//   arrives, the ledger rejects it. Only an inspection that found something still counts.
+// - The other side reads a reason from the list in its own language. A remark is not translated.
 
 import { notificationPermission, playChime } from "../../core/alerts.js";
 import { useData } from "../../core/data.js";

@@ -1,4 +1,10 @@
 // The screens of a registrar: proposals, keys and enrolment. Other customs staff and auditors may read them.
+//
+// ## Registrar
+//
+// **Participants and keys** has the requests for a key. The name that you give a participant stays on record for ever,
+// so give an officer the name of the position. **Proposals** shows each [change of the
+// rules](docs/guides/governance.md), but a change of validators is approved by command.
 
 import { profiles } from "../records/profiles.js";
 import { Enrol } from "./enrol.js";

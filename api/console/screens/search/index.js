@@ -1,4 +1,12 @@
 // Search by any identifier or open name, or a part of one, however it is spelled. The gateway does the matching.
+//
+// ## Search
+//
+// Search finds only records that you may see, and **never searches sealed fields**. The console seals the names of
+// consignor and consignee, so look for the enrolled firm instead. Of a declaration, search covers the first 64
+// characters of the first 20 names, document numbers and descriptions. It does not cover a separate goods list.
+//
+// Customs and auditors see participants by their enrolled names, and agencies see the names of firms. Others see ids.
 
 import { useData } from "../../core/data.js";
 import { get, query } from "../../core/gateway.js";

@@ -226,10 +226,9 @@ async def _replayed_certificate(gateway: Gateway, caller: Principal, mrn: str, d
     description=(
         "For those who take part in the movement: one file with every statement about it except positions, "
         "and about those of its declarations that the caller may see, proven under the newest final "
-        "checkpoint. `comity verify` verifies it offline (docs/reference/proofs.md). If possible, it has the "
-        "movement's record with its proof: the record shows whether a statement of the movement is missing, "
-        "but not what became of the declarations. From `escort` 4 it always has the record, with readings, findings "
-        "and rulings, and the records of those declarations and supporting documents that the caller may see. "
+        "checkpoint. `comity verify` verifies it offline (docs/reference/proofs.md). It has the "
+        "movement's record with its proof, which shows whether a statement is missing, "
+        "and the records of those declarations and supporting documents that the caller may see. "
         "If the statements do not fit, it is abridged and says what "
         "it omits. With `Accept: application/pdf`: the same certificate to print, in one language or two, if "
         "printing is enabled and the certificate is valid under this gateway's policy file."

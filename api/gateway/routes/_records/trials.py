@@ -1,7 +1,7 @@
 """Trial execution over HTTP: what would happen if the caller signed some statements now.
 
 The gateway runs the contracts on records that it reads from its validators, so a trial cannot change or delay the
-ledger.
+ledger, and no rule needs a second copy in the console.
 
 Guarantees for a caller who does not see everything: the answer is the same whether a record that it may not see exists
 or not, and whatever that record contains. A rejection has its explanation only if the payload alone causes it. What is

@@ -160,11 +160,11 @@ Interval = Literal[
     operation_id="getDwellTimes",
     summary="How long border crossings took, by post, side, interval and day",
     description=(
-        "For customs of either authority and auditors. Computed only from the block times of final entries."
+        "For customs of either authority and auditors. Computed only from final entries."
         " So both authorities, and `comity dwell` with an archive, give the same bytes for the same `size`."
         " An interval "
         "belongs to the day on which it ended: the UTC day, or with `utc_offset_min` that of another official time. "
-        "Percentiles are nearest-rank. docs/reference/dwell-times.md defines each "
+        "Percentiles are nearest-rank. docs/reference/figures.md defines each "
         "interval."
     ),
     response_model=DwellTimes,
@@ -218,7 +218,7 @@ async def get_passages(
     gateway: GatewayDep,
     caller: CallerDep,
     within: WithinDep,
-    interval: Annotated[Interval, Query(description="docs/reference/dwell-times.md defines each.")],
+    interval: Annotated[Interval, Query(description="docs/reference/figures.md defines each.")],
     side: Annotated[
         Literal["departure", "destination"] | None, Query(description="Only as counted for this side.")
     ] = None,

@@ -126,6 +126,29 @@ def test_an_impossible_certificate_gives_an_error(
     assert not (place / "a.crossing").exists()
 
 
+def test_a_gateway_is_asked_as_the_named_participant_and_for_the_declarations_too(
+    archive: Path, book: RealLedger, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    asked: list[object] = []
+
+    def certificate(mrn: str, *, declarations: bool) -> bytes:
+        asked.append((mrn, declarations))
+        return book.certificate(mrn)
+
+    @contextmanager
+    def client(*caller: object) -> Iterator[object]:
+        asked.append(tuple(map(str, caller)))
+        yield SimpleNamespace(certificate=certificate)
+
+    monkeypatch.setattr("comity.nodes.cli.proofs.crossing.open_client", client)
+    out, url = archive.with_name("b.crossing"), "http://127.0.0.1:1"
+    caller = ("--gateway", url, "--as", "kz-kgd/officer", "--key", "officer.key")
+    made = run_command("crossing", "make", *caller, "--movement", c.MRN, *policy_of(archive), "--out", out)
+    assert made.exit_code == EXIT_OK, made.output
+    assert asked == [(url, "kz-kgd/officer", "officer.key"), (c.MRN, True)]
+    assert run_command("verify", out, *policy_of(archive)).exit_code == EXIT_OK
+
+
 def test_a_gateway_that_hands_out_the_certificate_of_another_movement_is_refused(
     archive: Path, book: RealLedger, monkeypatch: pytest.MonkeyPatch
 ) -> None:
