@@ -114,18 +114,6 @@ def _http_reference() -> dict[str, bytes]:
     return {PAGE: text().encode()}
 
 
-def _format_tables() -> dict[str, bytes]:
-    from comity.nodes.docgen.tables import PAGES, fill
-
-    pages = {}
-    for name, tables in PAGES.items():
-        page = (ROOT / name).read_text(encoding="utf-8")
-        for table, lines in tables.items():
-            page = fill(page, table, lines())
-        pages[name] = page.encode()
-    return pages
-
-
 def _verify_page_tables() -> dict[str, bytes]:
     from comity.api._messages import javascript_module
     from comity.nodes.docgen.verify_tables import tables_js
@@ -177,7 +165,6 @@ GENERATORS: tuple[Callable[[], dict[str, bytes]], ...] = (
     _command_reference,
     _metrics_reference,
     _http_reference,
-    _format_tables,
     _verify_page_tables,
     _limits,
     _reference_pages,

@@ -10,6 +10,17 @@ subject is associated data, so a document cannot be moved to another declaration
 so all recipients who can open a document read the same bytes. The header alone is enough to list a document.
 
 Does not: say who sent a document. The signed statement that names its hash does.
+
+## Documents
+
+A document is any file of up to 16 MiB. It is encrypted on the sender's machine, with its name and type. The content of
+a declaration can name 64 documents. `comity document attach` adds up to 256 more, without changing the version or its
+recognition. The declarant may fill three quarters of those places. A declarant who wants to read them without a
+gateway's help makes an envelope key, and attaches with `--declarant-key`.
+
+The hash of a readable invoice would let anybody test guesses of its prices. So a cited document carries the hash of its
+*sealed* file. If the file is not attached, the reference to the document is sealed together with its hash. The
+reference to an agency's certificate cannot be sealed: attach its file, or give no hash.
 """
 
 from __future__ import annotations

@@ -1,4 +1,22 @@
-"""Keeps track of a bridge's faulty devices, and shows them in the officers' queue for as long as they are faulty."""
+"""Keeps track of a bridge's faulty devices, and shows them in the officers' queue for as long as they are faulty.
+
+## When a device fails
+
+A fault appears in the officers' queue and in Prometheus, and leaves when it ends.
+
+| fault | reported after |
+| --- | --- |
+| the barrier does not open | `patience_s` |
+| a weighbridge or a lane's broker is unreachable, or a weighbridge falls silent | `patience_s` |
+| a device is not understood | `patience_s` |
+| a reader is silent | its `silent_s`, plus `patience_s` |
+| a driving truck is silent | `silent_s`, plus 30 seconds |
+| a fleet's broker is unreachable | 30 seconds |
+| the broker has lost the fleet's session | at once, for an hour |
+
+`comity bridge check` logs in to an OPC UA barrier, and checks that its variable is a writable Boolean. It only connects
+to an HTTP barrier, and cannot test the right to publish to an MQTT one.
+"""
 
 from __future__ import annotations
 

@@ -5,6 +5,24 @@
 
 `_followers` and `_outputs` have the first direction, `_inputs` the second, and `_transports` serves both.
 
-Each part is a thread. They share only one SQLite file, and each step between two of them is one transaction, so the
-process may be killed at any moment. docs/reference/connect.md is the manual. Needs the extra `connect`.
+Each part is a thread. They share only one SQLite file, and each step between two of them is one transaction.
+
+## Guarantees
+
+The connector may be killed at any moment.
+
+- **From the ledger**, delivery is at least once, and in order for each record. Drop repeats by `id`, which is also
+  `webhook-id` and AMQP's `message_id`. A folder gets each file once, unless [`data` is lost](#the-data-folder).
+- **To the ledger**, a message is stored before it is acknowledged. The ledger takes each of its statements once, even
+  if `data` is lost. Messages about one record are decided in the order of their arrival, and only [an early
+  answer](#early-answers) is overtaken.
+- **A connector of customs or of an auditor** verifies and executes the whole log. Nothing can be withheld from it, and
+  each `record` is as the event left it.
+- **Anybody else's connector** verifies each statement's proof, and gets the proven record as of the entry
+  `record_as_of`. `version`, `state`, and that no event is missing, are reported by the gateway and not verified. It
+  gets no `affected` events and no rulings on a list of movements, and learns of a deadline only if its effect still
+  lasts.
+
+An output sends one message at a time, so a receiver that takes 10 ms gets at most 100 a second. Several outputs with
+different `kinds` or `subjects` send in parallel.
 """

@@ -1,4 +1,14 @@
-"""Finds the copies of a declaration's sealed content that a connector has made, and that an erasure does not reach."""
+"""Finds the copies of a declaration's sealed content that a connector has made, and that an erasure does not reach.
+
+### Erasure
+
+[An erasure](docs/reference/sealed-data.md#erasure) reaches the connector's tables, and every message that is sent or
+replayed afterwards. A received message is overwritten in `data` within seconds of its decision.
+
+**Messages that were sent, dead letters, `openings` and received messages that still wait remain.**
+`comity connect copies` lists them, so that you can delete them or ask their receivers to. It counts every message that
+a receiver has not confirmed as possibly sent.
+"""
 
 from __future__ import annotations
 

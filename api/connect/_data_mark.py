@@ -1,6 +1,30 @@
 """Notices a data folder that was lost or restored, by a small file beside it that says how far the folder had come.
 
 The mark is never ahead of the store, so a crash is not taken for a restore. It has no message and no secret.
+
+### The data folder
+
+`data` has the position in the log, the queues, the national references of each declaration, the dead letters and the
+SQLite tables. To back it up, stop the connector and copy the folder, or take a snapshot of its file system. The backup
+has the readable prices of waiting messages.
+
+Every five seconds, the connector notes its progress in the file `.data.mark` beside the folder. Do not restore that
+file. By it, the connector notices a folder that was lost or restored, and says so in the log, `status`, `reconcile` and
+the metric `data_loss`. After a loss or a restore:
+
+- Webhooks and queues get their messages again, with the same ids, from their `from` or from the backup's position.
+  After a loss, the log's warning names an entry to which you can raise `from`.
+- A folder resumes at the mark: before its oldest waiting message or dead letter, and at most five seconds back. If its
+  path, format or filters were ever changed, it begins again like a webhook. Drop repeats by file name. To get all files
+  again, use `replay --from 0`.
+- `from = "now"` resumes at the mark. Without the mark, it means the present end of the log, and the log says so. Use
+  `replay` for the entries between.
+- Received messages that were waiting are gone, and so are the references of files received since the backup. Send those
+  messages again, and the declarations that they refer to, oldest first. Nothing is signed twice. Until then, answers by
+  reference wait.
+- PostgreSQL is filled again by itself.
+
+Then run `reconcile --repair`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,19 @@
-"""Compares the log with what a connector has sent and signed, and with what its destinations and tables have."""
+"""Compares the log with what a connector has sent and signed, and with what its destinations and tables have.
+
+### Reconcile
+
+| what | is a difference if | `--repair` |
+| --- | --- | --- |
+| a message | it was never sent, is a dead letter, or waits while its output fails | queues it |
+| a folder or a queue | it is missing, or a file in it is empty or is not the CloudEvent sent | queues that message |
+| a decision | one of its statements is not on the log, or its input fails | does nothing |
+| the tables | a row of SQLite differs from the log, or one of PostgreSQL from SQLite | has them built again |
+| `data` | it was lost or restored | acknowledges that |
+
+Lines that begin with `not checked` (`unchecked` in `--json`) name the rest: what a webhook's receiver has, files that
+were taken, messages in a queue, and messages that never reached an input. The connector carries out a repair while it
+runs, or at its next start.
+"""
 
 from __future__ import annotations
 

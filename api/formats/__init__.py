@@ -9,7 +9,7 @@ it, so nothing is dropped silently.
 To add a declaration format, add a folder whose `__init__.py` defines `FORMAT`, an `interface.Format`. `registry` finds
 it there on first use, so other modules import it only inside their functions. Importing such a folder must not import
 lxml or openpyxl: WCO XML is imported without the extra `formats`.
-CONTRIBUTING.md says how to add a field.
+`r055` is the example to follow. The console asks the gateway for the formats. CONTRIBUTING.md says how to add a field.
 
     importing   a file to a payload and a report; `lodging` seals it; `ucr` derives its subject
     exporting   a content on the ledger to a national draft

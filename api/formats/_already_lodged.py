@@ -1,13 +1,25 @@
 """Decides whether an imported file is a consignment that is on the ledger already.
 
-The rule rests on identifiers that the sender gave. A UCR, a customs number or a message's id decides alone. Otherwise
-two lodgings are different consignments if their invoices, waybills, vehicles or containers differ, and are the same if
-they share an invoice or a waybill, or are the same file. Equal goods prove nothing: then the user is asked. So too if a
-sheet has the same invoice on another truck. A rejected declaration is no match, so its consignment can be lodged again.
-
 The candidates are the declarations under the file's derived UCRs, and those with its fingerprints. The fingerprints
 find what was lodged with another secret or by an earlier release. The command line, the gateway and the connector
 fetch candidates in their own ways, and all decide with `Search`.
+
+## Importing twice lodges once
+
+The command, the console and the connector recognise a consignment by the identifiers that its sender gave it. Equal
+goods prove nothing. A file is compared with each lodged declaration as follows:
+
+- If both have a customs number, or you give `--ucr`, that alone decides. So does the id of a connector's message.
+- If their invoices, waybills, vehicles or containers differ, the file is a new declaration. It is also new if the
+  earlier declaration was rejected.
+- If they share an invoice or a waybill, or are the same file, nothing is sent. If fields or the files of `--document`
+  differ, the command fails and names them. Use `--amend REASON` then.
+- If the load is equal and nothing readable tells them apart, the command fails with `possibly_already_lodged`. So it
+  does if a spreadsheet has the same seller's invoice on another truck. Give the earlier `--ucr`, with `--amend` for a
+  correction, or a new one for another truckload.
+
+Sealed values are compared if `--out` still has the file's `.openings`, or if the gateway opens them for you. Otherwise
+the report says that they were not, and a spreadsheet that names a truck gives `possibly_already_lodged`.
 """
 
 from __future__ import annotations

@@ -1,10 +1,23 @@
 """Joins two lists of one consignment, whether they are files or sheets: usually an invoice and its packing list.
 
-The invoice is the list of items, and the rows of the other list are added up into them (`_matching`). Another header,
-other goods or other quantities are a question that shows both sides. Other figures that differ are a problem.
-
 A declaration is different: its values win, with a warning. A list that has other items is taken to be the more
 detailed one, and replaces them.
+
+## Two lists
+
+The invoice is the list of items. The rows of the packing list are added up into them, by article or name. If there is
+one item, the list's totals are enough, provided that the list names no goods, the same invoice, or the same quantity of
+goods that may be the same.
+
+Different invoice numbers, parties, transport, terms, goods or quantities are a question that shows both sides. Names in
+different scripts are not compared. Other figures that differ stop the import.
+
+If an invoice is split over several trucks, answer that the packing list's quantities are right. The amounts then follow
+in proportion. Each further truck needs its own `--ucr`.
+
+Two files are joined if only one has amounts, and if they name the same invoice or the invoice has no gross mass.
+`--goods` joins any files. The sheets of one workbook are joined likewise, and `--sheet` and `--goods-sheet` choose
+them.
 """
 
 from __future__ import annotations

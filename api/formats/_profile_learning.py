@@ -1,6 +1,22 @@
 """Makes a profile from an import declaration and the export that it answered.
 
 The import has the values, and the export has the exporter's wording, by which the next consignment is recognised.
+
+### Making a profile
+
+`comity profile` makes a profile from an import declaration that was filed, and from the export that it answered.
+`--extend` adds the products of another consignment. It keeps your values, but not your comments.
+
+Products of one tariff code are paired if their masses and values agree within 2%. Pair the rest with `--pair`.
+Quantities, values, lot marks and texts that count packages are never copied. Check any code that depends on a quota,
+and any declaration element that changes with each lot.
+
+With a profile from a complete declaration, a repeated consignment of one item still needs these fields:
+
+- In China: the date of arrival, the container's type and the signature.
+- In Kazakhstan: the customs value of the item and of the whole, the statistical value, the duties and the waybill's
+  date. Each further item or document adds its own. An item from China also needs its gross mass and packages, which
+  `DecMessage` does not state.
 """
 
 from __future__ import annotations

@@ -1,11 +1,16 @@
 """Code tables, which translate between a country's codes and the standard ones of the model.
 
-A table is a CSV file with the columns `code` and `standard`. Several codes may have the same
-standard code: all are read, and the first is written. A format keeps its tables in its folder `codes`. An operator
-replaces one by putting a file of the same name into a folder and passing that folder to `CodeTables`.
+## Code tables
 
-Two columns are optional. `only` limits a row to `read` or `write`, for lists that are coarser than the standard: China
-has one code for all bulk goods. `name` says what a code means, for messages.
+Units, documents, modes of transport and the like are translated by the CSV files in `api/formats/*/codes/`. To replace
+a table, copy it into a folder and edit it. Name the folder with `--tables`, or as `code_tables` in `gateway.toml` or a
+connector's file. Give the gateway and its users the same tables.
+
+The column `code` has the national code, and `standard` the international one. If several codes have the same standard
+code, all are read and the first is written. Leading zeros that a spreadsheet has dropped are restored.
+
+Two columns are optional. `name` says what a code means, for messages. `only` limits a row to `read` or `write`, for
+lists that are coarser than the standard. For example, `3,FCA,write` in `cn-delivery-terms.csv` writes FCA as FOB.
 """
 
 from __future__ import annotations

@@ -1,4 +1,15 @@
-"""Writes a country's draft declaration from the content that is on the ledger."""
+"""Writes a country's draft declaration from the content that is on the ledger.
+
+## Export
+
+`comity export --format FORMAT` writes a national draft, and lists the fields that the importer must still supply. It
+never invents a value. For example, one country's ten-digit tariff code does not follow from the other's.
+`GET /v1/declarations/{ucr}/draft` gives the same.
+
+Sealed fields are opened with `--envelope-key`, or by a gateway that [has the
+key](docs/reference/sealed-data.md#letting-the-gateway-open). Otherwise they are listed as missing. To work offline,
+name an archive in place of the gateway, and give the envelope and the goods list with `--attachment`.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,25 @@
 
 A result is `ready` if the contract accepts its payload. The payload is still open: `lodging.seal` seals it.
 Nothing here signs, sends or keeps anything.
+
+## Import
+
+An import turns a file into a declaration, and reports what became of every value. With `--report`, each value is listed
+as *mapped*, *derived* (used, but not copied), *not carried* with the reason, or a *fault*. A very long report keeps
+faults and uncarried values first, and `omitted` counts the rest.
+
+- Prices, parties and vehicles are [encrypted (sealed)](docs/reference/sealed-data.md), unless you give `--open`. The
+  original file and the files of `--document` and `--attach` become sealed attachments.
+- XML that contradicts itself gets a warning with both figures, and nothing is corrected. Examples are a total that is
+  not the sum of the items, or a quantity times a price that is not the value. Rounding is allowed for.
+- The ledger counts whole grams and the smallest unit of a currency. Finer values are rounded, and the report says so.
+- A country code that is not in ISO 3166-1 gets a warning, except `EU` and `XK`. It is kept, because national lists have
+  codes of their own. In a spreadsheet it is refused. An optional Chinese code without an equivalent is kept for China
+  only, with a note.
+- `--goods LIST` fills the gaps of a declaration from a spreadsheet. Figures that differ get a warning. So does a list
+  with other items, which then replace the declaration's.
+
+`POST /v1/import` returns the same report and an unsealed payload. The gateway seals, signs and keeps nothing.
 """
 
 from __future__ import annotations

@@ -143,5 +143,5 @@ class Format:
     profile: ProfileForm | None = None  # what an importer's profile may fill
     short_name: str = ""  # for buttons and tabs: `R.055`
     countries: tuple[str, ...] = ()  # whose national systems take its drafts
-    numbers: tuple[_NumberForm, ...] = ()
-    receipts: _ReceiptForm | None = None
+    numbers: tuple[_NumberForm, ...] = ()  # for the console's example, `comity identify` and `comity declaration`
+    receipts: _ReceiptForm | None = None  # the national system's answers, for `comity inbound` and the connector

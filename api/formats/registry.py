@@ -1,4 +1,21 @@
-"""Finds the formats of this package, and the format of a file."""
+"""Finds the formats of this package, and the format of a file.
+
+## Formats
+
+`comity import` detects the format of a file from its content. It needs the extra `formats`, except for WCO XML and CSV.
+
+| format | what it is | import | export |
+| --- | --- | --- | --- |
+| `eaeu-r055` | EAEU goods declaration R.055 | 1.0.0 to 1.2.0, bare or in KEDEN's wrapper | 1.2.0 or 1.0.0 |
+| `eaeu-r048` | EAEU transit declaration R.048 | 1.0.0, if its shipments have the same parties and route | no |
+| `cn-decmessage` | China's `DecMessage` | imports and exports | yes |
+| `tabular` | [goods lists, invoices, packing lists](docs/reference/spreadsheets.md) | workbooks and CSV | no |
+| `wco` | [WCO Data Model](docs/reference/wco.md) | 3.6 | notifications |
+| `comity-crossing` | a crossing certificate of another ledger | as the onward declaration, which cites it | no |
+
+Manifests, receipts, SPS certificates and PDFs are recognised, and refused by name. XML with a document type declaration
+is refused, so no entity is expanded and nothing is fetched.
+"""
 
 from __future__ import annotations
 

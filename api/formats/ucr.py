@@ -1,10 +1,20 @@
 """Derives a UCR for a declaration whose format has none, so that importing it twice lodges it once.
 
-The UCR depends on what is declared, not on the file: encoding, wrapper, schema version, prices and the time of saving
-do not change it. It is keyed with a secret of the declarant, because everybody on the truck reads it: a plain hash, as
-release 0.3.0 used, gives away the customs number, confirms guessed names, and lets a rival lodge under it first.
-
 Changing what is hashed here would lodge every earlier file again. A test pins the result.
+
+### The derived UCR
+
+Without `--ucr`, the UCR is derived from the customs number, from a spreadsheet's seller and invoice, or else from the
+parties, transport, documents and goods. Encoding, wrapper, schema version, prices and the time of saving do not change
+it. So XML without a number becomes a new declaration if its goods change, and a draft does not find its registered
+file. `--amend` needs `--ucr` only if you chose the UCR, or if the match is in doubt.
+
+Everybody who has goods on the truck reads the UCR. A plain hash would give away the customs number, confirm guessed
+names, and let a rival lodge under it first. The UCR is therefore keyed with a secret from your signing key or, in the
+console, from the gateway. Without `--key`, the report shows an unkeyed UCR: do not lodge under it.
+
+What was lodged with another key is found through the gateway, if its gross mass is the same. So sign offline only what
+is new.
 """
 
 from __future__ import annotations

@@ -1,7 +1,21 @@
 """Decides which statements the files about one import declaration call for, given what the ledger already has.
 
-Receipts are applied in the order of their own times, whatever the order of the files. The ledger keeps the time of the
-last one, so a receipt that comes twice or late changes nothing, and no local state is needed.
+## Record the import
+
+The importing side records its own declarations with `comity inbound record`, or through a connector. Codes and
+quantities are recorded openly, and values are sealed. One export may have several imports: record them one by one.
+
+- Receipts count in the order of their own times, whatever the order of the files. The ledger keeps the time of the last
+  one. A receipt that comes twice is `already recorded`, and an older one is `superseded`, so you can give a whole
+  folder again after a failure. A clearance that comes before the release is `waiting`: give it again later.
+- A new import is refused if the export has changed since its draft. Name the version with `--export-version`, unless
+  the files carry the reference of a connector's draft.
+- A declaration that is too long for a statement is recorded as totals by code, up to about 800 six-digit codes.
+- R.055 has a release number but no control or decision, and no sample of a KEDEN receipt is public. So each step also
+  has a command of its own, such as `comity inbound release`.
+
+`comity inbound compare` shows [the differences](docs/reference/declarations.md#the-importing-side) between the export
+and its imports, and lists whatever could not be compared.
 """
 
 from __future__ import annotations

@@ -1,12 +1,27 @@
 """Compares the import declarations of some goods with their export declaration. Pure functions.
 
-Codes are compared by their first six digits, quantities by code and unit, and values by code and currency. What only
-one side states is not a difference, and neither figure replaces the other. One export often becomes several imports, so
-`short` and `not_imported` may only mean that another import declaration is still to come.
-
 The contract's view passes what is open on the ledger. A holder of the envelope keys passes the revealed contents, and
 gets the differences in sealed values too. Differences are computed on reading, so the comparison can improve without a
 new contract version. Currencies are not converted, because no rate is agreed.
+
+## The importing side
+
+Once the home authority has accepted the export, the partner records each of its import declarations under its own
+number. None of this changes the export, its recognition or a movement. An import belongs to one export, and
+`comity find` finds that export by the import's number.
+
+The record's `differences` compare the export with all its imports together. Everybody who may see the declaration sees
+them, and neither side's figure replaces the other's.
+
+| difference | meaning |
+| --- | --- |
+| `not_exported`, `not_imported` | only one side has this six-digit code |
+| `excess`, `short` | the imports add up to more, or less, than the export, in one unit or one currency |
+
+One export often becomes several imports, so `short` and `not_imported` are normal until the last is recorded. Values
+differ by the freight if the delivery terms differ. Masses are converted to kilograms, but other units and currencies
+are not converted. A figure that only one side states is not compared. Sealed values are compared only by somebody who
+has an envelope key.
 """
 
 from __future__ import annotations

@@ -1,7 +1,17 @@
 """What the statement says of a version 3 goods list: the codes, quantities and references that contracts may check.
 
-Every tariff code, producer and certificate is named. Quantities are totals by six-digit code; if those would not fit a
-statement, by heading or by chapter. The choice depends on the list alone, so that every reader computes one summary.
+The summary depends on the list alone, so that every reader computes the same one.
+
+## A large declaration
+
+A statement fits about fifty items with long descriptions. Up to 999 items go into a *goods list*, which is a file
+beside the ledger. `comity import` and `comity envelope seal` make one when it is needed. For a declaration without
+sealed fields, use `comity goods split`.
+
+The statement still names every tariff code, producer and certificate number. It has the quantities as totals by
+six-digit code or, if those do not fit, by four or by two digits. 999 items with 999 different codes for each of two
+countries fit. Several hundred different official documents or producers on top of that do not: split such a
+declaration.
 """
 
 from __future__ import annotations

@@ -16,6 +16,17 @@ Everything that contracts use stays open: participant ids, countries, masses, HS
 needs a private field, and hidden fields cannot change a result.
 
 `conceal` replaces open fields with commitments. `reveal` restores them from the openings.
+
+## Which fields are sealed
+
+- By default: `consignor`, `consignee`, `parties`, `vehicles`, `value`, `valuation` and `national_fields`.
+- On request, with `comity envelope seal --hide`: `description`, `specification`, and documents that are not
+  certificates of an agency.
+- Never: tariff codes with the CIQ code, quantities, masses, packages, origin, producers, AEO numbers, agencies'
+  certificates, the procedure, offices and delivery terms.
+
+`comity import` and `comity envelope seal` seal on your own machine. If you lodge in the console, your authority's
+gateway seals.
 """
 
 from __future__ import annotations

@@ -4,9 +4,13 @@ A declarant hides a consignee or a price behind a commitment, and seals its open
 who corrects the declaration rewrites its entire content, and can read the envelope. If the officer wrote a sealed value
 openly, carriers and auditors could read it, and it could never be erased.
 
-So if any field of a kind is sealed, customs may write openly only the values of that kind that were open before. The
-officer copies the commitment, or creates a new one with a new envelope (`comity envelope seal`). Only the declarant can
-open a field, by an amendment.
+## Corrections
+
+Only the declarant can reveal a sealed field, by an amendment. If any field of a kind is sealed, customs may write
+openly only the values of that kind that were open before. Any other correction is rejected with `sealed_field_opened`.
+
+If no sealed field changes, keep the statement's commitments and `envelope_sha256`. Otherwise edit the output of
+`comity envelope open --json`, and seal all private fields again with `comity envelope seal`.
 """
 
 from __future__ import annotations

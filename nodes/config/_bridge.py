@@ -1,6 +1,36 @@
 """Reads the TOML configuration file of `comity bridge fleet`, as strictly as `nodes.config` reads those of nodes.
 
 It opens no connection and does not read the trucks' private keys.
+
+## The file of a fleet
+
+Paths are relative to the file, and an unknown key is an error. [Numbers](#numbers) has the defaults and ranges.
+
+| key | meaning |
+| --- | --- |
+| `gateway`, `authority`, `log` | the gateway's address, and the two names as `comity status` shows them |
+| `policy` | the trust file, which verifies finality and binds statements to its ledger |
+| `data` | a durable folder for messages and statements |
+| `batch_s`, `fix_every_ms` | the time between two batches, and between two positions |
+| `silent_s` | the silence after which a driving truck is reported |
+| `mqtt.broker` | the broker, as host:port |
+| `mqtt.client_id` | a name unique to this bridge; `check` and `--dry-run` append `-check` and `-dry-run` |
+| `mqtt.version` | `"5"` or `"3.1.1"`; by default the newest that the broker speaks |
+| `mqtt.username`, `password_file` | the login |
+| `mqtt.ca_certificate`, `certificate`, `certificate_key` | TLS certificates; `ca_certificate` enables TLS |
+| `vda5050.interface` | the prefixes of topics; by default `["uagv", "vda5050"]` |
+| `vda5050.border_nodes` | the nodes at the border |
+| `vda5050.maps` | for each map, its `id` and two `points`; `datum = "GCJ-02"` if these are from a Chinese map |
+| `jt808.topics` | topics with the JSON of EMQX's JT/T 808 gateway, such as `["jt808/+/+/up"]` |
+| `jt808.datum` | `WGS-84`, `GCJ-02`, or `status` for GCJ-02 whenever status bit 5 is set |
+| `seals.topics`, `zone` | the topics of electronic customs seals, and their time zone |
+| `seals.device`, `code`, `time` | the JSON path of each value, such as `event.code` |
+| `corridor.route`, `corridor_m`, `outside_s` | the route's places, the allowed distance, the time tolerated outside |
+| `trucks.participant`, `key` | the truck's id, and its key as a file or a PKCS #11 URI |
+| `trucks.vda5050`, `jt808`, `seals` | MANUFACTURER/SERIAL; a phone number; a table such as `{ 42 = "KZE0000001" }` |
+
+If `policy` is a plain policy file, the gateway names the ledger. Without `jt808.datum`, positions are signed as they
+are sent, and status bit 5 widens the corridor by the offset of GCJ-02.
 """
 
 from __future__ import annotations

@@ -1,4 +1,89 @@
-"""Reads the TOML file of `comity connect`, as strictly as `nodes.config` reads those of nodes."""
+"""Reads the TOML file of `comity connect`, as strictly as `nodes.config` reads those of nodes.
+
+## The file
+
+Paths are relative to the file. Create the exchange folders yourself. [Numbers](#numbers) has the defaults and ranges.
+
+```toml
+gateway = "https://gateway.customs.example"
+policy = "cn-gacc.trust"              # the trust file
+participant = "cn-gacc/system"
+key = "system.key"                    # or a pkcs11: URI
+envelope_keys = ["cn-envelope.key"]   # without them, the gateway opens what it may
+data = "data"                         # position and queues
+metrics = "127.0.0.1:9464"
+```
+
+`dead_letters` names another folder than `data/dead-letters`, and `code_tables` a folder of [code
+tables](docs/reference/national-formats.md#code-tables). A section `[tables]` keeps [tables for
+analysts](docs/reference/tables.md) in SQLite or PostgreSQL.
+
+### Outputs
+
+```toml
+[out.drafts]
+folder = "to-customs"
+format = "cn-decmessage"
+side = "partner"                      # only the other country's declarations
+
+[out.dispatch]
+webhook = "https://dispatch.example/comity"
+secret_file = "webhook.secret"        # from `comity connect secret`; a second line signs too
+kinds = ["escort.stopped", "escort.certificate"]
+
+[out.risk]
+amqp = "amqps://comity@mq.example/customs"
+password_file = "amqp.password"
+queue = "ledger"                      # must exist; or an exchange, with the kind as routing key
+kinds = ["declaration.*"]
+subjects = ["KZ-*"]
+from = "now"                          # or an entry's index; default 0
+```
+
+Webhooks and AMQP need TLS, except on loopback or with `plaintext = true`. `ca_certificate` names a private CA. An input
+that listens has its TLS certificate in `certificate` and `certificate_key`. `create_queue = true` creates a missing
+queue, as a durable one of the broker's default type. It works for an input too.
+
+### Inputs
+
+```toml
+[in.customs]
+folder = "from-customs"               # or listen = "HOST:PORT" with secret_file and certificate, or amqp with queue
+amend = true                          # a changed declaration asks for an amendment
+
+[in.customs.declarants]               # business number = the trader's participant; "*" for any other
+"91654200MA7700009X" = "cn/tacheng-machinery"
+
+[in.customs.codes]
+L = [
+    { kind = "declaration.register", side = "home", when = "lodged" },
+    { kind = "declaration.accept", side = "home" },
+    { kind = "declaration.recognise", side = "partner" },
+]
+C = { kind = "declaration.control", side = "home", control = "physical" }
+
+[in.customs.paths]                    # for decisions in your own XML or JSON; prefixes are ignored
+code = "Result/@code"
+reference = "DocumentId"              # or subject; or only number
+number = "RegistrationNumber"
+
+[in.customs.defaults]                 # for fields that a message lacks
+reason = "accepted by the single window"
+legal_basis = { agreement = "Smart Customs", article = "4", effective = 2025-07-01 }
+
+[in.tacheng]
+folder = "from-tacheng"
+mappings = "suppliers"                # saved answers about spreadsheets
+sheet_fields = { destination_country = "KZ" }   # as `comity import --set`
+```
+
+**Whoever can write to an input decides in your name.** An input signs anything but `registry` and `governance`
+statements, unless `kinds` lists others or fewer.
+
+A path in XML starts below the root element. One that begins with `/` names the root too, and matches no other root.
+`carrier` names the carrier of the declarations that an input lodges. `openings` is a folder for the files with which a
+declarant discloses a sealed field.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,41 @@
 
 The file is read as strictly as `nodes.config` reads those of nodes. This module opens no connection and does not read
 the terminal's private key.
+
+## The file of a lane
+
+`gateway`, `authority`, `log`, `policy` and `mqtt` are as for a fleet. Each lane needs its own `data`.
+
+| key | meaning |
+| --- | --- |
+| `participant`, `key`, `lane` | the signer, its key, and the lane's name in the console |
+| `signs`, `seal_class`, `patience_s`, `unseen_s` | see [what a lane signs](#what-a-lane-signs) |
+| `listen` | where devices post to `/NAME`. **It is unauthenticated:** keep it on the gate's own network |
+| `readings.name`, `topic` | the device's name, and its MQTT topic if it does not post |
+| `readings.kind` | `vehicle`, `containers`, `seals`, `photo` (JPEG), `pass` (QR text), `hikvision` or `dahua` |
+| `readings.field` | the JSON path of the value, such as `result.0.plate` |
+| `readings.country` | the country of plates, or a list to choose from by a plate's shape |
+| `readings.trailer` | true for a rear camera |
+| `readings.silent_s` | for a device with a heartbeat: the silence after which it is reported |
+| `weighbridge.lines`, `protocol` | host:port of an indicator, and its [driver](#drivers) if it must be asked |
+| `weighbridge.opcua`, `node` | instead of `lines`: an OPC UA server, and its variable `CurrentWeight` |
+| `weighbridge.value` | `Gross` (the default) or `Net` |
+| `weighbridge.steady_s` | without a stability flag: how long readings must agree within 20 kg |
+| `weighbridge.until_open` | false if vehicles leave the weighbridge before the barrier |
+| `not_weighed` | instead of `weighbridge`: why the lane has no scale |
+| `barrier.url` | an address to POST to |
+| `barrier.opcua`, `node`, `opened_node` | or a variable to set to true, and optionally one that must then be true |
+| `barrier.topic` | or an MQTT topic that gets `open` |
+
+- A customs seal is read as a number, or as `{"id": "HS1", "state": "broken"}`. A plate that begins with a province's
+  character is always Chinese.
+- An OPC UA `node` is written as `ns=2;s=Open` or `nsu=URI;s=Open`. Beside it, `username` and `password_file` log in.
+  `security` is `Basic256Sha256`, `Aes128_Sha256_RsaOaep` or `Aes256_Sha256_RsaPss`, and needs `certificate`,
+  `certificate_key` and `server_certificate`. `security_mode` is `SignAndEncrypt` (the default) or `Sign`.
+- Over MQTT, a lane ignores old messages, which may concern an earlier vehicle. Devices should repeat their readings,
+  and the barrier should subscribe with a clean session.
+- **Use MQTT 5 for a barrier.** A command that is denied, or has no subscriber, then counts as a failure. With 3.1.1 the
+  broker acknowledges both, and the lane believes that the barrier has opened.
 """
 
 from __future__ import annotations

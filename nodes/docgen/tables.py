@@ -58,10 +58,8 @@ def verdicts() -> Iterator[str]:
         yield f"| {', '.join(names)} | {confirmed} | {verdict.misread} |"
 
 
-# page -> name of the table -> its lines
-PAGES: dict[str, dict[str, Callable[[], Iterator[str]]]] = {
-    "docs/reference/wco.md": {"elements": elements, "notifications": notifications},
-}
+# Kept because it is a released name. docs/reference/pages.toml says which page has which table.
+PAGES: dict[str, dict[str, Callable[[], Iterator[str]]]] = {}
 
 
 def fill(page: str, name: str, lines: Iterator[str]) -> str:

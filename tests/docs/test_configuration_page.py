@@ -10,11 +10,6 @@ from typing import Any
 
 import pytest
 
-from comity.api.bridge._drivers.weighbridge import TcpLineSource
-from comity.api.bridge._fleet.truck import FleetRules
-from comity.api.bridge._lane.lane import LaneRules
-from comity.api.bridge.config import FleetConfig
-from comity.api.connect._config import ConnectorConfig, Folder
 from comity.api.gateway._shared_storage import BucketSettings, SharedStorage
 from comity.api.gateway.config import (
     AttachmentLimits,
@@ -27,7 +22,6 @@ from comity.api.gateway.config import (
     RequestLimits,
     TlsPaths,
 )
-from comity.api.runtime._settings import Range
 from comity.api.runtime.tracing import TracingTarget
 from comity.nodes.config import (
     AuthorityEntry,
@@ -178,16 +172,6 @@ def test_the_page_has_the_declared_default_and_limits(setting: Setting, row: lis
     stated = limits or re.findall(r"(?:from|to) (\d+)", meaning)
     if stated:
         assert stated == [str(setting.limit.low), str(setting.limit.high)]
-
-
-@pytest.mark.parametrize(
-    ("page", "kinds"),
-    [("devices.md", (FleetConfig, FleetRules, LaneRules, TcpLineSource)), ("connect.md", (ConnectorConfig, Folder))],
-)
-def test_the_pages_of_bridges_and_connectors_have_the_declared_defaults(page: str, kinds: tuple[type, ...]) -> None:
-    text = (DOCS / page).read_text()
-    for setting in (each for kind in kinds for each in settings_of(kind) if isinstance(each.limit, Range)):
-        assert re.search(rf"`{setting.key}`.*\({setting.default / setting.limit.unit:g}\)", text), setting.key
 
 
 @pytest.mark.parametrize("name", ["validator.toml", "gateway.toml"])

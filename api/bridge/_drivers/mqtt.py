@@ -6,6 +6,25 @@ faster than the disk can write them, they wait at the broker.
 
 Sources: MQTT 5.0, sections 3.1.2.4 and 3.1.2.11.2 (sessions), 3.4.2.1 (reasons in PUBACK), 4.4 (redelivery) and 4.8.2
 (shared subscriptions). A broker without version 5 gets MQTT 3.1.1, whose PUBACK does not report a refusal (3.3.5).
+
+## Delivery
+
+A bridge stores each message before it acknowledges it, and sends each statement until it is final. So a crash loses no
+message of QoS 1. But VDA 5050 publishes `state` with QoS 0, which the broker must be told to queue. These are the
+settings for mosquitto, of which the last lets a large fleet's messages be stored in batches:
+
+```text
+persistence true
+queue_qos0_messages true
+max_queued_messages 0
+max_inflight_messages 1000
+```
+
+EMQX keeps only 1,000 messages, and keeps a 3.1.1 session for two hours. Raise `mqtt.max_mqueue_len` and
+`mqtt.session_expiry_interval`, and leave `mqtt.mqueue_store_qos0` on.
+
+A topic or an `interface` may be a shared subscription, such as `$share/bridges/uagv`. Have the broker send all messages
+of one truck to the same bridge.
 """
 
 from __future__ import annotations

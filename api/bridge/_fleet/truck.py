@@ -4,6 +4,27 @@ The result is a pure function of the rules, the truck's state and the report. Ea
 key, and is signed once even if its report is repeated, late or out of order.
 
 The module never reads a clock. If a truck was offline for hours, the times in its reports count.
+
+## What a fleet's trucks sign
+
+| input | statement |
+| --- | --- |
+| positions | a batch of them every `batch_s` (`escort.position`) |
+| VDA 5050 `lastNodeId` in `border_nodes`, numbered below every node ahead | `escort.reach_border`, once a movement |
+| off the corridor, or JT/T 808 alarm bit 23 | incident 03, once for each episode |
+| VDA 5050 connection broken | incident 06, again after each sign of life |
+| JT/T 808 alarm bits 26, 28 and 31 (stolen, moved, door opened) | incident 07, once for each alarm |
+| an electronic customs seal's events 01 to 07 | the incident of that number |
+
+- Put the MRN anywhere in `orderId`. Otherwise the bridge asks the gateway for the truck's movement, and queues the
+  reports meanwhile.
+- An unusable field is logged, and the rest of its message is used. `null` counts as absent.
+- A time without a zone is in UTC. For JT/T 808 it is in GMT+8, and for customs seals in `seals.zone`. Unix times work
+  too.
+- A time that is unreadable, in the future or over 30 days old is replaced by the time of arrival. An incident's `note`
+  says so, except for a future time.
+- The bridge prints each rejection. It stops signing when a journey ends, and resumes within minutes if the truck is
+  sent back.
 """
 
 from __future__ import annotations

@@ -1,17 +1,28 @@
 """Controls one lane of a gate: collects device readings, signs the gate's statements, and opens the barrier.
 
-Guarantees:
-
-- The barrier opens when a proof, cosigned by both authorities, shows that the movement has passed this lane.
-- It stays shut while a finding blocks the movement, also during a later outage. If only another lane's weighing
-  blocks it, this lane signs its own weighing once, which may outvote that scale.
-- If the ledger is unreachable, the vehicle's crossing pass decides. The lane logs the vehicles that it let through,
-  signs its readings and sends them later. If the ledger then refuses them, an officer is alerted.
-- A vehicle that still waits after `patience_s`, for whatever reason, is on the console with all its readings.
-- After a crash the lane resumes with the same vehicle. After a long outage, the vehicle must be seen again first.
-- While the hardware token with its key is unavailable, the lane opens nothing. It signs as soon as the token is back.
-
 The contracts, not the lane, validate the readings. `api.bridge._lane.passage` determines what they need next.
+
+### When the barrier opens
+
+The barrier opens when a proof, cosigned by both authorities, shows that the movement has passed this lane.
+
+- **A reading that differs** from the record becomes a finding. The barrier stays shut until an officer answers it, also
+  during a later outage. After the answer *misread*, the lane waits for a different reading. A trailer's plate and the
+  scale's tare are signed as seen.
+- **A second lane** can settle a wrong mass or a misread trailer plate without an officer. Give each lane its own
+  `participant`, and send the truck to another lane of the same side. That lane signs its own reading once, and goes on
+  as usual if this closes the finding.
+- **A vehicle that still waits** after `patience_s`, for whatever reason, appears in the console with its readings. An
+  officer can then sign instead.
+- **After a rejection**, the lane tries again on a new reading, or after a minute.
+- **Offline**, which means no network for 5 seconds or no response for 10, the vehicle's crossing pass opens the
+  barrier, once for each pass. The pass must show the state that the lane expects, so an accepting lane needs one from
+  after the offer.
+- **After an outage**, the lane sends what it has signed. An acceptance counts as of its signing, even if the offer has
+  lapsed since. Rejected statements show in the console for a day. `let-through.jsonl` lists the vehicles that passed.
+- **After a restart**, the lane continues with the same vehicle. After more than two minutes, it must first see the
+  plate or the mass again.
+- **While its hardware token is unavailable**, the lane opens nothing. It signs as soon as the token is back.
 """
 
 from __future__ import annotations

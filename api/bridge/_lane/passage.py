@@ -1,6 +1,26 @@
 """Determines which statement a gate signs next for the vehicle in its lane, and which readings are still missing.
 
 These are pure functions of the readings and the movement's state. The contracts decide what is accepted.
+
+## What a lane signs
+
+The lane finds the movement by its vehicle. `signs` lists some of these events, in this order:
+
+| event | when the movement is | the lane needs |
+| --- | --- | --- |
+| `load` | planned | containers and mass |
+| `seal` | loaded | new, closed customs seals of `seal_class` (H), unchanged for 3 seconds, and a photo |
+| `reach_border` | started, even if overdue | nothing more |
+| `offer` | at the border | all customs seals, mass and a photo |
+| `accept` | offered | all customs seals and mass |
+| `arrive` | handed over, even if overdue | nothing more |
+
+A vehicle without a key needs no fleet bridge. Customs plans it as `manned` and without `truck`, and the gate's
+`reach_border` is then enough.
+
+A lane without a scale signs the reason in `not_weighed` instead of a mass, and gives no estimate. The load then counts
+as the mass of its manifest, or as all that its declarations have left. For a part load, customs must send `load` with
+an estimate, after the lane's and before the start.
 """
 
 from __future__ import annotations

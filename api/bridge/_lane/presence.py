@@ -1,16 +1,20 @@
 """Tracks which vehicle is in a lane, and which readings belong to it.
 
+Signing, opening the barrier and storage are in `api.bridge._lane.lane`.
+
+### When a vehicle has left
+
 The readings and mass of one vehicle are never attributed to another. A vehicle for which the barrier did not open has
-left the lane
+left the lane:
 
 - when its weighbridge is empty, or shows another mass after a disconnection;
-- when another plate is read, unless its own is read again within `CLEARANCE_S`;
+- when another plate is read, unless its own is read again within 10 seconds;
 - when its plate was not read for `unseen_s`, unless it is on the weighbridge.
 
-If the barrier is beyond the weighbridge, an empty weighbridge only means that the vehicle has driven on to the barrier.
-Later weighings belong to the next vehicle.
+So cameras should repeat the plate. Two alternating plates count as a truck and its trailer.
 
-Signing, opening the barrier and storage are in `api.bridge._lane.lane`.
+If the barrier is beyond the weighbridge (`until_open = false`), an empty weighbridge only means that the vehicle has
+driven on to the barrier. Later weighings belong to the next vehicle.
 """
 
 from __future__ import annotations

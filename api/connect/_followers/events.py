@@ -1,12 +1,16 @@
 """What happened to a record: the unit that followers produce and outputs deliver.
 
-Each statement is an event of its kind. The other kinds have no statement of their own:
+### Kinds of event
 
-    <contract>.deadline    time has changed the record's state
-    <contract>.affected    a statement about another record has changed its state
-    declaration.in_force   a version is accepted by the home authority for the first time
-    escort.stopped         the truck may not go on
-    escort.certificate     the trip is over; the message has the crossing certificate
+Each [statement](docs/reference/contracts.md) is an event of its kind. These kinds have no statement of their own:
+
+| kind | when |
+| --- | --- |
+| `declaration.in_force` | the home authority has accepted a version, so the partner can answer |
+| `escort.stopped` | a movement is stopped (`held`), overdue, disputed, refused, sent back or aborted |
+| `escort.certificate` | a movement is discharged, unless that was undone since; `certificate` has the file in base64 |
+| `CONTRACT.deadline` | time has changed a record's state |
+| `CONTRACT.affected` | a statement about another record has changed its state |
 """
 
 from __future__ import annotations

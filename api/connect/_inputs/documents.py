@@ -1,4 +1,22 @@
-"""Recognises an incoming message by its content, and reads it. Nothing here looks at the ledger."""
+"""Recognises an incoming message by its content, and reads it. Nothing here looks at the ledger.
+
+## To the ledger
+
+An input recognises each message by its content:
+
+- An export in R.055, `DecMessage` or WCO XML becomes a declaration, sealed as by `comity import`. A `customs.system`
+  lodges it for the trader, who remains the declarant.
+- A goods list as a workbook or CSV becomes a declaration too, with [the saved
+  answers](docs/reference/spreadsheets.md#the-next-consignment).
+- An import declaration, or one of China's receipts, becomes [the import's
+  steps](docs/reference/national-formats.md#record-the-import), and then the statements of the receipt's code.
+- A decision that `paths` describes becomes the statements of its code. Other paths fill the fields of the same name,
+  which are **readable for ever**.
+- `{"id": "7", "kind": "declaration.release", "subject": UCR, "payload": {}}` becomes that statement. `code` may replace
+  `kind`, and `reference` may replace `subject`.
+
+The log names the UCR of each message that led to a statement.
+"""
 
 from __future__ import annotations
 

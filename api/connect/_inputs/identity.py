@@ -1,8 +1,39 @@
 """Tells a repeat from a new message, by the identity that its sender gave it.
 
-The first of these identifies a document: a national file's own numbers, the `id` of a decision, the id of its
-CloudEvent, the `webhook-id` or AMQP `message_id`, and only then its content, however that is encoded. The `cti` of its
-statements follows from the identity, so the ledger takes each once. An id that comes with other content is a conflict.
+The `cti` of a message's statements follows from its identity, so the ledger takes each once.
+
+### Repeats
+
+A repeat changes nothing, in any encoding and through any input. The first of these that a message has identifies it:
+
+| identity | the same identity with other content |
+| --- | --- |
+| a receipt's number, code and `NOTICE_DATE` | is a conflict if its note or reference differs |
+| a declaration's `EDocId`, `ClientSeqNo` or `SeqNo` | asks for an amendment, with `amend = true` |
+| a decision's `id` | is a conflict |
+| a CloudEvent's `source` and `id` | is a conflict |
+| `webhook-id`, or AMQP's `message_id` | is a conflict |
+| its content | is a new message |
+
+A conflict is a dead letter. To decide the same thing again, give a new id.
+
+- A declaration's id is a conflict if it is that of a replaced version, or of a declaration with another customs number,
+  UCR or declarant.
+- In a message with an id, only what `paths` reads counts as content. A counter of attempts does not.
+- A dead letter that signed nothing may be corrected under its id.
+- Conflicts with messages from before a loss of `data` go unnoticed. A statement with the same id, kind and subject then
+  counts as a repeat.
+- Keep a file's id when its parties, transport, documents or goods change. Without a customs number or a UCR, only the
+  id ties it to its declaration, and under a new id it is a second declaration. After a rejection, a corrected file is
+  lodged anew under either id.
+- An unchanged file under a new id is a repeat. Once a decision gives that id another customs number, every decision by
+  that id is a dead letter.
+- The files of a declaration count in the order of their arrival. If a changed file overtakes the original, the original
+  asks for an amendment back to the old content, which customs can refuse. Decisions that name the original wait
+  meanwhile.
+
+For a sender that reuses ids, set `unique_ids = false`. `webhook-id` and `message_id` are then ignored, a file's id does
+not find its declaration, and an `id` counts together with the kind and subject.
 """
 
 from __future__ import annotations

@@ -3,6 +3,21 @@
 Waiting is not harmless: a stale release that waited would take effect on the day when an officer reopens the
 declaration. So a statement waits only for a state that the record has still before it, or if it names its
 version and what it waits for has visibly begun or has never happened.
+
+### Early answers
+
+An answer waits, up to `patience_hours`, for its record and for the steps that must come before it. So does an amendment
+behind a pending amendment or a control, and the result of a declaration's first control. An answer that names its
+version or its file also waits in these cases:
+
+- A decision on a later version waits for that version.
+- A release waits for the result of a control, or for the answer to a pending amendment.
+- An answer to an amendment waits for the result of a control, and for the file that it names. If it names only a
+  `version`, it waits only for the declaration's first amendment.
+
+Any other answer is a dead letter, because it may be late, and would then answer the next question. That applies to the
+result of a later control that has not begun, a control during a control, an answer by `version` to a later amendment
+that is not requested yet, and a second release.
 """
 
 from __future__ import annotations

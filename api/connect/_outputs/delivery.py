@@ -1,4 +1,23 @@
-"""Delivers the queue of one output: at least once, in order for each record, and to a folder exactly once."""
+"""Delivers the queue of one output: at least once, in order for each record, and to a folder exactly once.
+
+### When a receiver does not take a message
+
+Only a 2xx status or the broker's confirmation counts as delivered. After any failure, the output is `failing` until a
+message is taken.
+
+- If the receiver cannot be reached, the connector tries for ever, at least every 30 seconds.
+- If it breaks off, or answers a status that is not listed here, the connector tries that record for ever, at least
+  every five minutes. Other records go on.
+- If it sends `Retry-After`, the connector waits that long, up to a day. With 429, 502, 503 or 504 the whole output
+  waits, also across a restart. `reconcile --repair` ends the wait.
+- If it answers 410, the output pauses for an hour, or until a restart.
+- If it answers 400, 413, 415, 422 or AMQP's 406, it has refused the message. The message becomes a dead letter if it is
+  refused again after the receiver has taken another one. At most three become dead letters for each one taken. While
+  everything is refused, all messages wait, and a lone refused message waits for `patience_hours`.
+
+`trust_refusals = true` makes a dead letter at the first refusal. `delivered_on_409 = true` is for a receiver that
+answers 409 to an id that it already has.
+"""
 
 from __future__ import annotations
 

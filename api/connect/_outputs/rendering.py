@@ -1,4 +1,23 @@
-"""Turns an event into the message that an output sends: a CloudEvent, a national draft or a certificate."""
+"""Turns an event into the message that an output sends: a CloudEvent, a national draft or a certificate.
+
+## From the ledger
+
+| `format` | message | default `kinds` |
+| --- | --- | --- |
+| `cloudevents` (default) | a CloudEvent in JSON, of type `comity.KIND` | every statement, `deadline` and `affected` |
+| `cn-decmessage`, `eaeu-r055` | the national draft | `declaration.in_force` |
+| `crossing` | the verified crossing certificate | `escort.certificate` |
+
+A CloudEvent's `data` has `version`, `state`, `previous_state`, the `record`, and the `statement` with its payload. For
+a declaration it also has a `reference` to the version, and `content`, `amendment` or `figures` with their `fields`.
+Their `status` is `open`, `opened`, `opened_by_gateway` or `sealed`. `open = false` leaves the content out. A message
+waits for an envelope that is still being copied.
+
+For drafts, `profiles` names a folder of [importers'
+profiles](docs/reference/national-formats.md#the-importers-profile). The consignee's profile completes the draft. An XML
+comment at the end lists each value's source, and what is still missing. The folder is read for each draft, and drafts
+wait while a profile has an error.
+"""
 
 from __future__ import annotations
 

@@ -1,8 +1,27 @@
 """Completes one draft from a profile, and records where each value came from.
 
-A profile applies only to its own importer's consignment, and a section only if it is the only one of its scope whose
-conditions hold. A value of the ledger stays, unless the writer calls it provisional: the exporter's own wording of a
-name, or the first digits of a tariff code.
+## The importer's profile
+
+Most of what a draft lacks is the same each time. A profile is a TOML file with those values, which you can edit.
+`comity export --profile`, the console and the connector complete drafts from it, and give the source of each value.
+
+Keys in lower case say when a section applies, and the other keys are elements of the form.
+
+| section | applies to the same | has |
+| --- | --- | --- |
+| `[importer]` | consignee, by `number` or else by `name` | own names and numbers, agent or signatory, procedure |
+| `[[route]]` | `exit_office` and `transport` | offices, ports, where the goods are kept |
+| `[[supplier]]` | `supplier` (the consignor) and `trade_country` | its name and address, the kind of transaction |
+| `[[terms]]` | `supplier` and `incoterm` | China's code of the terms, or R.055's place of delivery |
+| `[[document]]` | `kind`, and `number` or `transport` | R.055: the contract's date, the waybill's code |
+| `[[product]]` | `supplier`, `code`, `description`, `specification` | national code, name, elements, units |
+
+- The conditions are in the exporter's wording. Case, spacing and quotation marks do not matter. A condition may be a
+  list of spellings. Delete a condition to accept any value.
+- If no section applies, or several do, nothing is filled and a note says why. Another importer's consignment gets
+  nothing.
+- A value on the ledger stays. A profile only replaces names and descriptions that are not in the form's script, and
+  extends the first digits of a tariff code.
 """
 
 from __future__ import annotations

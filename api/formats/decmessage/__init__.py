@@ -1,7 +1,17 @@
 """China's single-window customs declaration, `DecMessage`, and the receipts that answer it.
 
-No official schema is public. The mapping rests on third parties' samples; docs/reference/decmessage.md lists what to
-confirm.
+## What China's service must confirm
+
+**No official schema is public, and no draft has been sent to the single window.** The mapping rests on third parties'
+samples of 2017 to 2019 and on code lists of 2019. The examples are model-written. The service should confirm:
+
+- the order and lengths of the elements, the limit of 50 items, and which elements are required;
+- that `OriginCountry` and `DestinationCountry` swap their meaning on an export;
+- the receipts `C`, `K`, `B`, `I`, `F`, `R`, `D`, `A`, `W` and `M` and the failure codes, which are known only from
+  other programs;
+- that `NOTICE_DATE` is Beijing time;
+- that `NoteS` may carry the UCR;
+- the code tables.
 """
 
 from comity.api._messages import Message

@@ -1,6 +1,12 @@
 """Reads a `DecMessage`: import or export, with the codes of before or after August 2018, bare or in a wrapper.
 
-Elements of the form that the shared model has no field for become national fields, so that the writer can restore them.
+### Reading a DecMessage
+
+An item has a net mass if one of its three units is a mass, or if it is the only item. Elements that only China needs
+are kept as sealed national fields, and come back on export.
+
+Files of before August 2018 lack the foreign party. Give it with `--set consignee.name=NAME`, or `consignor.name` for an
+import.
 """
 
 from __future__ import annotations

@@ -1,7 +1,13 @@
 """Writes a `DecMessage` draft: China's import from another country's export, or a Chinese declaration again.
 
-An element stays empty unless the declaration or the importer's profile has its value. Another country's tariff code,
-procedure, offices and tariff units are never written as China's. `missing` lists the empty required elements.
+### Writing a DecMessage
+
+A draft has the elements of the form of August 2018. An element stays empty unless the declaration or the importer's
+profile has its value. The list of missing fields also names values that must be replaced: a name in Cyrillic, the
+exporter's description, or 0 packages.
+
+Another country's tariff code, tariff unit, procedure, office or licence is never written as China's. DAP, FCA and the
+tenge have no Chinese code. The UCR is in `NoteS`: leave it there.
 """
 
 from __future__ import annotations

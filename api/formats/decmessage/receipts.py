@@ -1,10 +1,15 @@
 """Reads the receipts of China's single window: `DecImportResponse` and `DEC_RESULT`.
 
-The first says whether a file was taken. It never decides anything: its code 0 may mean only that a draft was saved.
-The second reports a step of the procedure, which the table `cn-receipts` maps to one of `ACTIONS`.
-
 Only `ENTRY_ID` is the customs number. `SeqNo` and `CUS_CIQ_NO` also have 18 characters, but are the single window's own
 reference. Receipts are not signed, so whoever records one vouches for it.
+
+### China's receipts
+
+Receipts carry no signature that Comity could check, so whoever records one vouches for it. A `DecImportResponse` only
+says whether a file was taken, and decides nothing. Neither does a receipt about a Chinese export.
+
+A `DEC_RESULT` reports a step of the procedure. The code table `cn-receipts` maps it as shown below. `none` and
+`failure` record nothing. Nor does an unknown code such as `S`, on which the public lists disagree.
 """
 
 from __future__ import annotations

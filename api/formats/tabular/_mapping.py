@@ -1,4 +1,37 @@
-"""A saved mapping: what a user states about a kind of spreadsheet that cannot be read from the file itself."""
+"""A saved mapping: what a user states about a kind of spreadsheet that cannot be read from the file itself.
+
+## The mapping
+
+A mapping is a TOML file of answers, given with `--mapping`. `Fracht = "charge"` under `[rows]` is the same as
+`--answer rows.Fracht=charge`. An answer that names no row or column gets a warning. To fill in many tariff codes at
+once, draft the file with `--write-mapping`.
+
+- `currency`, `mass_unit` and `unit` apply to figures that have none. A unit of mass is `"kg"`, `"t"`, `"g"`, `"lb"` or
+  `"jin"`.
+- `decimal` is `"."` or `","`. `encoding` is the code page of a CSV file, such as `"windows-1251"`.
+- `sheet` and `heading_row` say where the table is; `heading_row = 0` means that it has no headings. `skip_rows` lists
+  rows to leave out.
+- `[columns]` gives a heading or a letter for `description`, `specification`, `article`, `tariff_code`, `origin`,
+  `quantity`, `unit`, `net_mass`, `net_mass_unit`, `gross_mass`, `gross_mass_unit`, `packages`, `unit_price`, `value`,
+  `currency` or `line_number`.
+- `[headings]` is the reverse. For a heading or a place (`"#F"`, `"#Invoice!F"`), it gives one of those names or
+  `"none"`.
+- `[rows]` says what a label or a place (`"#7"`, `"#Invoice!7"`) is: `"item"`, `"total"`, `"charge"`, `"tare"`,
+  `"total_with_tare"`, `"continuation"`, `"same_goods"` or `"skip"`.
+- `[multiply]` says that `gross_mass`, `net_mass`, `quantity` or `value` is for one of the `"packages"` or of the
+  `"quantity"`, that it is in units of `"1000"`, `"10000"` or `"1000000"`, or `"none"` of these.
+- `sheets` says whether sheets that look alike list the `"same"` goods, or `"more"` goods, which are added up.
+- `[same]` gives, for a name in the second list, the name in the first. `order = "same"` pairs the rest in order.
+- `[lists]` settles lists that disagree. `invoice = "same"` makes one consignment with the first header. `quantities` is
+  `"first"` (the invoice's) or `"second"`. `unmatched` is `"keep"` or `"absent"` (not on this truck). `second = "none"`
+  leaves the second list out.
+- `masses` is the unit of all masses, or `"stated"`. `tare` is that of the `"vehicle"` or of the `"packaging"`.
+- `consignment` is the invoice or consignee whose rows are read, or `"all"`.
+- `[codes]` has tariff codes for items that have none, and `[fields]` has fields as for `--set`.
+- `[units]` and `[countries]` add spellings, such as `"bale" = "XBL"` (UN/ECE Recommendation 20) or `"Peru" = "PE"`.
+- In a supplier's file, `supplier` and `buyer` are the names on its sheets. `[[layouts]]` has the answers for each kind
+  of sheet, with its headings (`match`) and the evidence (`basis`).
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,60 @@
-"""Turns the goods tables of a file into a declaration, and works out what each open reading would add up to."""
+"""Turns the goods tables of a file into a declaration, and works out what each open reading would add up to.
+
+## What is read
+
+A column, a unit or a row is accepted if its words are unambiguous, if the sheet's own sums and products confirm it, or
+if you say what it is. Anything else is a question, and the file is not ready until you answer it.
+
+Labels and headings may be in English, Russian or Chinese. The word lists are model-written, and were tried on two real
+workbooks of one exporter.
+
+These are read:
+
+- A labelled invoice number, date, seller, buyer, vehicle or origin, a container number, and an Incoterm. The invoice
+  becomes a document. `To:` is the buyer if a company follows. An ambiguous date such as `04/03/2026` is left out.
+- Spellings such as `1 234,5`, `24,5 т`, `$12`, `шт./pcs`, `Китай/China` and `156`. `$` is USD and `¥` is CNY, unless
+  the sheet names another currency with that sign.
+- Ditto marks, merged codes and names, and a name that continues in the next row.
+- A line's figures beside those of one carton, if they are the carton's times the number of cartons.
+- The currency or unit of mass in the text around the table, if the column names none.
+- CSV in Windows-1251 or GB18030, if the headings show the code page.
+
+These are a question, unless a total, a product or the other numbers decide them:
+
+- An unread column that could be a figure, or a figure that could be that of one package.
+- A missing unit or currency, or a number such as `1,234`.
+- A row that could be a total, a part of another row or a section heading.
+- A row that is struck out, has a remark or is below a section heading.
+
+These are always a question:
+
+- An item without a name of goods, several invoices or consignees in a column, or a tare of 1 t or more.
+- Over 75 t in a vehicle or in a line that is not sold by mass, a carton over 2 t, or a package under 20 g.
+- A hidden column, if no visible one has its figure.
+- Text around the table that contradicts it: another unit or total, `in thousands`, or `per drum`.
+
+These give a warning:
+
+- Freight, tax and discounts, which are not part of the declared value.
+- A row of pallets, a total with pallets, a merged figure, or a gross mass above an empty cell. They count only in the
+  total.
+- A hidden row, which is read.
+- A unit price without an amount, or items in several currencies. There is then no total value.
+
+These stop the import:
+
+- A total or subtotal that differs from the items.
+- A heading in thousands, two figures in one cell, two tables in one sheet, or a tariff code such as `1.00199E+09`.
+- `#REF!` or a formula without a saved result, if an item needs it. Formulas are never evaluated.
+
+**Check the control totals.** A lone `Gross weight (kg)` is taken for the whole line's if it is over 60 kg and leaves at
+least 1 kg for each package. If it is really one drum's, only the totals show the mistake. A note in another language is
+not read, nor is a colour that marks goods as not shipped.
+
+A file has at most 16 MiB and 999 items. Oversized or highly compressed workbooks are refused, and so are XML entities.
+In a very large sheet, only the first possible answers to a question come with totals. Save these as plain `.xlsx`
+first: `.xlsb`, workbooks with a password, and web pages or XML that are named `.xls`.
+"""
 
 from __future__ import annotations
 

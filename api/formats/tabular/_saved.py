@@ -2,6 +2,30 @@
 
 A supplier's file has what holds for all its sheets, and under `[[layouts]]` the answers for each kind of sheet. A file
 without layouts is the mapping of one kind of sheet.
+
+## The next consignment
+
+Once no question is left, the answers are saved as a file for that supplier, in the folder `--mappings`. It has the
+answers for both sheets, the products' tariff codes, and the parties and countries that you gave with `--set`. The next
+invoice chooses the file for both sheets, and warnings list what is applied.
+
+- A tariff code belongs to an article or a name together with its specification, as in `codes.Gloves | cotton`.
+- A saved seller or buyer applies only if its whole name stands after the same label as before. If the sheet never had
+  that name, the text above the table must be unchanged, apart from numbers and dates. Otherwise give it with `--set`.
+  The destination is saved with the buyer.
+- The meanings of columns always apply. Any other answer only settles the same question. You are asked again if the text
+  around the table changes, or if the figures would be far from those of the earlier file. Answers about a row number,
+  or about lists that disagree, are not saved.
+
+Each way of importing keeps the answers differently:
+
+- **The command** also remembers its own options, with `--save-settings`. It signs with them only if `--submit` has no
+  URL. Each consignment then gets a folder in `--out`, named by its UCR, and each amendment a folder inside that.
+- **The console** keeps the answers in the browser, until you choose *Forget the answers*.
+- **The [connector](docs/reference/connect.md)** takes one file, so put both lists in one workbook. A question makes a
+  dead letter. Answer it once with `comity import`, in the input's folder `mappings`, and send the file again.
+- **`POST /v1/import`** takes `answer=KEY=VALUE`, and remembers nothing. Keep the answers from `layouts`, and send them
+  next time as `answer=saved.KEY=VALUE`.
 """
 
 from __future__ import annotations

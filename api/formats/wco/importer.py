@@ -1,12 +1,26 @@
 """Converts a WCO Data Model declaration (version 3.6, DEC-DMS:2) into a payload to sign and an import report.
 
-Function code 9 lodges a declaration; 4 and 5 amend one; 13 asks to invalidate it (type INV) or to amend it (type COR).
-
-If the result is ready, the contract's schema accepts the payload. Masses are exact. The report lists every value of the
-document (`import_report`). Each problem has its element and line, and a document with a problem is not ready to
-sign. The user may override fields that are missing or wrong; the report marks them.
-
 The import does not sign or send, and does not check that places, tariff codes or participants exist.
+
+## Import
+
+`comity import` reads XML of the profile `DEC-DMS:2`, such as the model-written [wheat.xml](docs/examples/wheat.xml).
+FunctionCode 9 lodges a declaration. Codes 4 and 5, and 13 with the TypeCode COR, request an amendment, and must contain
+every item. Code 13 with INV requests invalidation.
+
+Supply what the XML lacks: the authorities, the carrier, the documents' files, and the UCR if there is only a national
+number. `--fields` overrides values, and the report marks them. A problem is reported with its element, line and column,
+and prevents signing.
+
+- Prices and parties are sealed if you give `--submit` and `--policy`. Offline, seal the payload with
+  `comity envelope seal`, and give `--contract-version` and `--ledger`.
+- Masses in `GRM`, `KGM` (the default) and `TNE` must be whole grams, because nothing is rounded. Amounts become minor
+  currency units.
+- Tariff codes have 6, 8, 10 or 13 digits. Containers, UCRs and countries are validated.
+- A field with one value must agree everywhere that it appears. Repeated containers and documents count once.
+- The declared encoding is used: UTF-8, UTF-16, Windows-1251, KOI8-R, GB 18030 and a few others.
+- DTDs, custom entities, processing instructions, foreign namespaces, mixed content and garbled text are refused.
+  Nothing external is read, except your own schemas with `--xsd FOLDER` (extra `wco`).
 """
 
 from __future__ import annotations

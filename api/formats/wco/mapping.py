@@ -1,9 +1,21 @@
 """The mapping table of the WCO import: what happens to each element and attribute of a declaration.
 
-The page docs/reference/wco.md is generated from this table. A pattern is the path below `Declaration`, with `@` before
-an attribute. A pattern that begins with `/` starts at the root. One that ends in `/…` matches everything below it.
+A pattern that begins with `/` starts at the root. Values without a row are dropped, and the report lists each of them.
 
-Values without a row are dropped, and the report lists each of them.
+### Elements
+
+A pattern is the path below `Declaration`, with `@` before an attribute. One that ends in `/…` matches everything below
+it. The report says how each value was handled:
+
+| handling | the value |
+| --- | --- |
+| `field` | is in the payload |
+| `commercial` | is in the payload, and can be sealed |
+| `subject` | identifies the declaration |
+| `check` | is compared |
+| `escort` | is reported, for planning the movement |
+| `nowhere` | is dropped, or repeated |
+| `fault` | is invalid |
 """
 
 from __future__ import annotations

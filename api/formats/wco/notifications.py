@@ -4,7 +4,17 @@ There is one `Response` for each decision, in ledger order, within one `MetaData
 that the profile's schema requires. Texts are copied from the ledger; characters that XML 1.0 does not allow become
 U+FFFD. The same entries give the same bytes.
 
-The document omits the declarant's actions, escort events, the partner's own import declarations, and commercial fields.
+## Notifications
+
+`comity export ARCHIVE --format wco` writes the decisions on a declaration as WCO responses (`RES-DMS:2`). So does
+`GET /v1/declarations/{ucr}/notifications`. They omit the declarant's actions, movements, the partner's own import
+declarations, commercial fields, and a control result without findings.
+
+A response's `FunctionalReferenceID` is the first half of the statement's id, and the declaration's is the UCR. `ID` is
+the deciding authority's number, and `VersionID` the version decided on. Times are block times.
+
+The profile has no code for recognition, which is described in `AdditionalInformation`. Nor has it one for a refusal
+after acceptance, which becomes a rejection.
 """
 
 from __future__ import annotations

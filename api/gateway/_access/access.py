@@ -1,27 +1,42 @@
 """Authenticates callers of the gateway and decides what they may see.
 
-Customs and auditors of either authority see everything. Everybody else sees only their own data:
-
-- a declaration: its declarant, the declarant's successors, and its carrier;
-- a movement: its carrier, receiver, trucks and electronic seals, the terminals that took part, and the declarants of
-  its goods. While it waits for a terminal or is at the border, every terminal of that side sees it too, because a
-  terminal must see an offer to accept it. The same holds while a mass or plate finding stops it, for a second look;
-- a participant: itself;
-- an official document: its holders, and the agencies of both sides that are enrolled for its kind;
-- a record of another contract: the participants that the contract's `visible_to` names;
-- a statement: its issuer, and those who may see its subject's record. Everybody may see a statement that publishes an
-  envelope key. A joint ruling on a list of movements names them all, so it is for customs and auditors only: each
-  party reads its own part in its movement's record.
-
-A terminal that sees a movement does not see its declarations or envelopes.
-
-Statements signed on behalf of an authority belong to that authority, so former officers see neither those statements
-nor the movements that they decided on. A terminal keeps access to what it took part in. So does a truck or an
-electronic seal while it has the same key: a new owner gets a new key and sees no earlier journey.
-
 Guarantees: the gateway responds to hidden data as if it did not exist. Keys and rights are cached for at most
 `CACHE_TTL_S` seconds, so a revoked key is refused within that time. Access to a log entry is decided on a state that
 includes the entry, because a stream never returns to an entry that it has skipped.
+
+## Who sees a record
+
+Customs and auditors of either authority see everything. Everybody else sees only their own data:
+
+- A declaration is seen by its declarant, the declarant's successors, and the carrier that it names.
+  `comity declaration name-carrier` replaces a wrongly named carrier, and ends its access.
+- A movement is seen by its carrier, receiver, trucks and electronic customs seals, and by the declarants of its present
+  and former goods. It is also seen by whoever took a handover reading, applied a customs seal, reported an incident or
+  acted last, and by the latest 16 terminals that reported the border or the arrival.
+- A movement is also seen by the terminals that it is waiting for, since they must see an offer to accept it. These are
+  the terminals of the departure side until the border, those of both sides there, and those of the destination side
+  after the handover. While a finding about its mass or a plate stops it, the terminals of that side see it for a second
+  reading.
+- A participant's record is seen by that participant.
+- An official document is seen by its holders, and by the agencies of both sides that are enrolled for its kind.
+- A record of another contract is seen by the participants that the contract's `visible_to` names.
+- A statement is seen by its issuer, and by those who may see its subject's record. Everybody may see a statement that
+  publishes an envelope key.
+
+Seeing a movement gives no access to its declarations or envelopes. Several firms may share a truck, so a finding about
+a document names only the declaration and the kind of document, and a declarant's crossing certificate has only the
+documents that it may see. A joint ruling on a list of movements is for customs and auditors only. Each party reads its
+own part, with the officers' reasons, in its movement's record, crossing certificate and EPCIS events.
+
+A statement about a record that its signer may not see is rejected as if the record did not exist. A declarant can still
+learn that a UCR is taken, or that a carrier is not enrolled.
+
+Statements signed for an authority belong to that authority, so former officers see neither those statements nor the
+movements that they decided on. A terminal keeps access to what it took part in.
+
+**When a truck or an electronic customs seal is sold**, rotate its key (`registry.rotate`) and revoke the old one at
+once. The new key cannot read journeys that ended earlier. If the device moves to the other country, revoke its id and
+enrol a new one there.
 """
 
 from __future__ import annotations

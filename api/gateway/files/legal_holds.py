@@ -1,13 +1,19 @@
 """Legal holds at the gateway: files about a subject under a hold neither expire nor can be deleted.
 
-Officers and registrars of this gateway's authority place and lift holds. Customs of both authorities and auditors can
-list them.
-
 Guarantees: a hold covers the files that `comity erase` would find for its subject, including files that arrive later.
 The gateway recomputes this before every deletion, and deletes nothing if it cannot.
 
 A deletion is recorded only if the holds are still those that it was checked against, so a hold that any gateway of a
 shared database has acknowledged beats it. Other gateways have their own holds, which do not protect this one's files.
+
+## Legal holds
+
+The files of a subject under a legal hold neither expire nor can be erased. They still count towards quotas. Officers
+and registrars of the gateway's authority place and lift legal holds, and a lift ends all those on the subject. Customs
+of both authorities and auditors can list them.
+
+A legal hold on a truck covers the tracks and photos of its movements, but not their declarations. Place one on each of
+those by its UCR.
 """
 
 from __future__ import annotations

@@ -1,13 +1,39 @@
 """Opens sealed fields and documents at a gateway to which its authority has given its envelope keys.
 
-The gateway opens for the officers and the customs system of its own authority, and for the declarant. The other
-authority's officers use their own gateway. Auditors, registrars and carriers are refused.
-
 Guarantees: every opening is durably logged before the caller gets anything; if the log cannot be written,
 nothing is returned. A file is opened only for the declaration that it is about, and only if a statement about that
 declaration names it. Callers who may not see the declaration get `not_found`, whatever is stored here.
 
 No decrypted data is written to the disk.
+
+## Letting the gateway open
+
+An authority can give its envelope keys to its gateway, so that officers need no key file. This is off by default,
+because whoever controls that gateway can then read everything that is sealed to those keys.
+
+```toml
+[attachments]
+directory = "attachments"
+envelope_keys = ["kz-envelope-2027.key", "kz-envelope.key"]
+```
+
+The gateway opens for the officers and the customs system of its own authority, and for the declarant and its
+successors. The other authority's officers use their own gateway. Auditors, registrars and carriers are refused.
+
+Before each opening, the gateway permanently logs the time, the reader, the key, the UCR and the hash. Its authority's
+customs and auditors read that log with `comity document openings`.
+
+To rotate the key, add the new one to `envelope_keys` and restart the gateway before you publish it. Files are served as
+downloads, and are **not scanned for malware**.
+
+A reader who gets no file is told why:
+
+| response | meaning |
+| --- | --- |
+| 404 `attachment_not_copied` | it has not arrived from the other gateway, and is fetched next; `--wait` waits for it |
+| 403 `not_yours_to_open` | you may see the declaration, but may not open its documents here |
+| 409 `envelope_key_not_held` | the gateway lacks the key |
+| 410 `attachment_deleted` | it was erased, or has expired |
 """
 
 from __future__ import annotations

@@ -13,6 +13,18 @@ content lacks a document that was required when they crossed.
 **A number may have dots** in a country that has no format of its own (`contracts.declaration.numbers`).
 
 `escort` builds on this contract, so the catalogue passes in the functions that read movements.
+
+## A decision names its version
+
+A declaration can change between an officer's look and the signature. So a decision says what it was made on, and is
+rejected if that is no longer current. `version` is the record's `version`. In an answer to an amendment, `amendment` is
+the record's `amendment.statement`.
+
+The fields are optional until both authorities set the parameter `named_decisions` to 1. A release, a control, its
+result and an answer to an amendment then need them. The console and the connector send them.
+
+A new version of a cleared declaration makes it `released` again if it lacks a document that was required at the
+crossing.
 """
 
 from __future__ import annotations

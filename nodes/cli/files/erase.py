@@ -1,8 +1,28 @@
 """The command `comity erase`: deletes the files that a gateway stores about a declaration, movement or participant.
 
-These files are envelopes, goods lists, documents, telemetry and photos. The gateway keeps a signed record of the
-deletion. Nothing is deleted from the ledger; the command lists what remains there. The other authority deletes its own
-copies, on a signed request.
+## Erasure
+
+Gateways delete files by age. `comity erase` deletes the envelopes, goods lists, documents, telemetry and photos of one
+subject sooner. The gateway keeps a signed record of that. Requests and answers between the authorities are signed too,
+and never reach the ledger.
+
+A file belongs to the subject that is written inside it, or else to the subject whose statement first named it. Erasing
+another subject, or the uploader, leaves the file. `comity attachment delete` deletes one file by its hash.
+
+Related files may name the same people: the originals of official documents that the subject cites, owns or has used,
+and the photos and tracks of a declaration's movements. Others may need those, so the command and the console name them
+and leave them. Erase each by its own id.
+
+After an erasure:
+
+- Proofs, audits and corrections still work. The remaining commitments reveal nothing without their salts, so the
+  declarant should delete its openings.
+- The gateway refuses the erased files for ever. It accepts new files about the subject.
+- The log of openings keeps the UCR and the hashes.
+- Disclosures, downloads, printouts and [a connector's copies](docs/reference/connect.md#erasure) remain with those who
+  have them. Unsigned drafts stay in officers' browsers until they are signed or cancelled.
+- A declaration that was rejected after ordering, for example for a taken UCR, leaves its readable part in both sides'
+  Raft logs for `order_tail_entries` blocks. One with invalid content is refused earlier, and is never stored.
 """
 
 from __future__ import annotations

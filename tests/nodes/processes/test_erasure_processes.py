@@ -24,8 +24,8 @@ from comity.ledger.store.leveldb import plyvel
 from comity.ledger.store.leveldb_log import BLOCK_BYTES, HEADER_BYTES
 from tests.commands import run_command
 from tests.contracts import large
-from tests.docs.privacy_page_support import CONTENT, enrol, must
 from tests.nodes.network import gateway_of, running
+from tests.nodes.processes.sealed_data_support import CONTENT, enrol, must
 
 PERSON = "Айгүл Серікбаева"
 # Named in a reason: never to be erased, so it shows that the search finds what is there.

@@ -4,6 +4,22 @@ Guarantees: the validators are asked for records only after the file's proofs le
 That is stronger than its signatures, so they are not checked. The answer has only the keys of records whose whole value
 the caller has shown, and the lists of that movement's documents. It has no value. Whether a file is refused depends
 only on the file and on public hashes.
+
+## Asking whether a file is current
+
+Whoever has a crossing certificate or a status proof can ask a gateway, without a key, whether its records have changed.
+So give such a file only to those who may know that.
+
+The gateway learns the file, which it does not keep, and the address that asks. The asker learns which of the file's
+records have changed, and the SHA-256 of their present values. Like every state proof, the answer also has the hashes of
+neighbouring records, without their keys.
+
+The asker gets no value, and no answer about any other record. But a hash is not encryption. Somebody who asks often
+sees when a record changes again, and can test a guess of its whole new value, such as the same record in another state.
+This remains possible after their access to the record has ended.
+
+A gateway refuses a proof of absence, because anybody can derive one for some keys, and use it to watch for new records.
+An operator who wants no such questions can block `/v1/freshness-proofs` at the proxy.
 """
 
 from __future__ import annotations

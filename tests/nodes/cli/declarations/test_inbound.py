@@ -1,4 +1,4 @@
-"""`comity inbound`, against the real contracts in memory. test_decmessage_page.py uses a running network."""
+"""`comity inbound`, against the real contracts in memory. test_inbound_processes.py uses a running network."""
 
 import json
 from contextlib import nullcontext

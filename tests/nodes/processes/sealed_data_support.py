@@ -1,4 +1,4 @@
-"""A sample declaration and command helpers for tests of the manual's privacy page."""
+"""A sample declaration and command helpers for tests of sealed data."""
 
 from __future__ import annotations
 

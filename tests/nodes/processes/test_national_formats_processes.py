@@ -1,7 +1,8 @@
-"""docs/reference/national-formats.md on a real network: lodged once, sealed, amended, and exported in each way."""
+"""A national declaration on a real network: lodged once, sealed, amended, and exported in each way."""
 
 import asyncio
 import json
+import shlex
 from pathlib import Path
 
 import pytest
@@ -10,10 +11,24 @@ from comity.ledger.keys.loader import parse_key_location
 from comity.nodes.cli.connection import connect
 from tests.api.formats.support import GOODS_CSV, NUMBER, ROOT, many_items, wheat
 from tests.commands import run_command
-from tests.docs.documented_commands_support import documented_commands
 from tests.nodes.network import gateway_of, running
 
-PAGE = ROOT / "docs" / "reference/national-formats.md"
+EXAMPLES = ROOT / "docs" / "examples"
+COMMANDS = """
+import wheat-r055.xml --home kz-kgd --partner cn-gacc --report
+import wheat-r055.xml --document INV-412=invoice.pdf --as kz/declarant/agro --key declarant.key --out lodged \
+    --submit GATEWAY --policy border/policy/kz-kgd.policy
+import goods.csv --home cn-gacc --partner kz-kgd --set consignor.name=Huaxin --set consignee.name=Dala --set \
+    dispatch_country=CN --set destination_country=KZ --set 'items[*].origin=CN'
+export --format cn-decmessage --declaration UCR --gateway GATEWAY --as kz-kgd/officer --key officer.key \
+    --envelope-key kz-envelope.key --out import-draft.xml
+export --format eaeu-r055 --format-version 1.0.0 --declaration UCR --gateway GATEWAY --as kz/declarant/agro --key \
+    declarant.key --json
+profile cn-import.xml --declaration UCR --out flour.toml --gateway GATEWAY --as kz-kgd/officer --key officer.key \
+    --envelope-key kz-envelope.key
+export --format cn-decmessage --declaration UCR --profile flour.toml --gateway GATEWAY --as kz-kgd/officer --key \
+    officer.key --envelope-key kz-envelope.key --out next-draft.xml
+"""
 POLICY = ("--policy", "border/policy/kz-kgd.policy")
 DECLARANT = ("--as", "kz/declarant/agro", "--key", "declarant.key")
 OFFICER = ("--as", "kz-kgd/officer", "--key", "officer.key")
@@ -45,7 +60,7 @@ def set_up(url):
         run("keys", "new", key)
         run("enrol", "--gateway", url, *registrar, "--participant", name, "--public-key", f"{key}.pub", "--role", role)
     Path("wheat-r055.xml").write_bytes(wheat())
-    Path("cn-import.xml").write_bytes((PAGE.parent / "examples/cn-import.xml").read_bytes())
+    Path("cn-import.xml").write_bytes((EXAMPLES / "cn-import.xml").read_bytes())
     Path("invoice.pdf").write_bytes(b"%PDF-1.7 an invoice")
     Path("goods.csv").write_text(GOODS_CSV, encoding="utf-8")
 
@@ -67,12 +82,10 @@ def draft(*options, ucr=""):
     return json.loads(run("export", "--format", "eaeu-r055", "--declaration", ucr, "--json", *options).stdout)
 
 
-def follow_the_page(url):
-    commands = documented_commands(PAGE)
-    assert len(commands) == 7
-    for words in commands:
-        words = [wheat_ucr() if word == "UCR" else word for word in words]
-        run(*(url if word == "http://127.0.0.1:7006" else word for word in words[1:]))
+def lodge_and_export(url):
+    for line in COMMANDS.strip().splitlines():
+        words = [wheat_ucr() if word == "UCR" else word for word in shlex.split(line)]
+        run(*(url if word == "GATEWAY" else word for word in words))
     assert CONSIGNEE in Path("import-draft.xml").read_text(encoding="utf-8")
     assert "<CodeTS>1001990001<" in Path("next-draft.xml").read_text(encoding="utf-8")
     assert CONSIGNEE.encode() not in Path("lodged/wheat-r055.cose").read_bytes()
@@ -119,7 +132,7 @@ def check_large_declaration(url):
 def check_repeat_consignment(url):
     def submit(number, *options):
         for name in ("invoice.csv", "pallet-list.csv"):
-            Path(name).write_bytes((PAGE.parent / "examples" / name).read_bytes().replace(b"TS-0412", number))
+            Path(name).write_bytes((EXAMPLES / name).read_bytes().replace(b"TS-0412", number))
         files = ("invoice.csv", "pallet-list.csv", "--settings", "import.toml")
         return json.loads(run("import", *files, "--json", "--submit", *options).stdout)["documents"][0]["state"]
 
@@ -139,12 +152,12 @@ def check_routes(url):
 
 
 @pytest.mark.processes
-async def test_the_page_can_be_followed(tmp_path, monkeypatch):
+async def test_a_declaration_is_lodged_once_amended_and_exported(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     async with (
         running(tmp_path / "border", validators_per_authority=1) as network,
         gateway_of(network, "kz-kgd") as url,
     ):
-        steps = (set_up, follow_the_page, check_second_imports, check_amendment_and_archive, check_routes)
+        steps = (set_up, lodge_and_export, check_second_imports, check_amendment_and_archive, check_routes)
         for step in (*steps, check_large_declaration, check_repeat_consignment):
             await asyncio.to_thread(step, url)

@@ -1,30 +1,69 @@
-"""`docs/explanations/privacy.md`, command by command, on a real network."""
+"""Sealing, opening, disclosing and erasing, command by command, on a real network."""
 
 from __future__ import annotations
 
 import asyncio
 import hashlib
 import json
-from collections.abc import Callable
+import shlex
 from pathlib import Path
 
-import click
 import pytest
 
-from comity.nodes.cli import comity
 from comity.nodes.exit_status import EXIT_FAILED
 from tests.commands import run_command
 from tests.contracts import large
-from tests.docs.documented_commands_support import documented_commands
-from tests.docs.privacy_page_support import CONTENT, enrol, must
-from tests.nodes.network import Processes, gateway_of, running
+from tests.nodes.network import gateway_of, running
+from tests.nodes.processes.sealed_data_support import CONTENT, enrol, must
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "explanations/privacy.md"
-DOCUMENTED = {"kz-kgd": "http://127.0.0.1:7006", "cn-gacc": "http://127.0.0.1:7014"}
+COMMANDS = """
+envelope new-key kz-envelope.key
+envelope publish-key --gateway KZ_GATEWAY --authority kz-kgd --as kz-kgd/registrar --key \
+    border/authorities/kz-kgd/registrar.key --public-key kz-envelope.key.pub
+envelope new-key cn-envelope.key
+envelope publish-key --gateway CN_GATEWAY --authority cn-gacc --as cn-gacc/registrar --key \
+    border/authorities/cn-gacc/registrar.key --public-key cn-envelope.key.pub
+envelope seal --payload lodge.json --about KZ26-000001 --hide consignee --hide value --hide documents/0 --gateway \
+    KZ_GATEWAY --policy border/policy/kz-kgd.policy --as kz/declarant/agro --key declarant.key --out lodge.cbor \
+    --envelope lodge.envelope --openings lodge.openings
+sign --as kz/declarant/agro --key declarant.key --kind declaration.lodge --about KZ26-000001 --payload lodge.cbor \
+    --ledger border/genesis.cbor --out lodge.cose
+attachment put lodge.envelope --kind envelope --gateway KZ_GATEWAY --as kz/declarant/agro --key declarant.key
+submit lodge.cose --gateway KZ_GATEWAY
+proof lodge.cose --gateway KZ_GATEWAY --as kz/declarant/agro --key declarant.key --wait 10 --out lodge.tlog-proof
+document attach invoice.pdf --about KZ26-000001 --gateway KZ_GATEWAY --policy border/policy/kz-kgd.policy --as \
+    kz/declarant/agro --key declarant.key
+document list KZ26-000001 --gateway KZ_GATEWAY --as kz/declarant/agro --key declarant.key
+document get KZ26-000001 --envelope-key cn-envelope.key --out inbox --gateway KZ_GATEWAY --as cn-gacc/officer \
+    --key cn-officer.key
+envelope show KZ26-000001 --envelope-key cn-envelope.key --gateway KZ_GATEWAY --as cn-gacc/officer --key \
+    cn-officer.key
+envelope open lodge.envelope --key cn-envelope.key --statement lodge.cose
+document openings KZ26-000001 --gateway KZ_GATEWAY --as kz-kgd/registrar --key \
+    border/authorities/kz-kgd/registrar.key
+attachment mirror --from KZ_GATEWAY --to CN_GATEWAY --as cn-gacc/system --key cn-system.key --position mirrored
+goods split --payload parcels.json --about KZ26-000002 --out parcels.cbor --list parcels.goods
+sign --as kz/declarant/agro --key declarant.key --kind declaration.lodge --about KZ26-000002 --payload \
+    parcels.cbor --ledger border/genesis.cbor --out parcels.cose
+attachment put parcels.goods --kind goods --gateway KZ_GATEWAY --as kz/declarant/agro --key declarant.key
+submit parcels.cose --gateway KZ_GATEWAY
+goods show parcels.goods --statement parcels.cose
+disclosure new --statement lodge.cose --proof lodge.tlog-proof --openings lodge.openings --field consignee --out \
+    consignee.disclosure
+disclosure verify consignee.disclosure --policy border/policy/kz-kgd.policy
+telemetry new fixes.jsonl --out drive.batch --payload drive.cbor
+attachment put drive.batch --kind telemetry --gateway KZ_GATEWAY --as kz/truck/t-001 --key truck.key
+sign --as kz/truck/t-001 --key truck.key --kind escort.position --about 26KZ000000000001J9 --payload drive.cbor \
+    --ledger border/genesis.cbor --out drive.cose
+telemetry verify drive.batch --statement drive.cose
+erase KZ26-000001 --list --gateway KZ_GATEWAY --as kz-kgd/registrar --key border/authorities/kz-kgd/registrar.key
+erase --requests --json --gateway KZ_GATEWAY --as kz-kgd/registrar --key border/authorities/kz-kgd/registrar.key
+hold --list --json --gateway KZ_GATEWAY --as kz-kgd/registrar --key border/authorities/kz-kgd/registrar.key
+"""
+PLACEHOLDERS = {"KZ_GATEWAY": "kz-kgd", "CN_GATEWAY": "cn-gacc"}
 
 
-def follow_the_page(network: Processes, gateways: dict[str, str]) -> list[str]:
-    """Runs every command of the page in its order; returns the first two words of each."""
+def run_the_commands(gateways: dict[str, str]) -> None:
     enrol(Path("border"), "kz-kgd", "kz/declarant/agro", "declarant.key", "declarant", gateways["kz-kgd"])
     enrol(Path("border"), "kz-kgd", "kz/truck/t-001", "truck.key", "truck", gateways["kz-kgd"])
     enrol(Path("border"), "cn-gacc", "cn-gacc/officer", "cn-officer.key", "customs.officer", gateways["cn-gacc"])
@@ -35,19 +74,13 @@ def follow_the_page(network: Processes, gateways: dict[str, str]) -> list[str]:
     Path("parcels.json").write_text(json.dumps({"home": "kz-kgd", "partner": "cn-gacc", "content": parcels}))
     fixes = [{"at_ms": 1_790_000_000_000 + n * 1000, "latitude_udeg": n, "longitude_udeg": n} for n in range(1000)]
     Path("fixes.jsonl").write_text("".join(json.dumps(fix) + "\n" for fix in fixes))
-    done = []
-    for words in documented_commands(PAGE):
-        assert words[0] == "comity", words
-        arguments = list(words[1:])
-        for authority, documented in DOCUMENTED.items():
-            arguments = [gateways[authority] if word == documented else word for word in arguments]
+    for line in COMMANDS.strip().splitlines():
+        arguments = [gateways[PLACEHOLDERS[word]] if word in PLACEHOLDERS else word for word in shlex.split(line)]
         if arguments[0] == "erase" and "--list" in arguments:
             listed = run_command(*arguments)
             assert (listed.exit_code, "2 found, 2 to delete" in listed.output) == (EXIT_FAILED, True)
         else:
             must(*arguments)
-        done.append(" ".join(words[1:3]))
-    return done
 
 
 def check_what_came_of_it(gateways: dict[str, str]) -> None:
@@ -94,25 +127,9 @@ def check_what_came_of_it(gateways: dict[str, str]) -> None:
     must("audit", "archive", *policy, "--jobs", "1")
 
 
-def test_every_command_of_the_page_is_one_that_the_program_takes() -> None:
-    """Parsed here each time; run, on a real network, by the test below."""
-    for words in documented_commands(PAGE):
-        command: click.Command = comity
-        context = click.Context(comity, info_name="comity")
-        # `--ledger` reads its file while parsing, and also takes the file's SHA-256.
-        rest = ["ab" * 32 if word == "border/genesis.cbor" else word for word in words[1:]]
-        while isinstance(command, click.Group):
-            found = command.get_command(context, rest.pop(0))
-            assert found is not None, words
-            command = found
-        command.make_context(str(command.name), rest, parent=context)
-
-
 @pytest.mark.soak
 @pytest.mark.processes
-async def test_the_page_can_be_followed_and_deleting_envelopes_leaves_every_proof(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_deleting_envelopes_leaves_every_proof(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     async with (
         running(tmp_path / "border", validators_per_authority=1) as network,
@@ -120,8 +137,5 @@ async def test_the_page_can_be_followed_and_deleting_envelopes_leaves_every_proo
         gateway_of(network, "cn-gacc") as cn,
     ):
         gateways = {"kz-kgd": kz, "cn-gacc": cn}
-        follow: Callable[[], list[str]] = lambda: follow_the_page(network, gateways)  # noqa: E731
-        done = await asyncio.to_thread(follow)
-        assert len(done) >= 23, "the page has lost commands, or they are no longer found"
-        assert done.count("envelope publish-key") == 2
+        await asyncio.to_thread(run_the_commands, gateways)
         await asyncio.to_thread(check_what_came_of_it, gateways)

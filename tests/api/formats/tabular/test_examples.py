@@ -1,9 +1,7 @@
-"""The commands of docs/reference/spreadsheets.md work as the page says."""
+"""The example invoice and packing list are imported with answers, with a mapping, and by a connector."""
 
 import csv
 import json
-import re
-import shlex
 import tomllib
 from pathlib import Path
 from types import SimpleNamespace
@@ -19,17 +17,26 @@ from tests.api.formats.tabular.sheets import as_xlsx
 from tests.commands import run_command
 
 DOCS = Path(__file__).parents[4] / "docs"
-
-
-PAGE = (DOCS / "reference/spreadsheets.md").read_text(encoding="utf-8")
-
-
-def blocks(language):
-    return re.findall(rf"(?s)```{language}\n(.*?)```", PAGE)
-
-
-ASK, WRITE = (shlex.split(block.replace("\\\n", ""))[1:] for block in blocks("sh"))
-ANSWERS = shlex.split(re.search(r"Repeat the command with `(.*?)`", PAGE)[1])
+FILES = ("import", "docs/examples/invoice.csv", "docs/examples/pallet-list.csv")
+COUNTRIES = ("--set", "dispatch_country=CN", "--set", "destination_country=KZ")
+ASK = (*FILES, "--mappings", "suppliers", "--home", "cn-gacc", "--partner", "kz-kgd", *COUNTRIES)
+WRITE = (*FILES, "--write-mapping", "mapping.toml")
+ANSWERS = ("--answer=mass_unit=kg", "--answer=codes.K-170=8516790000", "--answer=codes.T-200=8516720000")
+QUESTION = """\
+  QUESTION: pallet-list.csv:F4: Is column F (G.W.) in kilograms (366 kg) or tonnes (366,000 kg)?
+    kg (gross mass 910 kg): --answer mass_unit=kg
+    t (gross mass 910000 kg): --answer mass_unit=t
+"""
+RESULT = """\
+  invoice number  TS-0412 (A4)
+  invoice date    2026-11-04 (C4)
+  consignor       Tacheng Sample Trade (A2)
+  consignee       Semey Sample Retail (A3)
+  vehicle         新G00412 (A5)
+  delivery terms  FCA Tacheng (C5)
+  item 1: Kettle: 8516790000, 600 H87, 610 kg, 3000 USD
+  item 2: Toaster: 8516720000, 200 H87, 300 kg, 1600 USD
+"""
 
 
 @pytest.fixture(autouse=True)
@@ -40,21 +47,20 @@ def beside_the_docs(tmp_path, monkeypatch):
 
 
 def test_a_question_is_answered_once_for_a_supplier():
-    question, result = blocks("text")
     asked = run_command(*ASK)
-    assert (asked.exit_code, question in asked.stdout) == (1, True), asked.output
+    assert (asked.exit_code, QUESTION in asked.stdout) == (1, True), asked.output
     answered = run_command(*ASK, *ANSWERS, "--save-settings")
-    assert (answered.exit_code, result in answered.stdout) == (0, True), answered.output
+    assert (answered.exit_code, RESULT in answered.stdout) == (0, True), answered.output
     again = run_command(*ASK[:3])
-    assert (again.exit_code, result in again.stdout, "are applied: mass_unit = kg" in again.stdout) == (0, True, True)
+    assert (again.exit_code, RESULT in again.stdout, "are applied: mass_unit = kg" in again.stdout) == (0, True, True)
 
     Path("next.csv").write_text(Path(ASK[2]).read_text(encoding="utf-8").replace("CTNS", "Boxes"), encoding="utf-8")
     assert "QUESTION" in run_command(*ASK[:2], "next.csv").stdout
 
 
 def test_the_connector_lodges_a_workbook_only_once_its_question_is_answered():
-    stated = tomllib.loads(blocks("toml")[0])["in"]["tacheng"]
-    source = Input("tacheng", None, frozenset(), mappings=Path(stated["mappings"]), sheet_fields=stated["sheet_fields"])
+    fields = {"destination_country": "KZ"}
+    source = Input("tacheng", None, frozenset(), mappings=Path("suppliers"), sheet_fields=fields)
     records = SimpleNamespace(authority="cn-gacc", contract_version=lambda name: None)
     sides = [SimpleNamespace(name="cn-gacc", country="CN"), SimpleNamespace(name="kz-kgd", country="KZ")]
     planner = ExportPlanner(records, None, None, SimpleNamespace(authorities=sides), CodeTables(), None, b"secret")

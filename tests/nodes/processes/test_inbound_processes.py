@@ -1,7 +1,8 @@
-"""`docs/reference/decmessage.md`, command by command, on a running network, and also in the other direction."""
+"""The importing side records and compares its declarations on a running network, in both directions."""
 
 import asyncio
 import json
+import shlex
 import shutil
 from pathlib import Path
 
@@ -9,11 +10,19 @@ import pytest
 
 from tests.api.formats.decmessage.support import EXAMPLES, NUMBER
 from tests.commands import run_command
-from tests.docs.documented_commands_support import documented_commands
 from tests.nodes.network import gateway_of, running
 
-PAGE = EXAMPLES.parent / "decmessage.md"
-DOCUMENTED = {"http://127.0.0.1:7006": "kz-kgd", "http://127.0.0.1:7014": "cn-gacc"}
+COMMANDS = """
+export --format cn-decmessage --declaration KZ-WHEAT-412 --out draft.xml --envelope-key cn-envelope.key --gateway \
+    CN_GATEWAY --as cn-gacc/system --key system.key
+inbound record cn-import.xml cn-receipts --ucr KZ-WHEAT-412 --policy cn-gacc.policy --gateway CN_GATEWAY --as \
+    cn-gacc/system --key system.key
+inbound release 57301/181126/0000018 --guarantee --ucr CN-APPLES-18 --gateway KZ_GATEWAY --as kz-kgd/system --key \
+    kz-system.key
+inbound compare KZ-WHEAT-412 --envelope-key cn-envelope.key --gateway CN_GATEWAY --as cn-gacc/system --key \
+    system.key
+"""
+PLACEHOLDERS = {"KZ_GATEWAY": "kz-kgd", "CN_GATEWAY": "cn-gacc"}
 SYSTEM_KEYS = {"kz-kgd": "kz-system.key", "cn-gacc": "system.key"}
 EXPORTS = {
     "kz-kgd": ("wheat-r055.xml", "KZ-WHEAT-412", "57301/161126/0000412"),
@@ -73,7 +82,7 @@ def copy_files(side, gateways):
     run("attachment", "mirror", "--from", other, "--to", gateways[side], *system(side, gateways)[2:])
 
 
-def follow_the_page(gateways):
+def record_and_compare(gateways):
     shutil.copytree(EXAMPLES, ".", dirs_exist_ok=True)
     for side, gateway in gateways.items():
         enrol_everybody(side, gateway)
@@ -82,8 +91,8 @@ def follow_the_page(gateways):
     for side in gateways:
         copy_files(side, gateways)
     printed = [
-        run(*(gateways[DOCUMENTED[word]] if word in DOCUMENTED else word for word in words[1:]))
-        for words in documented_commands(PAGE)
+        run(*(gateways[PLACEHOLDERS[word]] if word in PLACEHOLDERS else word for word in shlex.split(line)))
+        for line in COMMANDS.strip().splitlines()
     ]
     assert "<DeclTotal>8745</DeclTotal>" in Path("draft.xml").read_text(encoding="utf-8")
     assert printed[-1] == f"KZ-WHEAT-412, version 1: codes, quantities and values agree\n  import {NUMBER}: cleared\n"
@@ -105,11 +114,11 @@ def follow_the_page(gateways):
 
 
 @pytest.mark.processes
-async def test_the_page_can_be_followed_in_both_directions(tmp_path, monkeypatch):
+async def test_an_import_is_recorded_and_compared_in_both_directions(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     async with (
         running(tmp_path / "border", validators_per_authority=1) as network,
         gateway_of(network, "kz-kgd") as kz,
         gateway_of(network, "cn-gacc") as cn,
     ):
-        await asyncio.to_thread(follow_the_page, {"kz-kgd": kz, "cn-gacc": cn})
+        await asyncio.to_thread(record_and_compare, {"kz-kgd": kz, "cn-gacc": cn})

@@ -1,0 +1,57 @@
+"""The WCO example is imported, sealed and signed offline, and notifications are exported from an archive."""
+
+from __future__ import annotations
+
+import shlex
+import shutil
+from pathlib import Path
+
+import pytest
+
+from comity.api.formats.wco.importer import WcoImportOptions, import_declaration
+from comity.nodes.exit_status import EXIT_OK
+from tests.api.formats.wco.documents import lodged
+from tests.commands import run_command
+from tests.ledger.archives import write_archive
+from tests.ledger.toy import World
+from tests.nodes.cli.declarations.exports_support import STATEMENTS, entries_of
+
+EXAMPLE = Path(__file__).resolve().parents[4] / "docs" / "examples" / "wheat.xml"
+COMMANDS = """
+import wheat.xml --home kz-kgd --partner cn-gacc --report
+import wheat.xml --home kz-kgd --partner cn-gacc --document PH-77=phyto.pdf --out imported
+keys new declarant.pem
+import wheat.xml --home kz-kgd --partner cn-gacc --out signed --key declarant.pem --as kz/declarant/astyk --open
+envelope new-key kz-kgd.pem
+envelope new-key cn-gacc.pem
+envelope seal --payload imported/wheat.payload.json --about KZ-AGRO-2026/77 --hide all --seal-to \
+    kz-kgd=kz-kgd.pem.pub --seal-to cn-gacc=cn-gacc.pem.pub --out sealed.cbor --envelope wheat.envelope --openings \
+    wheat.openings
+sign --key declarant.pem --as kz/declarant/astyk --kind declaration.lodge --about KZ-AGRO-2026/77 --payload \
+    sealed.cbor --out sealed.cose
+export archive --policy kz-kgd.policy --format wco --declaration KZ26-000001
+"""
+
+
+def test_the_example_is_signed_without_a_network(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    world = World()
+    write_archive(tmp_path / "archive", entries_of(STATEMENTS), world)
+    (tmp_path / "kz-kgd.policy").write_bytes(world.policy())
+    (tmp_path / "phyto.pdf").write_bytes(b"a certificate")
+    shutil.copy(EXAMPLE, tmp_path)
+    monkeypatch.chdir(tmp_path)
+    for line in COMMANDS.strip().splitlines():
+        result = run_command(*shlex.split(line))
+        assert result.exit_code == EXIT_OK, (line, result.output)
+    assert (tmp_path / "signed" / "wheat.cose").exists()
+
+
+def test_the_example_is_the_declaration_that_the_tests_use() -> None:
+    given = WcoImportOptions(home="kz-kgd", partner="cn-gacc")
+    ours, tested = import_declaration(EXAMPLE.read_bytes(), given), import_declaration(lodged(), given)
+    assert (ours.ready, ours.subject, ours.payload, ours.counts) == (
+        True,
+        tested.subject,
+        tested.payload,
+        tested.counts,
+    )

@@ -1,0 +1,44 @@
+"""Tables for the reference pages of national formats, the connector and the bridges."""
+
+import csv
+from importlib.resources import files
+
+from comity.api.bridge._drivers.weighbridge import TcpLineSource
+from comity.api.bridge._fleet.truck import FleetRules
+from comity.api.bridge._lane.lane import LaneRules
+from comity.api.bridge._lane.readings import ReaderConfig
+from comity.api.bridge.config import FleetConfig
+from comity.api.connect._config import ConnectorConfig, Folder
+from comity.api.runtime._settings import Range
+from comity.nodes.config._declared import settings_of
+
+
+def receipts():
+    table = files("comity.api.formats.decmessage") / "codes" / "cn-receipts.csv"
+    codes = {}
+    for row in csv.DictReader(table.read_text(encoding="utf-8").splitlines()):
+        codes.setdefault(row["standard"], []).append(f"`{row['code']}` ({row['name']})")
+    yield from ("| `standard` | receipts |", "| --- | --- |")
+    for action, each in codes.items():
+        yield f"| `{action}` | {', '.join(each)} |"
+
+
+def connector_numbers():
+    yield from ("### Numbers", "")
+    yield from _numbers({ConnectorConfig: "the top", Folder: "an input with a `folder`"})
+
+
+def bridge_numbers():
+    yield from ("## Numbers", "")
+    fleet = {FleetConfig: "a fleet's file", FleetRules: "its `corridor`"}
+    lane = {LaneRules: "a lane's file", ReaderConfig: "its `readings`", TcpLineSource: "its `weighbridge`"}
+    yield from _numbers(fleet | lane)
+
+
+def _numbers(places):
+    yield from ("| key | in | default | from | to |", "| --- | --- | --- | --- | --- |")
+    for kind, place in places.items():
+        for setting in settings_of(kind):
+            if isinstance(limit := setting.limit, Range):
+                default = f"{setting.default / limit.unit:g}" if setting.default else "none"
+                yield f"| `{setting.key}` | {place} | {default} | {limit.low:,g} | {limit.high:,g} |"
