@@ -2,16 +2,20 @@
 
 A *protocol version* defines what validators may send each other and put into the Raft log. Each release supports
 several versions, so two consecutive releases can run together (docs/contribute/design.md#versions-and-upgrades). Each
-validator announces its versions when a stream opens. The *effective* version is the highest that every member supports.
-A feature is used only if the effective version has it.
-
-Guarantees:
-- Two validators without a common version exchange nothing, and both report which one to upgrade first.
-- A member that has never announced its versions counts as supporting our lowest. An abandoned observer does not count.
-- Each member's last announcement is stored, so an offline member does not switch features off.
+validator announces its versions when a stream opens. A feature is used only if the *effective* version has it. Each
+member's last announcement is stored, so an offline member does not switch features off.
 
 Announcements are not verified. A member that announces too low a version can block features, as it could by staying
 offline.
+
+## Protocol versions
+
+The network uses the highest protocol version that every member supports. During an [upgrade](docs/guides/upgrade.md),
+`comity_protocol_effective` is therefore below `comity_protocol_highest` until the last validator has the new release.
+Two validators without a common version refuse each other, and report which one to upgrade.
+
+A member that has never responded counts as running the oldest version, and blocks the compaction of the Raft log. Start
+it or remove it. For an observer, this lasts only `unheard_observer_entries` blocks.
 """
 
 from __future__ import annotations

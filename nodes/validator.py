@@ -4,12 +4,43 @@ The path of a statement: `nodes.intake` checks it and forwards it to the leader,
 `nodes.ordering` commits the block to the Raft log; `nodes.execution` executes it and writes the ledger;
 `nodes.finality` signs the result and determines when it is final; `nodes.intake.service` responds to the gateway.
 
-A validator never continues when its own state may be wrong. If its stored data is inconsistent, the process exits. If a
-contract has a bug, or the other authority computed a different result, it stops executing and signing, and keeps
-running to report the problem.
-
 One event loop handles the messages, the ticks and the Raft core, and executes small blocks. One thread executes large
 blocks, and a few threads check signatures.
+
+## Exit status of a validator
+
+A node runs in the foreground, and stops on SIGTERM, SIGINT or SIGHUP. The systemd units and the containers do not
+restart it after status 2, 4, 5 or 6.
+
+| status | meaning | what to do |
+| --- | --- | --- |
+| 0 | It was asked to stop. | Nothing. |
+| 2 | The configuration is invalid. | Correct the key that the log names. |
+| 3 | A port is in use, or a write failed. | Remove the cause, and restart it. |
+| 4 | Its stored data is inconsistent. | Keep `data`, and [check it](docs/guides/repair.md#check-and-repair-a-disk). |
+| 5 | It was stopped after it had halted. | See [below](#when-a-validator-stops-or-halts). |
+| 6 | It was removed from the membership. | Keep its data, and destroy its keys. |
+
+## When a validator stops or halts
+
+A validator never continues when its own state may be wrong. If its stored data is inconsistent, it exits. If the
+results of a block are in question, it *halts*: it stops executing and signing, but keeps the Raft log and reports its
+status.
+
+- **It is down.** Its authority's other validators continue, if they are enough for
+  [the policy](docs/reference/keys.md#how-many-validators-must-cosign). After a restart it
+  [catches up](#when-a-validator-catches-up).
+- **Its disk is full or read-only, or it has no file descriptors left.** It stops acknowledging and cosigning, and
+  resumes without loss when the cause is gone.
+- **It has halted.** A contract raised an error, or another validator got a different result for a block. Compare both
+  sides' releases, and then look for [evidence](#when-there-is-evidence).
+- **It has halted in doubt.** One validator of the other side contradicts it, and the rest cannot be reached. It retries
+  at intervals of up to ten minutes, and resumes when they return.
+- **Two machines use its keys.** Peers log `peer_is_there_twice`, and the one that is behind exits with status 4. Do not
+  restart that one.
+- **A cleanup job has deleted files in `data`.** It exits with status 4 when it next reads them.
+- **Its clock is wrong.** A validator neither acknowledges nor cosigns a block that is more than 5 s ahead of its clock.
+  A leader whose own clock is that far ahead stops leading.
 """
 
 from __future__ import annotations

@@ -2,6 +2,27 @@
 
 An unlisted code is refused or only reported, as configured. A statement that is already on the ledger gets its usual
 response, whatever the tables now contain.
+
+## Reference tables
+
+Contracts check only the form of a code. A gateway can also check places and goods codes against your own tables:
+
+```toml
+[reference]
+unlocode = ["tables/KZ.csv", "tables/CN.csv"]
+hs = "tables/harmonized-system.csv"
+unlisted = "refuse"
+```
+
+- `unlocode` names files in UNECE's CSV format of twelve columns, in UTF-8, with or without a heading. Local posts, and
+  countries without rows, are not checked.
+- `hs` names a CSV file with the headings `hscode` (or `code`) and `description`. Codes have 2, 4, 6, 8, 10 or 13
+  digits. Chapters 98 and 99 are checked only if the file has them. In a spreadsheet, format the codes as text, because
+  `0402` without its zero is an error.
+
+The tables must be readable when the gateway starts. Changes are reloaded within seconds. After an error, the gateway
+keeps the old table, logs the line, and sets `comity_gateway_reference_fault`. `comity_gateway_unlisted_total` counts
+the reported codes.
 """
 
 from __future__ import annotations

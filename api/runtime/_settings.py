@@ -6,6 +6,8 @@
 The field's name is the key, and its type says how the value is read. A field is required unless it has a default or may
 be None. `nodes.config._declared` reads and writes tables by these declarations. Limits apply only to files: a program
 that constructs the class may pass any value.
+
+A `#:` comment above a field gives its meaning in the reference (`tests/reference_tables/configuration.py`).
 """
 
 from __future__ import annotations

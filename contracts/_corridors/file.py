@@ -1,4 +1,57 @@
-"""Reads and writes the corridor file, the form of a corridor that people edit (docs/guides/corridors.md)."""
+"""Reads and writes the corridor file, the form of a corridor that people edit.
+
+## The corridor file
+
+Both sides agree on one file when they [found the network](docs/guides/install.md#a-network-of-two-authorities), and can
+[change it together](docs/guides/governance.md#change-the-corridor). The contracts, the console, printed crossing
+certificates and `comity doctor` read it from the ledger.
+
+```toml
+[[countries]]
+code = "RU"
+zone = "+09:00"
+languages = ["ru"]
+
+[[countries]]
+code = "CN"
+zone = "+08:00"
+languages = ["zh"]
+
+[[posts]]
+code = "RU/KANIKURGAN"
+names = { en = "Kani-Kurgan", ru = "Кани-Курган", zh = "卡尼库尔干" }
+position = [50.205, 127.64]
+
+[[posts]]
+code = "CNHEK"
+names = { en = "Heihe", ru = "Хэйхэ", zh = "黑河" }
+position = [50.18, 127.57]
+
+[[routes]]
+posts = ["RU/KANIKURGAN", "CNHEK"]
+via = [[50.193, 127.6]]
+corridor_m = 500
+limit_to_border_min = 120
+limit_to_destination_min = 120
+```
+
+- `zone` is the official time at the country's posts. It decides when a day begins, and how times are shown and typed.
+  It is a fixed offset, so change the file for summer time.
+- `languages` are the country's languages, the preferred one first. A printed crossing certificate repeats its title in
+  them. Comity's own texts exist only in `en`, `ru`, `kk` and `zh`.
+- A post's `code` is its UN/LOCODE. A post without one gets a local code: its country, and up to 16 of `A-Z`, `0-9` and
+  `-`. In a statement, a local code carries the position in micro-degrees, as in `RU/KANIKURGAN@50205000,127640000`. The
+  options of `comity movement` and `comity enrol` add that for you.
+- `names` are by language. A reader whose language is missing sees the English name, or else the country's own.
+- `position` is a latitude and a longitude in degrees. `via` lists up to 48 points between the posts, in their order.
+- A route's `posts` face each other. A route serves both directions, and every post needs one.
+- `corridor_m` and the two time limits apply to a plan that does not state its own. They must be within the parameters
+  `corridor_m` and `leg_limit_s`.
+
+A corridor has at most 64 posts, and 14 KiB in its stored form. The ledger rejects a plan whose posts share no route, or
+that puts a post at another position (outcome 313). The parameters `posts` and `zones` follow the file, and cannot be
+proposed on their own.
+"""
 
 from __future__ import annotations
 

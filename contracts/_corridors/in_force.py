@@ -2,6 +2,15 @@
 
 A ledger without the parameter `corridor` has only codes in `posts` and offsets in `zones`. The packaged pilot corridor
 then adds what it knows of those posts and countries. No contract reads it.
+
+## A ledger without a corridor file
+
+A ledger that was founded without `--corridor` has only the parameters `posts` and `zones`. Their defaults are those of
+Bakhty - Baketu, and only those two posts have names. A plan may pair any two posts of different countries, and states
+its own route and limits. Times of a country without a zone are shown as UTC, and marked so.
+
+`comity network init`, `comity network agree` and a gateway's `comity doctor` warn if an authority's country has no post
+or no zone. To adopt a file, [propose it](docs/guides/governance.md#change-the-corridor).
 """
 
 from __future__ import annotations

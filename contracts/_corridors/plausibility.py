@@ -1,4 +1,16 @@
-"""Finds what is valid in a corridor but probably a mistake. These are warnings: no contract reads them."""
+"""Finds what is valid in a corridor but probably a mistake. These are warnings: no contract reads them.
+
+### Warnings
+
+Founding, proposing and `comity governance show` warn of these likely mistakes. Nothing compares a position with a map.
+
+- Latitude and longitude are exchanged.
+- A route doubles back, or needs over 100 km/h.
+- `corridor_m` is under 30, or a time limit is under 10 minutes.
+- Two posts have the same position or name, or a name is garbled.
+- A two-letter language is not in ISO 639-1, such as `kz` for `kk`.
+- A zone does not exist, or is over 3.5 hours from solar time.
+"""
 
 from __future__ import annotations
 

@@ -503,7 +503,7 @@ tests:
               description: >-
                 Run comity status: it names the reason for each validator. If the reason is not on this side, telephone
                 the other one. Nothing that trucks signed is lost.
-              runbook: docs/guides/monitoring.md#when-the-other-authority-is-down
+              runbook: docs/reference/nodes.md#when-the-other-authority-is-down
 
   - name: a validator that was started while its token is away serves this metric alone
     interval: 1m

@@ -1,5 +1,6 @@
 # Alerts for operators of validators and gateways. Severity `page` wakes someone; `ticket` can wait
-# until morning. Each alert says what to do and links to the manual. docs/guides/monitoring.md lists them.
+# until morning. Each alert says what to do and links to the manual.
+# docs/reference/alerts.md is generated from them.
 #
 # A series with labels appears with its first event, and any counter may rise before the first scrape.
 # `increase` sees neither, so rules that count faults add `or (X > 0 unless X offset WINDOW)`.
@@ -16,7 +17,7 @@ groups:
           description: >-
             Look at the last lines of its log and its exit status. After status 4 keep its data folder and do not
             start it again.
-          runbook: docs/guides/repair.md#exit-status-of-a-validator
+          runbook: docs/reference/nodes.md#exit-status-of-a-validator
       - alert: ComityAuthorityAway
         expr: max by (authority) (comity_gateway_authority_reachable) == 0
         for: 1m
@@ -27,7 +28,7 @@ groups:
           description: >-
             Run comity status: it names the reason for each validator. If the reason is not on this side, telephone
             the other one. Nothing that trucks signed is lost.
-          runbook: docs/guides/monitoring.md#when-the-other-authority-is-down
+          runbook: docs/reference/nodes.md#when-the-other-authority-is-down
       - alert: ComityGatewayCutOff
         expr: max by (instance) (comity_gateway_validator_up) == 0
         for: 1m
@@ -37,7 +38,7 @@ groups:
             Gateway {{ $labels.instance }} reaches no validator
           description: >-
             Look whether your validators run, and at the addresses under [[validators]] of gateway.toml.
-          runbook: docs/guides/repair.md#when-a-validator-stops-or-halts
+          runbook: docs/reference/nodes.md#when-a-validator-stops-or-halts
       - alert: ComityPeerUnreachable
         expr: comity_peers_unreachable > 0
         for: 10m
@@ -47,7 +48,7 @@ groups:
             {{ $labels.instance }} does not reach {{ $value }} of the other validators
           description: >-
             Run comity status: it names them, and the reason for each.
-          runbook: docs/guides/monitoring.md#when-the-other-authority-is-down
+          runbook: docs/reference/nodes.md#when-the-other-authority-is-down
   - name: comity, is anything final
     rules:
       - alert: ComityHalted
@@ -58,7 +59,7 @@ groups:
             {{ $labels.instance }} has halted
           description: >-
             Leave it halted. Compare program versions on both sides, and look for evidence.
-          runbook: docs/guides/repair.md#when-a-validator-stops-or-halts
+          runbook: docs/reference/nodes.md#when-a-validator-stops-or-halts
       - alert: ComityFinalLate
         expr: comity_final_lag_seconds > 5
         for: 1m
@@ -68,7 +69,7 @@ groups:
             What {{ $labels.instance }} executed has not been final for {{ $value | humanizeDuration }}
           description: >-
             Run comity status: it names whose cosignature is missing. Telephone them if they are the other side's.
-          runbook: docs/guides/monitoring.md#when-the-other-authority-is-down
+          runbook: docs/reference/nodes.md#when-the-other-authority-is-down
       - alert: ComityNothingFinal
         expr: |
           delta(comity_gateway_final_size[5m]) == 0
@@ -81,7 +82,7 @@ groups:
             Statements come to {{ $labels.instance }}, and for five minutes none has become final
           description: >-
             Run comity status: it says what the validators are waiting for.
-          runbook: docs/guides/monitoring.md#when-the-other-authority-is-down
+          runbook: docs/reference/nodes.md#when-the-other-authority-is-down
       - alert: ComityEvidence
         expr: comity_evidence_bundles > 0 or comity_divergences_total > 0
         labels: {severity: page}
@@ -90,7 +91,7 @@ groups:
             {{ $labels.instance }} was shown a signature of another history
           description: >-
             Run comity evidence list on its data folder, verify what it names, and telephone the other authority.
-          runbook: docs/guides/repair.md#when-there-is-evidence
+          runbook: docs/reference/nodes.md#when-there-is-evidence
       - alert: ComityKeyUnavailable
         expr: comity_key_unavailable == 1
         for: 2m
@@ -101,7 +102,7 @@ groups:
           description: >-
             Run comity status: it names the key. Plug the token in, or look at the network of the HSM; the validator
             goes on by itself. Meanwhile the authority's other validators cosign.
-          runbook: docs/guides/hardware-keys.md#when-the-token-is-offline
+          runbook: docs/reference/keys.md#when-the-token-is-offline
       - alert: ComityCatchUpStuck
         expr: |
           (
@@ -118,7 +119,7 @@ groups:
           description: >-
             Run comity status: it says what the validator is waiting for. Look whether the authority's other
             validators run.
-          runbook: docs/guides/monitoring.md#when-a-validator-catches-up
+          runbook: docs/reference/nodes.md#when-a-validator-catches-up
   - name: comity, disk
     rules:
       - alert: ComityDiskTrouble
@@ -131,7 +132,7 @@ groups:
             or has no file descriptor left
           description: >-
             Make room, or mount it for writing. The validator goes on by itself; /readyz has the reason.
-          runbook: docs/guides/repair.md#when-a-validator-stops-or-halts
+          runbook: docs/reference/nodes.md#when-a-validator-stops-or-halts
       - alert: ComityDiskFillsUp
         expr: comity_disk_free_bytes / comity_disk_size_bytes < 0.1
         for: 10m
@@ -142,7 +143,7 @@ groups:
           description: >-
             Make room, or give it a larger disk. When it is full, the validator neither acknowledges nor cosigns. Delete
             nothing in its data folder.
-          runbook: docs/guides/repair.md#when-a-validator-stops-or-halts
+          runbook: docs/reference/nodes.md#when-a-validator-stops-or-halts
       - alert: ComityDamageFound
         expr: comity_scrub_faults > 0
         labels: {severity: page}
@@ -186,7 +187,7 @@ groups:
             {{ $labels.instance }} has {{ $value | humanizePercentage }} of its file descriptors open
           description: >-
             Raise the limit, LimitNOFILE in the unit of systemd, and start it again; look at who connects so often.
-          runbook: docs/guides/repair.md#when-a-validator-stops-or-halts
+          runbook: docs/reference/nodes.md#when-a-validator-stops-or-halts
       - alert: ComityLogLost
         expr: |
           delta(comity_log_lines_dropped[1h]) > 0
@@ -199,7 +200,7 @@ groups:
             Lines of the log of {{ $labels.instance }} are lost
           description: >-
             Its disk is full, or whoever reads it hangs. The node goes on.
-          runbook: docs/guides/monitoring.md#node-logs
+          runbook: docs/reference/nodes.md#node-logs
       - alert: ComityAttachmentsDamaged
         expr: comity_gateway_attachments_damaged > 0
         labels: {severity: ticket}
@@ -208,7 +209,7 @@ groups:
             Attachments at {{ $labels.instance }} have changed or vanished
           description: >-
             Run comity doctor, look at the disk, and fetch them again from the other authority's gateway.
-          runbook: docs/reference/configuration.md#attachments
+          runbook: docs/reference/storage.md#attachments
       - alert: ComityAttachmentsNotCopied
         expr: comity_gateway_copy_source_up == 0
         for: 30m
@@ -235,7 +236,7 @@ groups:
           description: >-
             Raise quota_bytes or participant_quota_bytes under [attachments] in gateway.toml, or give it a larger disk.
             Senders keep what they have, and send it again.
-          runbook: docs/reference/configuration.md#attachments
+          runbook: docs/reference/storage.md#attachments
       - alert: ComityAttachmentsFillUp
         # Without a day of history, the first hours' traffic would be taken for the trend.
         expr: |
@@ -249,7 +250,7 @@ groups:
             The space for attachments at {{ $labels.instance }} will be full within a month
           description: >-
             Raise quota_bytes under [attachments] in gateway.toml, and enlarge the disk or the bucket's store.
-          runbook: docs/guides/gateways.md#disk-space
+          runbook: docs/reference/storage.md#disk-space
       - alert: ComityStorageDown
         # An average, so that a server that answers only now and then counts too.
         expr: avg_over_time(comity_gateway_storage_up[2m]) < 0.5
@@ -260,7 +261,7 @@ groups:
             {{ $labels.instance }} cannot use the shared {{ $labels.part }}
           description: >-
             Requests that need it get 503. The log event storage_unavailable has the reason; run comity doctor.
-          runbook: docs/guides/shared-storage.md#outages
+          runbook: docs/reference/storage.md#outages
       - alert: ComityDeletionPaused
         expr: comity_gateway_deletion_paused == 1
         labels: {severity: page}
@@ -270,7 +271,7 @@ groups:
           description: >-
             A store was rolled back, a gateway uses a copy of the database, or a restore is not confirmed. Run
             comity doctor, which says what to do.
-          runbook: docs/guides/shared-storage.md#when-the-stores-disagree
+          runbook: docs/reference/storage.md#when-the-stores-disagree
       - alert: ComityStorageNotShared
         # Any other label, such as a corridor's, separates groups of gateways.
         expr: |
@@ -283,7 +284,7 @@ groups:
             {{ $labels.instance }} uses its own folder, while other gateways share their storage
           description: >-
             It ignores their holds and erasures. Stop it, move its folder in, and give it their storage settings.
-          runbook: docs/guides/shared-storage.md#move-existing-gateways-in
+          runbook: docs/reference/storage.md#move-existing-gateways-in
       - alert: ComityDatabasesDiffer
         # The number changes when PostgreSQL restarts, and a gateway that cannot read it reports its last one.
         expr: |
@@ -298,7 +299,7 @@ groups:
           description: >-
             They share only holds and erasures, through the bucket. Compare comity_gateway_database_id, stop the
             gateways on the wrong database, and correct their address.
-          runbook: docs/guides/shared-storage.md#outages
+          runbook: docs/reference/storage.md#outages
       - alert: ComityErasureAsked
         expr: comity_gateway_erasures_asked > 0
         labels: {severity: ticket}
@@ -342,7 +343,7 @@ groups:
           description: >-
             These are trucks, terminals and people of this authority. GET /v1/participants lists them, and
             GET /v1/participants/ID says when the keys of one end. Enrol a new key in time.
-          runbook: docs/guides/monitoring.md#expiry-warnings
+          runbook: docs/reference/nodes.md#expiry-warnings
       - alert: ComityReleaseNeeded
         expr: comity_contracts_missing > 0
         labels: {severity: ticket}
@@ -364,7 +365,7 @@ groups:
             {{ $value }} statements wait at {{ $labels.instance }}, and they become more
           description: >-
             Run comity status, and look what else keeps the processor or the disk of this machine busy.
-          runbook: docs/guides/repair.md#when-a-validator-stops-or-halts
+          runbook: docs/reference/nodes.md#when-a-validator-stops-or-halts
       - alert: ComityRefusals
         expr: |
           sum by (reason) (
@@ -391,7 +392,7 @@ groups:
             {{ $labels.instance }} has a fault in {{ $labels.operation }}
           description: >-
             Its log has the error and the request. Report it to whoever maintains the program.
-          runbook: docs/guides/monitoring.md#node-logs
+          runbook: docs/reference/nodes.md#node-logs
       - alert: ComityParticipantLimited
         expr: comity_rate_limited_participants > 0
         for: 30m
@@ -423,7 +424,7 @@ groups:
             More than a fifth of the statements were signed long before they came
           description: >-
             Clocks of devices are wrong, or links were lost: GET /v1/participants?flagged_min=1 names the devices.
-          runbook: docs/guides/monitoring.md#when-a-device-was-offline
+          runbook: docs/reference/contracts.md#parameters
       - alert: ComityPeerOffences
         expr: |
           delta(comity_peer_offences[1h]) > 0
@@ -440,7 +441,7 @@ groups:
             A validator sends {{ $labels.instance }} what none should
           description: >-
             The log and comity status name it. Tell its operator.
-          runbook: docs/guides/repair.md#when-a-validator-stops-or-halts
+          runbook: docs/reference/nodes.md#when-a-validator-stops-or-halts
       - alert: ComityFurtherLate
         expr: comity_further_lag_seconds > 300
         for: 5m
@@ -450,7 +451,7 @@ groups:
             Further cosignatures are {{ $value | humanizeDuration }} behind
           description: >-
             Run comity status: it names who has not signed. Nothing else waits for them.
-          runbook: docs/reference/configuration.md#extra-cosignatures
+          runbook: docs/reference/keys.md#extra-cosignatures
       - alert: ComityKeyHistoryStale
         expr: comity_key_history_stale == 1
         for: 10m
@@ -461,7 +462,7 @@ groups:
           description: >-
             Trust files cannot be updated until a validator of each authority signs it. Run comity status: it says
             what is missing.
-          runbook: docs/guides/repair.md#when-the-key-history-is-not-signed
+          runbook: docs/reference/keys.md#when-the-key-history-is-not-signed
       - alert: ComityRetiredKeyTrusted
         expr: comity_retired_signers > 0
         for: 10m
@@ -471,7 +472,7 @@ groups:
             A key that the ledger has retired is still trusted for membership changes
           description: >-
             Both registrars must sign the change that comity membership propose --retire-keys writes.
-          runbook: docs/guides/governance.md#retire-the-old-key
+          runbook: docs/guides/repair.md#retire-the-old-key
       - alert: ComityReferenceFault
         expr: comity_gateway_reference_fault == 1
         for: 5m

@@ -8,6 +8,15 @@ Private keys are never exported or imported.
 
 Each PKCS #11 library is called from one dedicated thread. It may not allow concurrent calls, and some libraries block
 for ever when a token is removed. A helper process would be one more thing that can hang.
+
+### When the token is offline
+
+If its token is removed, or is silent for 5 s, a validator keeps ordering and executing, but stops cosigning. It sets
+`comity_key_unavailable`, tries again every second, and resumes by itself. At its start, it waits for the token. If the
+token's library hangs, restart the validator.
+
+After a wrong PIN, a validator exits with status 2. Without their token, commands exit with status 3, and running
+bridges and mirrors wait.
 """
 
 from __future__ import annotations

@@ -5,8 +5,26 @@
 Guarantees: the PIN is never printed. An unsupported attribute is refused, not ignored. That includes the library's
 description and the slot's name: token, serial, object and id are enough to find a key on any machine.
 
-The PIN is the `pin-value` of the URI, else the contents of its `pin-source`, else COMITY_PKCS11_PIN. Without a
-`module-path`, COMITY_PKCS11_MODULE names the library.
+## Hardware keys
+
+Commands, `validator.toml` and `comity.client.private_key` take a PKCS #11 URI
+([RFC 7512](https://www.rfc-editor.org/rfc/rfc7512)) in place of
+[a signing key's file](docs/guides/members.md#keys-in-hardware). The console cannot reach tokens. Keys for TLS
+certificates, CAs, envelopes and extra cosignatures must be files.
+
+| part of the URI | selects |
+| --- | --- |
+| `token=`, `serial=`, `model=`, `manufacturer=`, `slot-id=` | the token |
+| `object=`, `id=` | the key, by its label or its id (`%01%02`) |
+| `?module-path=` | the library; otherwise `COMITY_PKCS11_MODULE` |
+| `&pin-source=file:/…` | the file with the PIN; otherwise `COMITY_PKCS11_PIN` |
+| `&pin-value=` | the PIN itself. Only in `validator.toml`, because all users can see command lines |
+
+Other parts are refused. Quote the URI, and write spaces as `%20`.
+
+If `comity keys check` lists `EdDSA` under `token_signs`, the token can store every signing key. With only `ES256`, it
+can store those of officers, carriers and devices. A validator signs twice for each block, so a `signature_ms` above
+about 20 delays finality.
 """
 
 from __future__ import annotations

@@ -15,6 +15,9 @@ def read_baselines(tables: list[ConfigTable]) -> dict[str, tuple[int, str]]:
     from comity.contracts.queries.dwell import MINUTE_MS, parse_post
 
     baselines: dict[str, tuple[int, str]] = {}
+    #: `baselines.post` (required): The post's code.
+    #: `baselines.median_min` (required): Its earlier median time at the border, in minutes.
+    #: `baselines.source` (required): Who measured that time, and when.
     for table in tables:
         try:
             post = parse_post(table.text("post"))

@@ -41,6 +41,8 @@ def _attachment_settings(table: ConfigTable, owner: str) -> dict[str, Any]:
     from comity.api.gateway.config import AttachmentLimits
     from comity.nodes.config._shared_storage import read_shared_storage
 
+    #: `attachments.envelope_keys` (none): The key files with which the gateway
+    #: [opens sealed fields](docs/explanations/privacy.md#letting-the-gateway-open).
     paths = table.files("envelope_keys") if "envelope_keys" in table else ()
     keys = tuple(_key_in(table, "envelope_keys", path, EnvelopePrivateKey.from_pem) for path in paths)
     copying = _copy_settings(table.subtable("copy")) if "copy" in table else None
@@ -110,6 +112,7 @@ def _validators(table: ConfigTable, key: str) -> tuple[ValidatorEndpoint, ...]:
 
     validators = []
     for item in table.tables(key):
+        #: `validators.address` (required): Its `listen.gateways`, as it is reached from here.
         address = item.address("address")
         validators.append(read_table(ValidatorEndpoint, item, host=address.host, port=address.port))
     if not validators:
@@ -121,6 +124,7 @@ def _reference(parent: ConfigTable, key: str) -> ReferenceFiles:
     from comity.api.gateway.config import ReferenceFiles
 
     table = parent.subtable(key)
+    #: `reference.unlisted` (required): `refuse` unlisted codes with 422 `not_listed`, or accept and `report` them.
     return read_table(ReferenceFiles, table, refuse=table.choice("unlisted", ("refuse", "report")) == "refuse")
 
 
@@ -143,6 +147,9 @@ def load_gateway_config(path: str | Path) -> GatewayConfig:
     from comity.api.gateway.config import GatewayConfig, TlsPaths
 
     table = read_config(Path(path).resolve())
+    #: `listen.http` (required): The address for the API, the console and the verify page.
+    #: `listen.grpc` (required): The address for devices that use gRPC.
+    #: `listen.metrics` (none): The address for [metrics](docs/reference/metrics.md), over plain HTTP.
     listen = table.subtable("listen")
     http, grpc = listen.address("http"), listen.address("grpc")
     metrics = listen.address("metrics") if "metrics" in listen else None

@@ -25,6 +25,9 @@ def read_map_settings(table: ConfigTable) -> MapSettings:
     if tiles and not (_TEMPLATE.fullmatch(tiles) and all(part in tiles for part in ("{z}", "{x}", "{y}"))):
         raise table.fault("tiles", f"expected a URL template such as {_EXAMPLE}, got {tiles!r}")
     places = {}
+    #: `map.places.code` (required): The post's code.
+    #: `map.places.latitude` (required): Its latitude in degrees.
+    #: `map.places.longitude` (required): Its longitude in degrees.
     for place in table.tables("places") if "places" in table else ():
         latitude, longitude = place.decimal("latitude", -90, 90), place.decimal("longitude", -180, 180)
         places[place.text("code")] = (round(latitude * _UDEG), round(longitude * _UDEG))

@@ -44,6 +44,11 @@ def _bucket_has_tls(endpoint: str) -> bool:
 
 
 def _database_address(table: ConfigTable) -> str:
+    #: `attachments.database.address` (required): `postgresql://USER@HOST:PORT/NAME?sslmode=verify-full`. Of several
+    #: hosts, separated by commas, the one that takes writes is used.
+    #: `attachments.database.password_file` (none): The file with the user's password.
+    #: `attachments.database.ca_certificate` (none): The CA of the server's TLS certificate, in place of libpq's CAs.
+    #: `attachments.database.plaintext` (`false`): Whether to allow a connection without TLS to another machine.
     url = table.text("address")
     try:
         parts = urlsplit(url)
@@ -71,6 +76,8 @@ def _server(table: ConfigTable, key: str) -> str:
 
 
 def _bucket(table: ConfigTable) -> BucketSettings:
+    #: `attachments.bucket.secret_key_file` (required): The file with the secret of the access key.
+    #: `attachments.bucket.plaintext` (`false`): Whether to allow `http://` to another machine.
     endpoint = _server(table, "endpoint")
     proxy = _server(table, "proxy") if "proxy" in table else None
     # Without TLS to the store, the files are also in the clear on their way to the proxy.

@@ -41,6 +41,37 @@ _EARLIER_INTRODUCTION = """# Earlier contract versions
 How each earlier version differs from [today's](contracts.md). A network runs a version until both authorities
 [upgrade it](../guides/upgrade.md#contract-versions), and an audit executes every block under the version of its time.
 `make generate` writes this page; do not edit it by hand.
+
+## What each version brought
+
+- `declaration` 2: goods on many trucks, corrections after release, wrong clicks taken back, dangerous goods, lists of
+  999 items.
+- `declaration` 3: national tariff codes, quantities, parties and values; attachments; the partner's import
+  declarations; a repetition that changes nothing is rejected.
+- `declaration` 4: decisions that name their version or amendment; documents follow a new version.
+- `document` 1: certificates, approvals, inspection results and permits.
+- `document` 2: a limit for each goods line; an inspection is of one load, and an adverse one is a finding.
+- `document` 3: a certificate can name its truck; an overdrawn document is queued.
+- `escort` 2: what a truck reports late.
+- `escort` 3: empty and manned vehicles, loads without a seal or a mass, controls, goods sent back or on, wrong clicks
+  taken back.
+- `escort` 4: readings and findings, amendments, joint rulings, notes.
+- `escort` 5: one account of the goods, one rule for crossing, a second scale, private list rulings.
+- `escort` 6: mass is conserved, and confirming changes the record.
+- `governance` 2: parameters that the new versions of the other contracts need.
+- `governance` 3: more parameters, several dates of one article of a legal basis, and extra cosigners; a registrar's key
+  has one spelling, and is no log key.
+- `governance` 4: a statement that is bound to another ledger is rejected in execution; the parameter `bound_roles`;
+  kinds of document, requirements and tolerances.
+- `governance` 5: the corridor file; an idle ledger makes the blocks that an approved proposal waits for.
+- `phytosanitary` 2: a certificate for many trucks, valid for a year at most.
+- `registry` 2: only both sides together can replace the registrar key that an authority's own record names
+  (`registrar_key_is_governed`).
+- `registry` 3: a company can change its name, or have a successor; a terminal can belong to a post; a revoked key
+  cannot come back in another spelling; a key begins within a year, and ends within 20 years or never.
+- `registry` 4: agencies; parties without a key; an officer can suspend a key.
+- `trip` 1: a carrier requests a trip.
+- `trip` 2: plates with Cyrillic letters.
 """
 
 _OUTCOMES_INTRODUCTION = """# Outcomes

@@ -15,6 +15,14 @@ Only the executing thread may call `additions` and `catch_up`. Any thread may ca
     index/m/ `batch` NUL hash NUL entry that names it, record key             -> the same entry
     index/s/ fragment NUL kind NUL identifier NUL                -> nothing, see `contracts.queries.search`
     index/p/, index/d/, index/h/, index/u/, index/f/             -> dwell times, see `nodes.execution.dwell_index`
+
+### Rebuilding an index
+
+After an upgrade, a repair or a snapshot, a validator may rebuild its look-up index and its lists. Meanwhile `/readyz`
+returns 503. It shows the progress, as do `comity status`, `comity_index_fraction` and `comity_lists_fraction`.
+
+The validator still cosigns and takes statements. Its gateways ask another validator for searches, lists and figures, so
+do not stop that one until the rebuild is over. If there is none, they return 503 `index_incomplete`.
 """
 
 from __future__ import annotations

@@ -1,13 +1,17 @@
 """Gives each participant a budget of accepted statements and bytes, so that one looping program cannot fill the ledger.
 
-A budget may be spent all at once, and refills evenly within a day. Its size depends on the participant's roles
-(`Tuning`). Once it is spent, the validator refuses the participant's statements before they reach the Raft log.
+Budgets are kept in memory, and do not affect execution: statements are refused before they reach the Raft log. As rules
+of a contract, they could be adjusted only with both authorities' approval.
+
+## Budgets
+
+Each participant has a daily budget of accepted statements and bytes, whose size depends on its roles. A budget may be
+spent all at once. It refills evenly within a day, and is full after a restart. Beyond it, statements get 429 with
+`Retry-After`.
 
 Only statements that the ledger accepted are charged, each once, so nobody can spend another's budget with forged or
-replayed statements. Every validator charges all that it executes, so using another gateway does not help.
-
-Budgets do not affect execution. They are kept in memory and start full after a restart. As rules of a contract, they
-could be adjusted only with both authorities' approval.
+replayed statements. A validator counts the statements from all gateways, but limits only those from its own. So set
+equal budgets on both sides.
 """
 
 from __future__ import annotations

@@ -1,11 +1,28 @@
 """Ends the power of a key over membership changes once the ledger has retired it.
 
-The membership lists its own signing keys, and only a membership change alters that list (`ledger.tlog.membership`). So
-a key that the ledger has replaced, revoked or suspended stays listed until that second step. Meanwhile it may sign only
-a *handover*: a change that distrusts retired keys, trusts the authority's new registrar key, and adds observers.
-
-A validator neither submits nor proposes any other change by such a key, and signs no key history that contains one.
+A *handover* is the one kind of change that such a key may still sign (see below, and `ledger.tlog.membership`). A
+validator neither submits nor proposes any other change by such a key, and signs no key history that contains one.
 Followers do not refuse it in the Raft log: what they have executed differs, so a refusal could stop the ledger.
+
+### Retired keys
+
+Once the replacement of a registrar's key without an overlap is approved, gateways refuse the old key's tokens within
+two seconds, and so its reads, exports, erasures and legal holds. This is so even if the proposal's height is far ahead.
+The old key can still sign statements until that height, and the new key works only from then.
+
+A key that the ledger has replaced, revoked or suspended, or whose role it has taken away, stays on
+[the membership's list](#the-membership) until [you retire it](docs/guides/repair.md#retire-the-old-key).
+`comity status` and `comity membership status` show that step as pending, and `ComityRetiredKeyTrusted` fires after ten
+minutes. Sign that change with a key that was trusted before: your deputy's, or the old key.
+
+Meanwhile the old key may only distrust retired keys, trust the registrar's key that both authorities have approved, and
+add observers. Validators refuse any other change that it signs (`signer_retired`), even during an overlap. There are
+two exceptions:
+
+- A [recovery](#recovery-of-an-authority) is still accepted, but trust files follow it only once a valid key has signed
+  a later change.
+- If the approved key is not an Ed25519 key, it cannot sign changes. The old key may then trust any enrolled registrar's
+  key. A thief may have enrolled that one, so confirm it with the other authority before you sign.
 """
 
 from __future__ import annotations

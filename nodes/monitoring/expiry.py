@@ -7,6 +7,12 @@ because there may be a million.
 
 A participant is named only if all its valid keys have an expiry date. So a key that was replaced by one without an
 expiry date is not reported, and neither is a suspended or revoked key. Nothing is renewed here.
+
+### Expiry warnings
+
+A node warns 90, 30 and 7 days before a [TLS certificate](docs/guides/members.md#renew-a-certificate), a registrar's key
+or a key of its own customs service expires. The warning is in `/readyz`, `comity status`, `comity_ends_within_days` and
+`comity_gateway_ends_within_days`. A node also warns of an upcoming contract version that it lacks.
 """
 
 from __future__ import annotations

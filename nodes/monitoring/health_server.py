@@ -1,9 +1,20 @@
-"""A validator's small read-only HTTP server: `/healthz`, `/readyz`, `/storage`, `/peers` and `/metrics`.
+"""A validator's small read-only HTTP server, meant for the operator's network.
 
-`/healthz` returns 200 as long as the event loop runs. `/readyz` returns 200 when the validator is ready, or 503 with a
-readable reason. `/storage` returns the disk's health and the scrub's progress as JSON, and `/peers` the connection to
-each other validator. Only `GET` and `HEAD` are allowed; a request line over 4 KiB, or a request slower than five
-seconds, is dropped. Meant for the operator's network.
+Only `GET` and `HEAD` are allowed; a request line over 4 KiB, or a request slower than five seconds, is dropped.
+
+## Health and readiness
+
+A validator serves these paths at `listen.http`, without authentication:
+
+| path | returns |
+| --- | --- |
+| `/healthz` | 200 while the process runs |
+| `/readyz` | 200 when it takes part and its indexes are complete; otherwise 503 with the reason |
+| `/storage` | the disk's speed and faults, and the progress of the scrub |
+| `/peers` | the round trip, bytes and direction of each connection to another validator |
+| `/metrics` | [Prometheus metrics](docs/reference/metrics.md) |
+
+A gateway serves `/healthz` and `/readyz` on its public port, and metrics only at `listen.metrics`.
 """
 
 from __future__ import annotations

@@ -1,6 +1,20 @@
 """Adds a validator's spans to the trace of a statement: ordering, execution and finality.
 
 For a statement submitted to another validator, the spans begin with its execution.
+
+## Tracing
+
+Install `comity[tracing]`, and name an OpenTelemetry collector (OTLP over HTTP) in each node's configuration.
+`python docker/watch/spans.py` is a minimal collector.
+
+```toml
+[tracing]
+endpoint = "http://127.0.0.1:4318/v1/traces"
+```
+
+A trace's id is the first 32 digits of the statement's id. The gateway's span lasts until the statement is final, and
+validators add the spans `ordered`, `executed` and `cosigned`. Spans contain nothing of a statement's content, and are
+dropped while the collector is down.
 """
 
 from __future__ import annotations

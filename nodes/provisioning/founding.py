@@ -11,6 +11,30 @@ No private key leaves the authority that created it. Step 4 writes nothing if th
 
 The folder has the layout of `nodes.provisioning.rehearsal_network`, with the nodes of one authority. Its `network.toml`
 names no origin.
+
+## Founding
+
+When two authorities [found a network](docs/guides/install.md#a-network-of-two-authorities), each computes the genesis
+record from the same three files, and reads a fingerprint of it to the other. If the digits do not match, nothing is
+written. Compare the two previews line by line, and send the file that differs again, by another channel. `agree` also
+detects a part that was created twice, and a wrong clock.
+
+A ledger is for two authorities. Without a corridor file, the commands accept more, and warn: a declaration has only one
+partner, yet the outage of any authority stops them all.
+
+## Another corridor
+
+If the same two authorities open another crossing, add its posts to the corridor. Found another ledger for another pair
+of authorities, or when an outage at one border must not stop the other. Corridors share only machines and the program
+([what each needs](docs/explanations/performance.md)).
+
+- Found it like the first, in a new folder, with unused ports, a unique origin and its own corridor file.
+- Nodes' names repeat between corridors. Give each node's folder a prefix, as in
+  `/var/lib/comity/validators/khorgos-kz-kgd-1`, because the folder names the systemd service.
+- Add a Prometheus label such as `corridor="khorgos"`.
+- [Require binding](docs/reference/keys.md#require-binding-to-this-ledger) in every corridor, or an unbound statement
+  can be replayed wherever its key is enrolled. A truck or an officer can then use one key everywhere.
+- A device needs one outbox for each corridor.
 """
 
 from __future__ import annotations

@@ -3,17 +3,25 @@
 Real authorities never have each other's private keys. They use `nodes.provisioning.founding`, with which each creates
 its own part.
 
-Layout. A node needs only its own folder to run:
+## Folders
 
-    network.toml                           the nodes' names and addresses
-    genesis.cbor                           the same bytes for every node
-    policy/<authority>.trust               the trust file for that authority's verifiers
-    policy/<authority>.policy              the same as a plain C2SP policy, valid until keys change
-    authorities/<authority>/               ca.pem, ca.key, log.key, registrar.key, officer.key, system.key
-    validators/<name>/                     validator.toml, genesis.cbor, network.policy, certificate.pem,
-                                           certificate.key, cosigner.key, log.key, ca/<authority>.pem, data/
-    gateways/<name>/                       gateway.toml, network.policy, certificate.pem, certificate.key, ca.pem,
-                                           attachments/; with `documents` also copier.key and envelope.key
+A network's folder has these files. A node needs only its own folder. Private keys are unencrypted PKCS #8 files that
+only their owner can read.
+
+```text
+network.toml                the nodes' names and addresses
+genesis.cbor                the first entry of the ledger, the same for every node
+policy/<authority>.trust    the trust file for that authority's verifiers
+policy/<authority>.policy   the same as a plain C2SP policy, valid until keys change
+authorities/<authority>/    ca.pem, ca.key, log.key, registrar.key, officer.key, system.key
+validators/<name>/          validator.toml, genesis.cbor, network.policy, certificate.pem,
+                            certificate.key, cosigner.key, log.key, ca/<authority>.pem, data/
+gateways/<name>/            gateway.toml, network.policy, certificate.pem, certificate.key, ca.pem,
+                            attachments/, and copier.key and envelope.key if it uses them
+```
+
+Only `registrar.key` is enrolled at first. Enrol `officer.key` with the role `customs.officer`, and `system.key` with
+`customs.system`.
 """
 
 from __future__ import annotations

@@ -2,6 +2,22 @@
 
 Each bundle is verified against the ledger's own tree, so any peer will do, and a restart loses nothing. Bundles are
 fetched oldest first, except that those which a reader has just missed go first.
+
+## A new validator fetches old entries last
+
+A new validator first fetches the state, the last 100,000 entries or so, and a summary of the older ones that both
+authorities have cosigned. From then on it cosigns, and decides every statement as the others do. If no peer has such a
+summary, it fetches all entries first.
+
+The old entries follow in the background. `comity status` shows the progress, and `comity_old_entries_missing` falls to
+0. Until then:
+
+- Look-ups, dwell times, a record's history and exports go to your other validator, or get 503.
+- So do the proof of an old statement, and the reply to a repeat of one. That entry is then fetched first, so try again.
+- The authority's last running validator with all entries cannot be removed (`not_caught_up`). That lasts until the new
+  one has also [built its index](#rebuilding-an-index). Keep the archive, and the data of stopped validators.
+
+`comity restore` instead fills a new validator from an archive, before its first start.
 """
 
 from __future__ import annotations

@@ -1,9 +1,19 @@
 """A validator's snapshot handling: serving snapshots, fetching one when needed, and compacting the Raft log.
 
-Executed blocks stay in the Raft log for a while (`nodes.ordering.log_retention`), so a validator that was briefly
-offline gets them from the leader. After a longer outage it gets a snapshot (docs/contribute/design.md#snapshots).
-
 Guarantees: a block is deleted from the Raft log only after the ledger has persisted it.
+
+## When a validator catches up
+
+A validator that was offline catches up by itself, and resumes that work after a restart. It gets the missing blocks
+from the leader's Raft log, which by default covers some days of a border post's traffic. If its peers have discarded
+those blocks, it fetches a [snapshot](docs/contribute/design.md#snapshots), and verifies it against a checkpoint that
+both authorities have cosigned. `comity_catch_up_fraction` shows the progress.
+
+- A snapshot needs disk space for a second ledger, or for twice the new part. Otherwise the validator reports how much
+  to free, and waits. Delete nothing in `data`.
+- `comity_snapshots_refused` above 0 means that a peer sent invalid data. The validator logs it, and tries another.
+- `comity_snapshot_unconfirmed` means that only the other authority has confirmed the snapshot's position in the Raft
+  log. Start another of your validators. If that one disagrees, this one halts.
 """
 
 from __future__ import annotations

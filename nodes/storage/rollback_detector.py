@@ -6,8 +6,14 @@ create, and present it when they connect. If that is for a larger size than this
 validator has lost votes, acknowledgements and signatures. It then exits, and writes a marker file that prevents it from
 starting in this folder again.
 
-A rollback goes undetected if nothing was signed after the copy was made, or if all peers have restarted since: they
-keep the cosignature only in memory.
+### Never start an older copy
+
+A validator that is started from an older copy of its folder, or from a snapshot of its machine, has forgotten what it
+signed. Its peers usually show it its later signature within seconds, and it exits with status 4. Do not rely on that:
+it goes undetected if nothing was signed after the copy was made, or if all peers have restarted since.
+
+Go back to the folder on which it last ran, or replace the validator. Its keys are usable only with that folder. To move
+a validator, stop it and move the whole folder.
 """
 
 from __future__ import annotations

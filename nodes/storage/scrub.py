@@ -12,6 +12,16 @@ stops the validator.
 
 Damage on the medium is not seen while the operating system has the page cached. `comity storage check` runs the same
 checks on a stopped validator.
+
+## Damaged disks
+
+Every stored record has a checksum, and a background *scrub* reads them all again. A validator that finds damage exits
+with status 4 before it uses the data. Use disks that honour `fsync`: no write cache without a battery.
+
+[A repair](docs/guides/repair.md#check-and-repair-a-disk) moves the ledger to `data/ledger.damaged-1`, and the validator
+rebuilds it from its Raft log or a snapshot. It signs no size that it may have signed before (`never_sign_up_to` at
+`/storage`), so your other validators sign meanwhile. For a damaged Raft log there is
+[no repair and no override](docs/contribute/design.md#checksums-and-repair).
 """
 
 from __future__ import annotations

@@ -15,15 +15,6 @@ from comity.nodes.provisioning.rehearsal_network import load_network
 from tests.waiting import PATIENCE_S, wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGES = [
-    ROOT / "docs" / name
-    for name in ("guides/install.md", "guides/repair.md", "reference/audit.md", "guides/members.md")
-]
-# What two real authorities do, each at home: followed in test_ceremony_processes.
-# Followed in test_recovery_processes: after it nothing on these pages is as it was.
-RECOVERY = "When an authority has lost all its validators"
-LOST_LOG_KEY = "When all copies of a log key are lost"
-CEREMONY = [["network", "part"], ["network", "terms"], ["network", "agree"]]
 
 
 def documented_commands(page: Path, *sections: str, without: Collection[str] = ()) -> list[list[str]]:

@@ -1,40 +1,14 @@
-"""docs/reference/configuration.md lists every key that the loaders accept, with the code's defaults and limits."""
+"""docs/reference/configuration.md lists every key that the loaders accept, also those that no field declares."""
 
 from __future__ import annotations
 
-import json
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 import pytest
 
-from comity.api.gateway._shared_storage import BucketSettings, SharedStorage
-from comity.api.gateway.config import (
-    AttachmentLimits,
-    CopySettings,
-    CopySource,
-    GatewayConfig,
-    MapSettings,
-    PublicTlsPaths,
-    ReferenceFiles,
-    RequestLimits,
-    TlsPaths,
-)
-from comity.api.runtime.tracing import TracingTarget
-from comity.nodes.config import (
-    AuthorityEntry,
-    ConfigError,
-    ExtraCosignatureSettings,
-    LinkSettings,
-    PeerEntry,
-    Tuning,
-    ValidatorConfig,
-    load_gateway_config,
-    load_validator_config,
-)
-from comity.nodes.config._declared import NO_DEFAULT, Setting, settings_of
+from comity.nodes.config import ConfigError, load_gateway_config, load_validator_config
 from comity.nodes.provisioning.rehearsal_network import init_network
 from tests.nodes.config.keys_support import known_keys
 
@@ -95,7 +69,7 @@ def rows(part: str) -> dict[str, list[str]]:
     found: dict[str, list[str]] = {}
     section = ""
     for line in part.splitlines():
-        heading = re.fullmatch(r"### `\[(\w+)\]`", line)
+        heading = re.fullmatch(r"### `\[+([\w.]+)\]+`", line)
         section = f"{heading[1]}." if heading else section
         row = re.fullmatch(r"\| `([a-z_0-9.]+)` \| (.*) \|", line)
         if row:
@@ -137,41 +111,6 @@ def test_every_key_that_a_node_looks_for_is_on_the_page_and_no_other(
     path, load = made(tmp_path, name)
     path.write_text(path.read_text() + WHOLE[name])
     assert set(rows(part)) == known_keys(load, path) - tables
-
-
-DECLARED = [
-    (VALIDATOR, {"": ValidatorConfig, "authorities.": AuthorityEntry, "peers.": PeerEntry, "line.": LinkSettings}),
-    (VALIDATOR, {"further.": ExtraCosignatureSettings, "tuning.": Tuning, "tracing.": TracingTarget}),
-    (GATEWAY, {"": GatewayConfig, "keys.": TlsPaths, "public_tls.": PublicTlsPaths, "limits.": RequestLimits}),
-    (GATEWAY, {"map.": MapSettings, "reference.": ReferenceFiles, "tracing.": TracingTarget}),
-    (GATEWAY, {"attachments.": AttachmentLimits, "attachments.database.": SharedStorage}),
-    (GATEWAY, {"attachments.bucket.": BucketSettings, "attachments.copy.": CopySettings}),
-    (GATEWAY, {"attachments.copy.sources.": CopySource}),
-]
-
-
-def documented_settings() -> Iterator[Any]:
-    for part, kinds in DECLARED:
-        page = rows(part)
-        for prefix, kind in kinds.items():
-            for setting in settings_of(kind):
-                if (key := prefix + setting.key) in page:
-                    yield pytest.param(setting, page[key], id=key)
-
-
-@pytest.mark.parametrize(("setting", "row"), list(documented_settings()))
-def test_the_page_has_the_declared_default_and_limits(setting: Setting, row: list[str]) -> None:
-    default, *limits, meaning = row
-    assert (default == "required") == (setting.default is NO_DEFAULT and not setting.may_be_none)
-    if isinstance(setting.default, int | str | tuple) and setting.default not in ("", ()):
-        assert default.strip("`") == json.dumps(setting.default).strip('"')
-    elif setting.name == "signature_threads":
-        assert default == "half the cores"
-    elif default != "required":
-        assert default in ("none", "`[]`", "as agreed on the ledger", "the browser's", "the system's")
-    stated = limits or re.findall(r"(?:from|to) (\d+)", meaning)
-    if stated:
-        assert stated == [str(setting.limit.low), str(setting.limit.high)]
 
 
 @pytest.mark.parametrize("name", ["validator.toml", "gateway.toml"])

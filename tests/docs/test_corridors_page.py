@@ -1,4 +1,4 @@
-"""docs/guides/corridors.md is followed command by command, next to an existing corridor."""
+"""docs/reference/corridors.md shows the example file, and its second corridor shares nothing with the first."""
 
 from __future__ import annotations
 
@@ -13,10 +13,9 @@ from comity.contracts._corridors.in_force import pilot_corridor
 from comity.nodes.config import load_gateway_config, load_validator_config
 from comity.nodes.exit_status import EXIT_OK
 from tests.commands import run_command
-from tests.docs.documented_commands_support import PAGES, ROOT, documented_commands
+from tests.docs.documented_commands_support import ROOT
 
-PAGE = ROOT / "docs" / "guides/corridors.md"
-STEPS = ("part", "terms", "agree")
+PAGE = ROOT / "docs" / "reference/corridors.md"
 NODES = ("validators/kz-kgd-1", "validators/kz-kgd-2", "gateways/kz-kgd-gateway-1")
 
 
@@ -29,9 +28,12 @@ def addresses(folder: Path) -> set[str]:
     return {str(validator.peer_address), str(validator.service_address), str(validator.http_address)}
 
 
-def found(commands: list[list[str]], other_side: Path) -> None:
+def found(name: str, port: int, other_side: Path, *options: str) -> None:
     """One side at home. The other side makes its part, and reads out its digits."""
-    part, terms, agree = (next(words for words in commands if words[1:3] == ["network", step]) for step in STEPS)
+    nodes = f"--validator 203.0.113.11:{port} --validator 203.0.113.12:{port} --gateway 203.0.113.20:{port + 1000}"
+    part = f"comity network part {name} --authority kz-kgd:KZ {nodes}".split()
+    terms = [*f"comity network terms {name}.terms --origin comity.example/{name}".split(), *options]
+    agree = f"comity network agree {name} {name}.terms cn-gacc.part".split()
     assert run_command(*part[1:]).exit_code == EXIT_OK
     assert run_command(*terms[1:]).exit_code == EXIT_OK
     other_side.mkdir()
@@ -52,12 +54,9 @@ def test_another_corridor_is_founded_beside_the_first_and_shares_nothing_with_it
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    first = [words for words in documented_commands(PAGES[0]) if words[1] == "network" and words[3] != "cn-gacc"]
-    another = documented_commands(PAGE, "Another corridor")
     Path("khorgos.toml").write_text(format_corridor_file(pilot_corridor()).replace("BAKHTY", "NURZHOLY"))
-    assert [words[2] for words in another if words[1] == "network"] == list(STEPS)
-    found(first, tmp_path / "there")
-    found(another, tmp_path / "there again")
+    found("kz-kgd", 7000, tmp_path / "there")
+    found("khorgos-kz", 7100, tmp_path / "there again", "--corridor", "khorgos.toml")
     for node in NODES:
         old, new = tmp_path / "kz-kgd" / node, tmp_path / "khorgos-kz" / node
         moved = tmp_path / new.parent.name / f"khorgos-{new.name}"

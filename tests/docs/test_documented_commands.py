@@ -1,108 +1,92 @@
-"""Every command in the operators' pages is run, page after page, against the network that the first page sets up."""
+"""The operators' guides are followed command by command, and print what they show."""
 
-from __future__ import annotations
-
-import json
-import subprocess
-from itertools import chain
-from pathlib import Path
+import re
 
 import pytest
 
-from comity.nodes.provisioning.rehearsal_network import load_network
 from comity.nodes.validator import EXIT_REMOVED
-from tests.docs.documented_commands_support import (
-    CEREMONY,
-    LOST_LOG_KEY,
-    PAGES,
-    RECOVERY,
-    comity,
-    documented_commands,
-    processes,
-    start_node,
-    start_nodes,
-    wait_until_ready,
-    wait_until_started,
-)
-from tests.ports import free_base_port
-from tests.waiting import PATIENCE_S
+from tests.docs.documented_commands_support import processes as processes
+from tests.docs.operator_guides_support import border, section
+from tests.docs.tutorial_support import DOCS, is_shown, practice_network
+from tests.waiting import PATIENCE_S, wait_until
 
-__all__ = ["processes"]  # fixtures
-
-DOCUMENTED_BASE_PORT = 7000
-DOCUMENTED_GATEWAY = "127.0.0.1:7006"
+ARCHIVE = """\
+comity keys new auditor.key
+comity enrol $KZ_REGISTRAR --participant kz-kgd/auditor --public-key auditor.key.pub --role auditor
+AUDITOR="--gateway $GATEWAY --policy $TRUST --as kz-kgd/auditor --key auditor.key"
+comity export archive $AUDITOR
+comity audit archive --policy $TRUST
+comity state export archive --policy $TRUST
+comity state verify archive --policy $TRUST
+comity state export archive $AUDITOR
+comity mirror archive --once $AUDITOR
+comity dwell archive --policy $TRUST
+"""
 
 
-def while_stopped(
-    arguments: list[str], cwd: Path, processes: list[subprocess.Popen[bytes]]
-) -> subprocess.CompletedProcess[str]:
-    """Run a command about the `data` of a validator as the page says: while that validator is stopped."""
-    config = (cwd / arguments[-1]).parent / "validator.toml"
-    position = [validator.config for validator in load_network(cwd / "border").validators].index(config)
-    wait_until_started(config)
-    processes[position].terminate()
-    assert processes[position].wait(PATIENCE_S) == 0
-    result = comity(arguments, cwd)
-    config.with_name("log.jsonl").unlink()
-    processes[position] = start_node("validator", config)
-    return result
+@pytest.mark.processes
+def test_an_operator_stops_a_validator_and_verifies_a_backup(tmp_path):
+    with practice_network(tmp_path) as reader:
+        assert "backups/archive: holds" in reader.follow(DOCS / "guides/operator.md")
 
 
 @pytest.mark.soak
 @pytest.mark.processes
-def test_the_operators_pages_can_be_followed_command_by_command(
-    tmp_path: Path, processes: list[subprocess.Popen[bytes]]
-) -> None:
-    base = free_base_port()
-    gateway = f"127.0.0.1:{base + int(DOCUMENTED_GATEWAY.rpartition(':')[2]) - DOCUMENTED_BASE_PORT}"
-    done = []
-    install, *later = (documented_commands(page, without=(RECOVERY, LOST_LOG_KEY)) for page in PAGES)
-    identify = documented_commands(PAGES[0].with_name("proofs.md"), "Find a record")
-    downgrade = documented_commands(PAGES[0].with_name("upgrade.md"), "From 0.1.0")
-    for words in chain(install, identify, downgrade, *later):
-        assert words[0] == "comity", words
-        if words[1:3] in CEREMONY:
-            continue
-        arguments = [
-            str(base) if word == str(DOCUMENTED_BASE_PORT) else word.replace(DOCUMENTED_GATEWAY, gateway)
-            for word in words[1:]
-        ]
-        if arguments[:2] == ["validator", "run"]:
-            if processes:
-                processes.append(start_node("validator", tmp_path / arguments[-1]))
-            else:
-                start_nodes(tmp_path / "border", processes)
-            continue
-        if arguments[:2] == ["gateway", "run"]:
-            wait_until_ready(gateway, tmp_path)
-            continue
-        if arguments[0] == "sign":
-            shown = json.loads(comity(["keys", "show", "truck.key.pub", "--json"], tmp_path).stdout)
-            (tmp_path / "suspend.json").write_text(json.dumps({"kid": {"hex": shown["kid"]}, "reason": "a rehearsal"}))
-        if arguments[0] == "storage":
-            result = while_stopped(arguments, tmp_path, processes)
-        else:
-            result = comity(arguments, tmp_path)
-        assert result.returncode == 0, (arguments, result.stdout, result.stderr)
-        done.append(arguments[0])
-    assert done == [
-        *("network", "status", "keys", "enrol", "sign", "submit", "proof", "verify", "identify", "storage"),
-        *(
-            "evidence",
-            "storage",
-            "storage",
-            "keys",
-            "enrol",
-            "export",
-            "audit",
-            "state",
-            "state",
-            "state",
-            "mirror",
-            "dwell",
-        ),
-        *("validator", "restore", *["membership"] * 11, "trust", "trust", "membership", "certificate"),
-    ]
-    # One was removed, as the page says; the others are there.
-    ended = {process.poll() for process in processes} - {None}
-    assert ended <= {EXIT_REMOVED}, "a node ended by itself"
+def test_the_operators_pages_can_be_followed_command_by_command(tmp_path, processes):
+    operator = border(tmp_path, processes)
+    operator.follow(section("guides/going-live.md") + section("guides/upgrade.md"))
+    operator.follow(section("guides/gateways.md", "Copying attachments", "A second gateway"))
+    _decide_together(operator)
+    _repair_a_disk(operator)
+    _replace_a_validator(operator)
+    _replace_a_stolen_key(operator)
+    assert {process.poll() for process in processes} <= {None, 0, EXIT_REMOVED}, "a node ended by itself"
+
+
+def _decide_together(operator):
+    (route,) = re.findall(r"(?s)```toml\n(.*?)```", (DOCS / "guides/governance.md").read_text())
+    for step in section("guides/governance.md"):
+        operator.follow([step])
+        if "--out corridor.toml" in step.commands:
+            with (operator.folder / "corridor.toml").open("a") as file:
+                file.write(route)
+    operator.wait_until_in_force()
+    assert operator.get("/v1/corridor")["routes"][0]["corridor_m"] == 300
+
+
+def _repair_a_disk(operator):
+    config = operator.stop("kz-kgd-1")
+    operator.run(f"comity storage downgrade {config.parent}/data\ncomity evidence list {config.parent}/data")
+    operator.follow(section("guides/repair.md", "Check and repair a disk"))
+    operator.start(config)
+    operator.wait_until_ready()
+
+
+def _replace_a_validator(operator):
+    """The new validator starts from an archive, which the guide leaves to `comity restore --help`."""
+    operator.run(ARCHIVE)
+    create, *join, status = section("guides/members.md", "Add a validator", "Replace a validator")
+    restore = "comity restore archive --config border/validators/kz-kgd-3/validator.toml --policy $TRUST\n"
+    operator.run(create.commands.replace("comity validator run", restore + "comity validator run"))
+    operator.follow(join)
+    wait_until(lambda: is_shown(operator.run(status.commands), status.shown), "the new voters to be connected")
+    assert operator.nodes["kz-kgd-2"][1].wait(PATIENCE_S) == EXIT_REMOVED
+    later = ("Update a trust file", "Renew a certificate", "Suspend a participant's key")
+    operator.follow(section("guides/members.md", *later))
+    operator.run("comity proof suspend.cose $KZ_REGISTRAR --wait 10 --out suspend.tlog-proof")
+    operator.run("comity membership policy $MEMBERSHIP --policy border/policy/kz-kgd.policy --out new.policy")
+    for policy in ("$TRUST", "new.policy"):
+        assert "Authentic: Yes" in operator.run(f"comity verify suspend.tlog-proof --policy {policy}")
+
+
+def _replace_a_stolen_key(operator):
+    *replace, retire = section("guides/repair.md", "When a registrar's key is stolen")
+    operator.follow(replace)
+    operator.wait_until_in_force()
+    operator.follow([retire])
+    enrol = "comity enrol $KZ_REGISTRAR --participant kz/thief --role carrier --public-key firm.key.pub"
+    operator.run("comity keys new firm.key")
+    assert operator.attempt(enrol).exit_code == 1
+    assert "final" in operator.run(
+        enrol.replace("$KZ_REGISTRAR", "--gateway $GATEWAY --as kz-kgd/registrar --key registrar-2.key")
+    )

@@ -1,13 +1,8 @@
-"""docs/guides/first-crossing.md is followed by two administrators, each in a folder of their own, on real nodes."""
-
-from __future__ import annotations
+"""Two administrators follow docs/guides/install.md, each in a folder of their own, on real nodes."""
 
 import json
 import re
-import shlex
 import shutil
-from contextlib import chdir
-from string import Template
 
 import httpx
 import pypdfium2
@@ -15,15 +10,14 @@ import pytest
 
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli._enrol_request import key_digits
-from tests.commands import run_command
-from tests.docs.documented_commands_support import ROOT, start_node
 from tests.docs.documented_commands_support import processes as processes
-from tests.ports import free_base_port
+from tests.docs.operator_guides_support import Operator, section
+from tests.docs.tutorial_support import DOCS
 from tests.waiting import PATIENCE_S, wait_until
 
-PAGE = (ROOT / "docs" / "guides/first-crossing.md").read_text()
-BLOCKS = re.findall(r"(?s)```sh\n# (Russia|China)\n(.*?)```", PAGE)
+PAGE = "guides/install.md"
 OTHER = {"Russia": "China", "China": "Russia"}
+GATEWAYS = {"Russia": "http://127.0.0.1:7110", "China": "http://127.0.0.1:7210"}
 SECOND_CROSSING = """
 [[posts]]
 code = "RU/ZABAIKALSK"
@@ -44,117 +38,90 @@ limit_to_destination_min = 60
 
 
 class Administrators:
-    """Types the page's lines. What people read off a screen replaces the page's example values."""
+    """Types the page's blocks. What people read off a screen replaces the page's example values."""
 
     def __init__(self, folder, processes):
-        self.folder, self.processes, self.base = folder, processes, free_base_port()
-        self.variables = {side: {} for side in OTHER}
-        self.read_out, self.mrn, self.output = {}, "", ""
-
-    def url(self, side):
-        return f"http://127.0.0.1:{self.base + (3 if side == 'Russia' else 13)}"
-
-    def run(self, side, line):
-        words = shlex.split(Template(line).substitute(self.variables[side]))
-        with chdir(self.folder / side):
-            return run_command(*words[1:])
-
-    def must(self, side, line):
-        result = self.run(side, line)
-        assert result.exit_code == 0, (line, result.output)
-        return result.output
+        self.sides, self.read_out, self.mrn = {}, {}, ""
+        ports = {}
+        for side, gateway in GATEWAYS.items():
+            (folder / side).mkdir()
+            self.sides[side] = Operator(folder / side, processes, ports)
+            self.sides[side].run(f"GATEWAY={gateway}")
 
     def caught_up(self, side):
-        def status(each):
-            return httpx.get(f"{self.url(each)}/v1/status", timeout=PATIENCE_S).json()
+        def is_current():
+            own, other = (self.sides[each].get("/v1/status") for each in (side, OTHER[side]))
+            return own["ready"] and own["final_size"] >= other["size"]
 
-        wait_until(
-            lambda: status(side)["ready"] and status(side)["final_size"] >= status(OTHER[side])["size"],
-            retry_on=httpx.TransportError,
-        )
+        wait_until(is_current, retry_on=httpx.TransportError)
 
-    def type(self, side, line):
-        line = re.sub(r"127\.0\.0\.1:70(\d\d)", lambda port: f"127.0.0.1:{self.base + int(port[1])}", line)
-        if assigned := re.fullmatch(r'([A-Z]+)="?(.*?)"?', line):
-            self.variables[side][assigned[1]] = self.mrn if assigned[1] == "MRN" else assigned[2]
-        elif line.endswith("&"):
-            _, kind, _, _, config, _ = line.split()
-            self.processes.append(start_node(kind, self.folder / side / config))
-        else:
-            self.command(side, line)
-
-    def command(self, side, line):
-        if "network agree" in line and "--fingerprint" not in line:
-            for sent in re.findall(r"`(.*?)`", re.search(rf"{OTHER[side]} sends (.*?`)\. ", PAGE)[1]):
-                assert b"PRIVATE" not in (self.folder / OTHER[side] / sent).read_bytes()
-                shutil.copy(self.folder / OTHER[side] / sent, self.folder / side)
-        line = re.sub(r"(?<=--fingerprint )\S+", lambda _: self.read_out[OTHER[side]], line)
-        if "--request" in line:
-            key = PrivateKey.generate().public
-            request = {"participant": "ru-fts/deputy", "key": key.cose_key.hex(), "roles": ["customs.registrar"]}
-            httpx.post(f"{self.url(side)}/v1/enrolments", json=request, timeout=PATIENCE_S).raise_for_status()
-            line = re.sub(r'"[0-9 ]+"', key_digits(key), line)
-        self.output = self.must(side, line)
-        if heard := re.search(r"read to the other side: +(\S+)", self.output):
-            assert "country RU: UTC+09:00, ru" in self.output
+    def follow(self, step):
+        side = re.match(r"# (\w+)", step.commands)[1]
+        operator, commands = self.sides[side], step.commands
+        if all(each.nodes for each in self.sides.values()):
+            self.caught_up(side)
+        if "network agree" in commands and "--fingerprint" not in commands:
+            self._receive_files(side)
+        commands = re.sub(r"(?<=--fingerprint )\S+", lambda _: self.read_out[OTHER[side]], commands)
+        commands = re.sub(r"(?<=MRN=)\w+", self.mrn, commands)
+        commands = re.sub(r'(?<=--request )"[0-9 ]+"', lambda _: _ask_in_the_console(operator), commands)
+        output = operator.follow([step._replace(commands=commands)])
+        if heard := re.search(r"read to the other side: +(\S+)", output):
+            assert "country RU: UTC+09:00, ru" in output
             self.read_out[side] = heard[1]
-        if "movement plan" in line:
-            self.mrn = self.output.partition(":")[0]
+        if "movement plan" in commands:
+            self.mrn = output.partition(":")[0]
+
+    def _receive_files(self, side):
+        sentence = re.search(rf"{OTHER[side]} sends (.*?`)\. ", (DOCS / PAGE).read_text())[1]
+        for name in re.findall(r"`(.*?)`", sentence):
+            sent = self.sides[OTHER[side]].folder / name
+            assert b"PRIVATE" not in sent.read_bytes()
+            shutil.copy(sent, self.sides[side].folder)
 
 
-def test_the_page_has_at_most_forty_commands_and_nothing_else():
-    lines = [line for _, block in BLOCKS for line in block.splitlines() if not re.match(r"[A-Z]+=", line)]
-    assert len(BLOCKS) == PAGE.count("```sh")
-    assert all(line.startswith("comity ") for line in lines)
-    assert len(lines) <= 40
-    assert f"in {len(lines)} commands" in PAGE
+def _ask_in_the_console(operator):
+    key = PrivateKey.generate().public
+    request = {"participant": "ru-fts/deputy", "key": key.cose_key.hex(), "roles": ["customs.registrar"]}
+    httpx.post(f"{operator.variables['GATEWAY']}/v1/enrolments", json=request, timeout=PATIENCE_S).raise_for_status()
+    return f'"{key_digits(key)}"'
 
 
 @pytest.mark.processes
 def test_two_administrators_reach_a_verified_crossing_and_add_a_post(tmp_path, processes):
-    for side in OTHER:
-        (tmp_path / side).mkdir()
-    for name in ("corridor.toml", "soy-r055.xml"):
-        shutil.copy(ROOT / "docs" / "examples" / name, tmp_path / "Russia")
-    (tmp_path / "Russia" / "seals.jpg").write_bytes(b"a photo")
     both = Administrators(tmp_path, processes)
-    for side, block in BLOCKS:
-        if len(processes) == 4:
-            both.caught_up(side)
-        for line in block.splitlines():
-            both.type(side, line)
-    assert both.mrn in both.output
-    assert "state: discharged" in both.must("China", "comity movement show $MRN $OFFICER")
+    for step in section(PAGE, "A network of two authorities", "Enrol", "The first crossing", "Verify"):
+        both.follow(step)
+    russia, china = both.sides.values()
+    assert "state: discharged" in china.run("comity movement show $MRN $OFFICER")
+    china.run("comity find RU/A123BC28 --out trips $OFFICER")
+    for policy in (china.folder / "cn-gacc/policy").iterdir():
+        assert "Authentic: Yes" in china.run(f"comity verify trips/$MRN.crossing --policy {policy}")
+    assert "quorum majority" in (china.folder / "cn-gacc/policy/cn-gacc.trust").read_text()
 
-    both.must("Russia", "comity crossing pdf trips/$MRN.crossing --policy ru-fts/policy/ru-fts.trust --out a.pdf")
-    printed = "".join(each.get_textpage().get_text_range() for each in pypdfium2.PdfDocument(tmp_path / "Russia/a.pdf"))
+    russia.run("comity crossing pdf trips/$MRN.crossing --policy $TRUST --out a.pdf")
+    printed = "".join(each.get_textpage().get_text_range() for each in pypdfium2.PdfDocument(russia.folder / "a.pdf"))
     assert all(text in printed for text in ("Kani-Kurgan", "Heihe", "UTC+9", "UTC+8"))
     assert "Тасымалдау" not in printed
-    doctor = both.run("Russia", "comity doctor --config ru-fts/gateways/ru-fts-gateway-1/gateway.toml")
+    doctor = russia.attempt("comity doctor --config ru-fts/gateways/ru-fts-gateway-1/gateway.toml")
     assert re.search(r"corridor.*zones RU\+0900 CN\+0800", doctor.output)
     _add_a_crossing(both)
 
 
 def _add_a_crossing(both):
-    """The commands of "Change the corridor" in docs/guides/corridors.md. The ledger is otherwise idle."""
-    section = (
-        (ROOT / "docs" / "guides/corridors.md").read_text().partition("## Change the corridor")[2].partition("\n## ")[0]
-    )
-    for side, block in re.findall(r"(?s)```sh\n# (Russia|China)\n(.*?)```", section):
-        both.caught_up(side)
-        for line in block.splitlines():
-            both.type(side, line)
-            if "--out" in line:
-                with (both.folder / side / line.rpartition(" ")[2]).open("a") as file:
-                    file.write(SECOND_CROSSING)
-            if "governance show" in line:
-                assert re.findall(r"(?m)^ +([+-] \w+)", both.output) == ["+ post", "+ post", "+ route"]
-    wait_until(
-        lambda: len(httpx.get(f"{both.url('Russia')}/v1/corridor", timeout=PATIENCE_S).json()["posts"]) == 4,
-        retry_on=httpx.TransportError,
-    )
+    """The ledger is otherwise idle."""
+    russia, china = both.sides.values()
+    russia.run("comity governance corridor --gateway $GATEWAY --out changed.toml")
+    with (russia.folder / "changed.toml").open("a") as file:
+        file.write(SECOND_CROSSING)
+    russia.run("comity governance propose ru-fts/2 $REGISTRAR --title Zabaikalsk --corridor changed.toml")
+    both.caught_up("China")
+    shown = china.run("comity governance show ru-fts/2 --gateway $GATEWAY")
+    assert re.findall(r"(?m)^ +([+-] \w+)", shown) == ["+ post", "+ post", "+ route"]
+    china.run("comity governance approve ru-fts/2 $REGISTRAR")
+    wait_until(lambda: len(russia.get("/v1/corridor")["posts"]) == 4, retry_on=httpx.TransportError)
 
     plan = "comity movement plan $OFFICER --empty --no-containers --manned --vehicle RU/B1 --carrier ru/amur-soy"
-    assert "--exit-post, one of RU/KANIKURGAN, RU/ZABAIKALSK" in both.run("Russia", plan).output
-    mrn = json.loads(both.must("Russia", f"{plan} --tare-kg 15000 --exit-post RU/ZABAIKALSK --json"))["subject"]
-    assert "entry_post: CNMLX" in both.must("Russia", f"comity movement show {mrn} $OFFICER")
+    assert "--exit-post, one of RU/KANIKURGAN, RU/ZABAIKALSK" in russia.attempt(plan).output
+    mrn = json.loads(russia.run(f"{plan} --tare-kg 15000 --exit-post RU/ZABAIKALSK --json"))["subject"]
+    assert "entry_post: CNMLX" in russia.run(f"comity movement show {mrn} $OFFICER")

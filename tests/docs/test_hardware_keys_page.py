@@ -1,4 +1,4 @@
-"""docs/guides/hardware-keys.md, followed by a shell from its first command to its last."""
+"""A shell follows what the manual says about keys in hardware, in its guide and then in its reference."""
 
 from __future__ import annotations
 
@@ -15,19 +15,37 @@ from comity.ledger.keys.loader import private_key
 from comity.ledger.statement import parse_statement
 from comity.nodes.config import load_validator_config
 from comity.nodes.membership.identity import load_identity
+from tests.docs.operator_guides_support import section
+from tests.docs.tutorial_support import is_shown
 from tests.nodes.network import make_network
 from tests.tokens import MODULE, forget_tokens
 from tests.waiting import PATIENCE_S, scaled
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "guides/hardware-keys.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "reference/keys.md"
+# What the manual describes without commands.
+FURTHER = """\
+TOKEN="pkcs11:token=kz?pin-source=file:$PWD/hsm/pin"
+comity sign --as kz-kgd/officer --key "$KEY" --kind declaration.clear --about 6KZ123456789012-A1 \
+  --ledger border/genesis.cbor --out clear.cose
+comity network part kz-kgd --authority kz-kgd:KZ --validator 203.0.113.11:7000 --token "$TOKEN"
+comity validator init border/validators/kz-kgd-3 --name kz-kgd-3 --like border/validators/kz-kgd-1/validator.toml \
+  --ca border/authorities/kz-kgd --token "$TOKEN"
+for name in cosigner log; do comity keys check "${KEY/officer/$name}"; done
+mv hsm/tokens hsm/away
+comity keys check "pkcs11:token=kz" || echo "exit status $?"
+mv hsm/away hsm/tokens
+comity keys check "pkcs11:token=kz"
+"""
 
 
 def test_the_page_can_be_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     if not MODULE.exists() or shutil.which("softhsm2-util") is None:
         pytest.skip("SoftHSM is not installed (Debian: softhsm2): the page is not followed")
-    text = PAGE.read_text()
+    text = PAGE.read_text().partition("\n## Hardware keys\n")[2].partition("\n## ")[0]
     make_network(tmp_path / "border")
-    commands = "\n".join(re.findall(r"```sh\n(.*?)```", text, re.DOTALL))
+    token, key = section("guides/members.md", "Keys in hardware")
+    (importing,) = section("reference/keys.md", "Hardware keys")
+    commands = f"{token.commands}{{ {key.commands}}} > key.out\n{importing.commands}{FURTHER}"
     program = f'comity() {{ "{sys.executable}" -m comity.nodes.cli "$@"; }}\n'
     done = subprocess.run(
         ["bash", "-euxc", program + commands],
@@ -38,7 +56,9 @@ def test_the_page_can_be_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
         check=False,
     )
     assert done.returncode == 0, done.stdout + done.stderr
-    assert done.stdout.count("good_for: log, cosigner") == 3
+    printed = (tmp_path / "key.out").read_text()
+    assert is_shown(printed, key.shown), printed
+    assert done.stdout.count("good_for: log, cosigner") == 2
     assert "exit status 3" in done.stdout  # while the token is away
     # As root it gives the PIN to the user of the service, who sees neither this folder nor the variable.
     (as_root,) = re.findall(r"```text\n(install .*?)```", text, re.DOTALL)
@@ -58,7 +78,7 @@ def test_the_page_can_be_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
     in_token = private_key(tmp_path / "border/validators/kz-kgd-3/cosigner.key")
     in_token.public.verify(b"1", in_token.sign(b"1"))
     (tmp_path / "hsm/elsewhere").rename(tmp_path / "hsm/pin")
-    # What it puts into validator.toml, and its Python.
+    # What it puts into validator.toml.
     monkeypatch.setenv("COMITY_PKCS11_MODULE", str(MODULE))
     forget_tokens()
     pin = str(tmp_path / "hsm" / "pin")
@@ -72,7 +92,6 @@ def test_the_page_can_be_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
         assert one is not None
         assert other is not None
         assert (one.public_key, one.sign(b"1")) == (other.public_key, other.sign(b"1"))
-    (uri,) = re.findall(r'private_key\("(.*?)"\)', text)
-    key = private_key(uri.replace("/run/pin", pin))
-    assert parse_statement((tmp_path / "clear.cose").read_bytes()).kid == key.public.kid
+    officer = private_key(f"pkcs11:token=kz;object=officer?pin-source=file:{pin}")
+    assert parse_statement((tmp_path / "clear.cose").read_bytes()).kid == officer.public.kid
     forget_tokens()

@@ -48,13 +48,6 @@ def network(tmp_path_factory: pytest.TempPathFactory) -> Network:
     )
 
 
-def test_the_page_has_the_commands_of_the_file() -> None:
-    comment = (DOCKER / "compose.yaml").read_text().partition("\n#\n")[0]
-    commands = [line.removeprefix("#").strip() for line in comment.splitlines() if line.startswith("#   ")]
-    assert len(commands) == 6
-    assert "\n".join(commands) in (DOCKER.parent / "docs" / "guides/install.md").read_text()
-
-
 def test_every_node_is_a_service_and_every_service_a_node(compose: dict[str, Any], network: Network) -> None:
     nodes = {node.name for node in all_nodes(network)}
     assert set(compose["services"]) == nodes

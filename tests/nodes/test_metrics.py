@@ -32,8 +32,7 @@ def test_every_metric_that_a_page_names_is_one_that_a_validator_or_a_gateway_has
 
 def test_the_operator_pages_say_what_to_monitor() -> None:
     pages = "".join(
-        (DOCS / name).read_text()
-        for name in ("gateways.md", "monitoring.md", "repair.md", "configuration.md", "upgrade.md")
+        (DOCS / "reference" / name).read_text() for name in ("nodes.md", "storage.md", "keys.md", "configuration.md")
     )
     assert len(set(re.findall(r"`(?:comity|process)_[a-z_]+`", pages))) > 15
 

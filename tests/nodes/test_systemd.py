@@ -16,7 +16,7 @@ from tests.waiting import PATIENCE_S
 
 ROOT = Path(__file__).resolve().parents[2]
 UNITS = ROOT / "docker" / "systemd"
-PAGE = ROOT / "docs" / "guides/install.md"
+PAGE = ROOT / "docs" / "guides/going-live.md"
 KINDS = ("validator", "gateway")
 HOME = "/var/lib/comity"
 PROGRAM = "/opt/comity/bin/comity"

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import json
 import re
-import shlex
 import shutil
 import subprocess
 from pathlib import Path
@@ -30,7 +29,6 @@ from tests.waiting import PATIENCE_S, scaled
 
 ROOT = Path(__file__).resolve().parents[2]
 WATCH = ROOT / "docker" / "watch"
-PAGE = ROOT / "docs" / "guides/monitoring.md"
 GRID_COLUMNS = 24
 METRIC = re.compile(r"\b(?:comity|process)_[a-z0-9_]+")
 
@@ -64,11 +62,6 @@ def test_an_alert_has_a_description_an_action_and_a_link(rule: dict[str, Any]) -
     assert section in anchors(ROOT / page)
 
 
-def test_the_page_lists_exactly_the_alerts() -> None:
-    listed = re.findall(r"(?m)^\| `(Comity\w+)` \|", PAGE.read_text())
-    assert listed == [rule["alert"] for rule in alerts()]
-
-
 def test_every_alert_is_tested_to_fire() -> None:
     text = (WATCH / "alerts.test.yaml").read_text()
     rung = re.findall(r'labels: \'{alertname="(\w+)"}', text)
@@ -96,17 +89,15 @@ async def test_starting_a_validator_with_its_token_offline_fires_an_alert(
     assert rule["expr"] == "comity_key_unavailable == 1"
 
 
-def test_the_commands_of_the_page_do_what_it_says() -> None:
-    """Each where its program is installed: Prometheus and systemd are no part of Comity."""
-    blocks = re.findall(r"```sh\n(.*?)```", PAGE.read_text(), re.DOTALL)
-    commands = [shlex.split(line) for block in blocks for line in block.splitlines()]
-    assert {words[0] for words in commands} >= {"promtool"}
-    there = [words for words in commands if shutil.which(words[0])]
-    for words in there:
-        result = subprocess.run(words, cwd=ROOT, capture_output=True, text=True, timeout=scaled(300), check=False)
-        assert result.returncode == 0, (words, result.stdout, result.stderr)
-    if len(there) < len(commands):
-        pytest.skip(f"not installed: {', '.join(sorted({words[0] for words in commands if words not in there}))}")
+@pytest.mark.parametrize(
+    "arguments", ["check config prometheus.yaml", "test rules alerts.test.yaml alerts.days.test.yaml"]
+)
+def test_promtool_accepts_the_configuration_and_the_rules(arguments: str) -> None:
+    if shutil.which("promtool") is None:
+        pytest.skip("not installed: promtool")
+    command = ["promtool", *arguments.split()]
+    result = subprocess.run(command, cwd=WATCH, capture_output=True, text=True, timeout=scaled(300), check=False)
+    assert result.returncode == 0, (result.stdout, result.stderr)
 
 
 def board() -> list[dict[str, Any]]:

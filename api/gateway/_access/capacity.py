@@ -1,7 +1,20 @@
 """Divides a gateway's slots among callers, so that no caller can take them all and customs can always get one.
 
-One address may hold a configured share of all slots. The last quarter is reserved: half for addresses that hold few
-slots, and half for customs, who authenticate with a token or with the signature of a statement.
+## Capacity
+
+A gateway shares its capacity so that no caller can take it all:
+
+- One address (for IPv6, one /64) may use a quarter each of the event streams, read requests and write requests.
+- An eighth of the requests, streams and unanswered statements is reserved for customs, who are recognised by a token or
+  by a single statement's signature. Another eighth is reserved for addresses that use little.
+- At the limit of connections, the address with the most connections loses an idle one. Unfinished TLS handshakes and
+  gRPC connections are not counted, so limit them in a proxy or a firewall.
+- Heavy requests wait in three queues: imports and the sealing of fields; crossing certificates, exports and
+  comparisons; and the QR codes of passes. In each, participants take turns, with one request at a time. Customs have
+  their own slots in the first two. The queues share one processor core, so a running import still slows other requests.
+
+If a proxy answers with status 413, its body limit is too small. 502 or 504 means that it cannot reach the gateway.
+After 403 or 407, add the gateway to the client's `no_proxy`.
 """
 
 from __future__ import annotations

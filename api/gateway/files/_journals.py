@@ -16,6 +16,21 @@ and the next comparison completes it. Rows from releases without a journal are c
 Databases are restored, copied and failed over on purpose, so no file is deleted on a database's word alone. The costs
 are one small object for each deletion, and that a hold is not acknowledged while the file store is down. A rollback of
 both stores to one moment shows only against a backup.
+
+## When the stores disagree
+
+Legal holds, lifts and erasures are kept twice: in the database, and in a journal beside the files. Gateways compare the
+two every ten seconds, and at each deletion. They differ after an old dump was loaded, a standby lagged, a gateway used
+a copy of the database, or the bucket was rolled back. If both were rolled back, the next backup notices. A gateway with
+its own folder notices at its start if an older `index.sqlite` or `holds` was put back.
+
+The gateways then bring back what is missing, and pause deletion. Erasures get 503, backups remove nothing,
+`comity doctor` fails, and `ComityDeletionPaused` fires. To resume:
+
+1. Make sure that all gateways use one database (`ComityDatabasesDiffer`).
+2. [Restore](#restore) the backup. If you have none, run `comity backup confirm`.
+
+Gateways then delete the erased files that came back, except those under a legal hold. Backups skip those files.
 """
 
 from __future__ import annotations

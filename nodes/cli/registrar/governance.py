@@ -3,6 +3,22 @@
 A registrar approves what was proposed, not what the gateway shows: `approve` fetches the proposing statement, refuses
 if the gateway shows different changes, and names that statement in the approval. A payload that fails its schema is not
 signed. The ledger makes the decision; the commands only show the outcome.
+
+## Proposals
+
+The authorities [decide together](docs/guides/governance.md) on parameters, contract versions, their keys, the legal
+basis and validators. [The contract `governance`](docs/reference/contracts.md) has every rule.
+
+- An approval names the exact statement that proposed the change, and a change names the value that it replaces. Of two
+  conflicting proposals, the one that is approved first wins.
+- A change takes effect at its stated height, but at least `effect_lead_blocks` blocks after its approval. A change of
+  that parameter alone waits at most 10 blocks.
+- An idle ledger makes the last `effect_lead_blocks` blocks by itself, about one a second. A later stated height is
+  reached only by accepted statements.
+- To cancel an approved proposal, both sides must `withdraw` it before its height. Do so if the release for a new
+  contract version cannot be obtained.
+- An unanswered proposal lapses after `proposal_lapse_s`. Each side can have 16 open proposals.
+- The [limits of parameters](docs/reference/contracts.md#parameters) prevent values that would lock everybody out.
 """
 
 from __future__ import annotations

@@ -5,6 +5,39 @@ that has the registrar's key. Either side submits it.
 
 The current membership is computed from the signed changes, so their source need not be trusted. Only `status` prints
 the gateway's unverified view.
+
+## The membership
+
+The membership lists the validators, and [both registrars sign each change](docs/guides/members.md)
+([reasons](docs/contribute/design.md#signed-membership-changes)). Every member keeps the Raft log and executes it.
+
+- A *voter* also votes, cosigns and serves its gateways. Each authority must keep one.
+- An *observer* only serves gateways. `--demote` makes a voter an observer.
+- A *neutral voter* only votes. It is a third party's validator, which breaks ties if each authority has one validator,
+  and never counts as an authority. Create it with `comity validator init --party PARTY`, and then add and promote it.
+  `comity network init` takes `--witness PARTY`.
+
+A removed validator that can no longer reach any member that it knows does not learn of its removal, so stop it
+yourself.
+
+The membership has its own list of signing keys, because a validator must know its peers before it has a ledger. The
+list starts with the registrars' keys in the genesis record. Each authority has up to four, and any one of them is
+enough. Change the list with `--trust` and `--distrust`.
+
+A proposal can carry a membership change, so that the ledger keeps its signatures. Propose it with
+`comity governance propose --membership FILE`. After the approval, `comity governance membership` writes the signed
+change for `comity membership submit`.
+
+**Sign only a change that may happen at once.** Anybody who has both signatures can submit it, even before a proposal's
+height, or after the proposal was rejected, withdrawn or has lapsed. Only submitting another change first stops it.
+
+### How many validators must cosign
+
+By default, one validator of each authority makes an entry final.
+[The majority policy](docs/explanations/threat-model.md#the-majority-policy) requires more than half of each. For
+validators to apply it, pass `--majority` when you
+[found the network](docs/guides/install.md#a-network-of-two-authorities). A verifier can adopt it alone, by passing it
+to `comity trust create` or `comity membership policy`.
 """
 
 from __future__ import annotations

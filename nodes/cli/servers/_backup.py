@@ -1,4 +1,51 @@
-"""The commands `comity backup`: back up the ledger and the attachments at a gateway, and restore the attachments."""
+"""The commands `comity backup`: back up the ledger and the attachments at a gateway, and restore the attachments.
+
+## Backups
+
+**The archive** is verified as it grows, and each run checks a slice of its old files again. The first run of a month
+also saves [the state for auditors](docs/reference/audit.md#audit-one-period), by executing the month before. The run
+reads as the participant in `[attachments.copy]`. If there is none, add `--as` and `--key` to the
+[timers'](docs/guides/repair.md#scheduled-backups) `OPTIONS`. If the gateway serves HTTPS, add `--gateway` with its
+public name.
+
+**The attachments** are copied with their legal holds, erasures and log of openings. The copy queue, waiting vehicles
+and enrolment requests are not copied from shared storage.
+
+- Erased and expired files leave the backup at its next run, unless a legal hold stands on their subject or sender.
+- A file that the gateway has merely lost stays in the backup, and the run fails.
+- The run also fails for a folder or a database that was started anew, which would replace the saved legal holds.
+- A read, a backup or the daily scan notices a vanished file, but only a read notices damage. `comity doctor` then fails
+  until you restore the file, upload it again, or give it up as the doctor advises.
+
+Dumps and log archives of PostgreSQL contain names from enrolment requests and parts of files, so keep them only
+briefly.
+
+## Restore
+
+`comity backup restore` returns every lost or damaged file of the backup, unless its deletion is recorded.
+
+1. If the gateway has its own folder, stop it. With shared storage, create the database or the bucket again if it is
+   lost.
+2. Run `comity backup restore DIRECTORY --config gateway.toml`, and agree to its plan. In a script, pass `--yes`.
+3. If legal holds may be lost, start the gateways without `[attachments.copy]`, and
+   [repeat the legal holds and erasures](docs/explanations/privacy.md#a-gateway-without-its-attachments) since the
+   backup. The command names the subjects to erase again.
+4. Run the command again and answer its last question, or run `comity backup confirm`. If the database was behind the
+   backup, nothing is deleted until then.
+
+| what was lost | what is gone since the backup |
+| --- | --- |
+| the bucket | files |
+| the database | openings |
+| both | files, openings, legal holds and erasures, so erased files come back |
+
+A deletion that may have overlooked a legal hold is suspended: the file returns, and the gateways delete it again unless
+a legal hold covers it.
+
+To return from shared storage to a folder, make a last backup, remove both storage tables from `gateway.toml`, and
+restore into an empty attachments folder. Also copy the backup's folder `shared`, which has the key for cursors and
+derived UCRs.
+"""
 
 from __future__ import annotations
 

@@ -166,8 +166,9 @@ def downgrade(directory: Path) -> None:
     """Rewrite DIRECTORY for a release without checksums, which supports only protocol version 1.
 
     Release 0.1.0 has checksums, and needs no such step. Nothing is lost, and this release adds the checksums again when
-    it next starts. Exit status: 0 done, 1 a record is damaged and nothing was changed, 2 no such folder, 3 in use or
-    cannot be written.
+    it next starts. After a repair, it refuses until the validator has signed above `never_sign_up_to`, because the old
+    build would sign those sizes again. Exit status: 0 done, 1 a record is damaged and nothing was changed, 2 no such
+    folder, 3 in use or cannot be written.
     """
     from comity.ledger.errors import Misuse, UnknownDurableState
     from comity.ledger.store.interface import StoreUnavailable

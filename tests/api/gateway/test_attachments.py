@@ -34,7 +34,7 @@ from comity.contracts.telemetry import Fix, encode_telemetry
 from comity.ledger.errors import Malformed, Untrue
 
 TRUCK, OTHER = "kz/truck/t-001", "kz/truck/t-002"
-GATEWAYS_PAGE = Path(__file__).resolve().parents[3] / "docs" / "guides/gateways.md"
+STORAGE_PAGE = Path(__file__).resolve().parents[3] / "docs" / "reference/storage.md"
 NOW_MS = 1_795_000_000_000
 
 
@@ -230,14 +230,14 @@ def test_the_docs_state_the_space_that_a_trucks_telemetry_needs(opened: Opener) 
     store.put(sha(track), TELEMETRY, TRUCK, track)
     day_bytes = 24 * 60 * store.used_bytes
     limits = AttachmentLimits(Path())
-    rows = re.findall(r"^\| (\d+) \| (\d+) GiB \| (\d+) days \|$", GATEWAYS_PAGE.read_text(), re.MULTILINE)
+    rows = re.findall(r"^\| (\d+) \| (\d+) GiB \| (\d+) days \|$", STORAGE_PAGE.read_text(), re.MULTILINE)
     assert len(rows) == 3
     for trucks, room, days in (map(int, row) for row in rows):
         assert room == -(-trucks * day_bytes * limits.telemetry_days // 1024**3)
         assert days == limits.quota_bytes // (trucks * day_bytes)
-    assert f"{day_bytes / 1024**2:.1f} MiB a day" in GATEWAYS_PAGE.read_text()
+    assert f"{day_bytes / 1024**2:.1f} MiB a day" in STORAGE_PAGE.read_text()
     own_days = limits.participant_quota_bytes // day_bytes
-    assert f"4 GiB, which are {own_days} days" in GATEWAYS_PAGE.read_text()
+    assert f"4 GiB, which are {own_days} days" in STORAGE_PAGE.read_text()
     assert min(own_days, limits.quota_bytes // (100 * day_bytes)) > limits.telemetry_days
 
 

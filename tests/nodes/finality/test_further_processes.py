@@ -1,7 +1,7 @@
 """A policy that wants both authorities, their ML-DSA-44 and national keys, and a third party's witness, on a network of
 processes.
 
-Set up as docs/reference/configuration.md says, with its commands and its configuration keys. The witness is the one
+Set up as docs/reference/keys.md says, with its commands and its configuration keys. The witness is the one
 that others wrote (`tests/interop`) where it can be built; where not, the one that `test_further` writes down from the
 specification.
 """
@@ -30,7 +30,6 @@ from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.config import load_validator_config
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
 from tests.commands import run_command
-from tests.docs.documented_commands_support import documented_commands
 from tests.interop import go
 from tests.interop.witness_support import HERE, VKEY, signer_key
 from tests.nodes.cli_support import run_light
@@ -41,7 +40,7 @@ from tests.waiting import PATIENCE_S
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
 PROOF_WAIT_S = str(min(PATIENCE_S, 600))  # the most that the command accepts
 
-PAGE = Path(__file__).resolve().parents[3] / "docs" / "reference/configuration.md"
+PAGE = Path(__file__).resolve().parents[3] / "docs" / "reference/keys.md"
 KZ, CN = "kz-kgd-1", "cn-gacc-1"
 BY = {KZ: "kz-kgd-1-ml-dsa", CN: "cn-gacc-1-ml-dsa"}
 NATIONAL = {KZ: "gost", CN: "sm2"}
@@ -285,7 +284,7 @@ async def test_what_both_sides_their_ml_dsa_keys_and_a_witness_signed_verifies_a
             for policy in border.policies.values():
                 held = run_light("verify", proof, "--policy", policy)
                 assert held.returncode == EXIT_OK, (authority, held.stdout, held.stderr)
-        _follow_the_page_of_proofs(border, gateways["kz-kgd"], first)
+        _fetch_and_verify_a_proof(border, gateways["kz-kgd"], first)
         whole = proof.read_bytes()
         for what, note in tampered(border, note_of(whole)).items():
             proof.write_bytes(whole.replace(note_of(whole), note))
@@ -299,21 +298,12 @@ async def test_what_both_sides_their_ml_dsa_keys_and_a_witness_signed_verifies_a
         await _without_the_witness(border, gateways)
 
 
-def _follow_the_page_of_proofs(border: WitnessedBorder, url: str, statement: Path) -> None:
+def _fetch_and_verify_a_proof(border: WitnessedBorder, url: str, statement: Path) -> None:
     out = statement.with_suffix(".tlog-proof")
     out.unlink()
-    here = {
-        "http://127.0.0.1:7006": url,
-        "release.cose": statement,
-        "release.tlog-proof": out,
-        "further.policy": border.policies["kz-kgd"],
-        "kz-kgd/officer": "kz-kgd/registrar",
-        "officer.key": border.network.authorities[0].key("registrar"),
-    }
-    commands = documented_commands(PAGE.with_name("proofs.md"), "National signatures")
-    assert len(commands) == 2
-    for words in commands:
-        done(*(here.get(word, word) for word in words[1:]))
+    reader = ("--as", "kz-kgd/registrar", "--key", border.network.authorities[0].key("registrar"))
+    done("proof", statement, "--further", "--wait", "60", "--gateway", url, *reader, "--out", out)
+    done("verify", out, "--policy", border.policies["kz-kgd"])
 
 
 def _archives(border: WitnessedBorder, gateways: dict[str, str]) -> None:

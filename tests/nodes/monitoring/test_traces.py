@@ -129,7 +129,7 @@ def test_an_unreachable_collector_is_logged_once_until_it_accepts_spans_again(
 
 def test_the_page_has_a_collector_that_shows_each_span_at_its_endpoint() -> None:
     program = runpy.run_path(str(ROOT / "docker" / "watch" / "spans.py"))
-    page = (ROOT / "docs" / "guides/monitoring.md").read_text()
+    page = (ROOT / "docs" / "reference/nodes.md").read_text()
     assert f'endpoint = "http://127.0.0.1:{program["PORT"]}/v1/traces"' in page
     shown: list[str] = []
     server = program["collector"](0, shown.append)

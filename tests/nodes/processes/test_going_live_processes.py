@@ -135,7 +135,7 @@ def test_nginx_accepts_the_relay_of_the_page(tmp_path):
     module = Path("/usr/lib/nginx/modules/ngx_stream_module.so")
     if not (shutil.which("nginx") and module.exists()):
         pytest.skip("nginx with its stream module is not installed")
-    (example,) = re.findall(r"(?s)```nginx\n(.*?)```", (ROOT / "docs/guides/going-live.md").read_text())
+    (example,) = re.findall(r"(?s)```nginx\n(.*?)```", (ROOT / "docs/reference/nodes.md").read_text())
     example = re.sub(r"listen \S+;", f"listen 127.0.0.1:{free_base_port()};", example)
     (tmp_path / "nginx.conf").write_text(f"load_module {module};\npid pid;\nevents {{}}\n{example}")
     command = ["nginx", "-t", "-p", tmp_path, "-e", "stderr", "-c", tmp_path / "nginx.conf"]

@@ -1,7 +1,7 @@
-"""Follows the pages on governance and contract upgrades, command by command, on a network of real processes.
+"""Takes joint decisions of every kind with the command line, on a network of real processes.
 
-It then checks that the new version applies to statements. The audited archive spans changes of parameters, of a
-contract and of the legal basis. The commands run in this process, because starting is most of their cost.
+It then checks that a new contract version applies to statements. The audited archive spans changes of parameters, of a
+contract and of the legal basis.
 """
 
 from __future__ import annotations
@@ -15,15 +15,65 @@ from click.testing import Result
 
 from comity.nodes.provisioning.rehearsal_network import load_network
 from tests.commands import run_command
-from tests.docs.documented_commands_support import documented_commands, processes, start_nodes, wait_until_ready
-from tests.ports import free_base_port
+from tests.docs.documented_commands_support import processes, start_nodes
+from tests.docs.operator_guides_support import Operator
 
 __all__ = ["processes"]
 
-ROOT = Path(__file__).resolve().parents[3]
-GOVERNANCE = ROOT / "docs" / "guides/governance.md"
-DOCUMENTED_BASE_PORT = 7000
-DOCUMENTED_GATEWAYS = ("127.0.0.1:7003", "127.0.0.1:7008")
+NETWORK = """\
+comity network init border --validators 1 --parameter effect_lead_blocks=1 --contract registry:1 --base-port 7000
+GATEWAY=http://127.0.0.1:7003
+GATEWAY_CN=http://127.0.0.1:7008
+KZ_KEY="--key border/authorities/kz-kgd/registrar.key --as kz-kgd/registrar"
+KZ="--gateway $GATEWAY $KZ_KEY"
+CN="--gateway $GATEWAY_CN --key border/authorities/cn-gacc/registrar.key --as cn-gacc/registrar"
+GENESIS="--genesis border/genesis.cbor"
+"""
+DECISIONS = """\
+comity governance propose kz-kgd/2026-014 $KZ --title "an hour to answer an offer" --parameter offer_lapse_s=3600
+comity governance approve kz-kgd/2026-014 $CN
+comity governance propose cn-gacc/31 $CN --title "a wider corridor" --parameter corridor_m=5000
+comity governance reject cn-gacc/31 $KZ --reason "the road has a fence"
+comity governance propose cn-gacc/32 $CN --title "a little wider" --parameter corridor_m=3000
+comity governance withdraw cn-gacc/32 $CN --reason "asked again after the survey"
+comity governance require-binding kz-kgd/2026-binding customs $KZ
+comity governance approve kz-kgd/2026-binding $CN
+comity governance propose kz-kgd/2026-015 $KZ --title "the agreement" --legal-basis "Smart Customs pilot;4;2025-07-01"
+comity governance approve kz-kgd/2026-015 $CN
+comity governance propose cn-gacc/33 $CN --title "decided at once" --parameter leg_limit_s=172800 --out proposal.cose
+comity governance approve-ahead proposal.cose $KZ_KEY --signed-by border/authorities/cn-gacc/registrar.key.pub \
+  --ledger border/genesis.cbor --out approval.cose
+comity submit proposal.cose approval.cose --gateway $GATEWAY
+comity keys new log-2.key
+comity certificate ca new-ca --authority kz-kgd --country KZ
+comity governance propose kz-kgd/2026-017 $KZ --title "new keys" --log-key kz-kgd=log-2.key.pub \
+  --ca kz-kgd=new-ca/ca.pem --overlap 2592000
+comity governance approve kz-kgd/2026-017 $CN
+comity governance keys --gateway $GATEWAY
+comity certificate node renewed --name kz-kgd-1 --ca new-ca
+comity governance policy $KZ $GENESIS --authority kz-kgd --policy border/policy/kz-kgd.policy --out kz-kgd-2.policy
+comity governance propose kz-kgd/2026-018 $KZ --title "signatures by national law" --further-cosigners by-law.lines
+comity governance approve kz-kgd/2026-018 $CN
+comity keys new auditor.key
+comity enrol $CN --participant cn-gacc/auditor --public-key auditor.key.pub --role auditor
+comity governance policy --further $CN $GENESIS --authority cn-gacc --policy border/policy/cn-gacc.policy \
+  --out by-law.policy
+comity proof proposal.cose --further --wait 60 $CN --out by-law.tlog-proof
+comity verify by-law.tlog-proof --policy by-law.policy
+comity validator init border/validators/kz-kgd-2 --name kz-kgd-2 --like border/validators/kz-kgd-1/validator.toml \
+  --ca border/authorities/kz-kgd
+comity membership propose $GENESIS --gateway $GATEWAY --add border/validators/kz-kgd-2/member --out join.change
+comity governance propose kz-kgd/2026-016 $KZ --title "a second validator" --membership join.change
+comity governance approve kz-kgd/2026-016 $CN
+comity governance membership kz-kgd/2026-016 --gateway $GATEWAY $GENESIS --out join.note
+comity membership submit join.note --gateway $GATEWAY --wait 60
+comity governance propose kz-kgd/2026-020 $KZ --title "registrar keys" --contract registry=2 --release 0.1.0
+comity governance show kz-kgd/2026-020 --gateway $GATEWAY_CN
+comity governance approve kz-kgd/2026-020 $CN
+comity keys new officer.key
+comity enrol $KZ --participant kz-kgd/officer --public-key officer.key.pub --role customs.officer
+comity export archive $KZ --policy border/policy/kz-kgd.policy
+"""
 
 
 def comity(arguments: list[str]) -> Result:
@@ -31,34 +81,21 @@ def comity(arguments: list[str]) -> Result:
 
 
 @pytest.mark.processes
-def test_the_page_can_be_followed_and_the_archive_across_the_changes_passes_the_audit(
+def test_the_archive_across_joint_decisions_passes_the_audit(
     tmp_path: Path, processes: list[subprocess.Popen[bytes]], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    base = free_base_port()
-    gateways = [
-        f"127.0.0.1:{base + int(text.rpartition(':')[2]) - DOCUMENTED_BASE_PORT}" for text in DOCUMENTED_GATEWAYS
-    ]
-    audited = ""
-    for words in documented_commands(GOVERNANCE):
-        arguments = [str(base) if word == str(DOCUMENTED_BASE_PORT) else word for word in words[1:]]
-        for documented, here in zip(DOCUMENTED_GATEWAYS, gateways, strict=True):
-            arguments = [word.replace(documented, here) for word in arguments]
-        if arguments[1] == "run":
-            if not processes:
-                _make_further_keys(tmp_path)
-                start_nodes(tmp_path / "border", processes)
-            if arguments[0] == "gateway":
-                wait_until_ready(gateways["cn-gacc" in arguments[-1]], tmp_path)
-            continue
-        if arguments[1] == "further-key":
-            continue
-        result = comity(arguments)
-        assert result.exit_code == 0, (arguments, result.output)
-        audited = result.stdout
+    operator = Operator(tmp_path, processes)
+    operator.run(NETWORK)
+    _make_further_keys(operator)
+    start_nodes(tmp_path / "border", processes)
+    for gateway in ("GATEWAY", "GATEWAY_CN"):
+        operator.wait_until_ready(gateway)
+    operator.run(DECISIONS)
+    audited = operator.run("comity audit archive --policy border/policy/kz-kgd.policy")
     assert "holds" in audited
     assert "agreed extra cosigners: kz-kgd-1-gost, cn-gacc-1-sm2 from height" in audited
-    url = f"http://{gateways[1]}"
+    url = operator.variables["GATEWAY_CN"]
     listed = json.loads(comity(["governance", "list", "--gateway", url, "--json"]).stdout)
     versions = {each["name"]: each for each in listed["contracts"]}
     assert versions["registry"]["version"] == 2
@@ -70,14 +107,11 @@ def test_the_page_can_be_followed_and_the_archive_across_the_changes_passes_the_
     _version_2_is_what_decides(tmp_path, url)
 
 
-def _make_further_keys(directory: Path) -> None:
-    """As the page has it later, but before the validators start, so that none has to start again."""
-    made = [words[1:] for words in documented_commands(GOVERNANCE) if words[2] == "further-key"]
-    assert len(made) == 2
-    for arguments in made:
-        result = comity(arguments)
-        assert result.exit_code == 0, result.output
-        config, alg = directory / arguments[2], arguments[4]
+def _make_further_keys(operator: Operator) -> None:
+    """Before the validators start, so that none has to start again."""
+    for name, alg in (("kz-kgd-1", "gost"), ("cn-gacc-1", "sm2")):
+        config = operator.folder / "border/validators" / name / "validator.toml"
+        operator.run(f"comity validator further-key {config} --alg {alg} --lines by-law.lines")
         text = config.read_text().replace("[keys]", f'[keys]\n{alg} = "{alg}.key"')
         config.write_text(f"{text}\n[further]\ninterval_s = 1\n")
 

@@ -1,4 +1,4 @@
-"""An authority loses all copies of its log key: the page on repair, followed word for word against real processes.
+"""An authority loses all copies of its log key: the steps in docs/reference/keys.md, on real processes.
 
 It takes most of a minute: `make soak` runs it.
 """
@@ -13,22 +13,11 @@ import pytest
 
 from comity.nodes.provisioning.rehearsal_network import load_network
 from tests.commands import run_command
-from tests.docs.documented_commands_support import (
-    LOST_LOG_KEY,
-    PAGES,
-    documented_commands,
-    processes,
-    start_node,
-    start_nodes,
-    wait_until_ready,
-)
-from tests.ports import free_base_port
+from tests.docs.documented_commands_support import processes, start_node
+from tests.docs.operator_guides_support import border, section
 from tests.waiting import PATIENCE_S
 
 __all__ = ["processes"]
-
-DOCUMENTED_BASE_PORT = 7000
-GATEWAYS = (7006, 7014)
 
 
 def comity(*arguments: str) -> str:
@@ -41,21 +30,13 @@ def test_both_authorities_agree_on_a_new_log_key_while_nothing_becomes_final(
     tmp_path: Path, processes: list[subprocess.Popen[bytes]], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    base = free_base_port()
-    urls = {f"http://127.0.0.1:{port}": f"http://127.0.0.1:{base + port - DOCUMENTED_BASE_PORT}" for port in GATEWAYS}
-    url, _ = urls.values()
-    comity("network", "init", "border", "--base-port", str(base), "--parameter", "effect_lead_blocks=1")
-    start_nodes(tmp_path / "border", processes)
-    wait_until_ready(url.removeprefix("http://"), tmp_path)
-
-    printed = ""
-    for words in documented_commands(PAGES[1], LOST_LOG_KEY):
-        if words[1] == "governance" and printed:
-            _put_in_place(tmp_path, printed, processes)
-            wait_until_ready(url.removeprefix("http://"), tmp_path)
-            printed = ""
-        said = comity(*(urls.get(word, word) for word in words[1:]))
-        printed = said if words[1:3] == ["keys", "show"] else printed
+    operator = border(tmp_path, processes)
+    url = operator.variables["GATEWAY"]
+    create, agree = section("reference/keys.md", "When all copies of a log key are lost")
+    _put_in_place(tmp_path, operator.follow([create]), processes)
+    operator.wait_until_ready()
+    operator.follow([agree])
+    operator.wait_until_in_force()
 
     registrar = ("--key", "border/authorities/kz-kgd/registrar.key", "--as", "kz-kgd/registrar")
     comity("keys", "new", "truck.key")

@@ -14,9 +14,7 @@ from comity.nodes.config import load_gateway_config
 from comity.nodes.exit_status import EXIT_OK, EXIT_USAGE
 from comity.nodes.transport.certificates import PeerDirectory
 from tests.commands import run_command
-from tests.docs.documented_commands_support import documented_commands
-
-PAGE = Path(__file__).resolve().parents[3] / "docs" / "guides/gateways.md"
+from tests.docs.operator_guides_support import Operator, section
 
 
 @pytest.fixture
@@ -27,10 +25,10 @@ def border(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def test_the_documented_command_creates_a_gateway_that_validators_accept(border: Path) -> None:
-    (words,) = documented_commands(PAGE)
-    made = run_command(*words[1:])
-    assert made.exit_code == EXIT_OK, made.output
-    assert 'add "kz-kgd-gateway-2" to `gateways` in validator.toml of kz-kgd-1' in made.output
+    operator = Operator(border.parent, [])
+    (step,) = section("guides/gateways.md", "A second gateway")
+    made = operator.run(step.commands)
+    assert 'add "kz-kgd-gateway-2" to `gateways` in validator.toml of kz-kgd-1' in made
     first, second = (load_gateway_config(border / f"gateways/kz-kgd-gateway-{each}/gateway.toml") for each in (1, 2))
     assert (second.name, second.authority, second.origin) == ("kz-kgd-gateway-2", first.authority, first.origin)
     assert second.validators == first.validators
@@ -50,7 +48,7 @@ def test_the_documented_command_creates_a_gateway_that_validators_accept(border:
     (asked,) = EnrolmentQueue(notices=NoticeStore(second.attachments.directory, "kz-kgd")).waiting()
     assert asked.key == person
     # Once more, nothing is written over it.
-    assert run_command(*words[1:]).exit_code == EXIT_USAGE
+    assert operator.attempt(step.commands).exit_code == EXIT_USAGE
 
 
 def test_it_gets_the_limits_and_reference_tables_of_the_existing_gateway(border: Path) -> None:

@@ -1,4 +1,17 @@
-"""A circuit breaker, so that requests do not each wait for the timeout of a server that is down."""
+"""A circuit breaker, so that requests do not each wait for the timeout of a server that is down.
+
+### Outages
+
+Without the database or the bucket, requests that need it get 503 `storage_unavailable`, and `ComityStorageDown` fires.
+Proofs, passes and statements that name no files continue, so `/readyz` stays at 200. Gateways log the reason, and find
+the primary again by themselves.
+
+- A read-only database counts as down, and so does one whose bucket belongs to another database.
+- No sealed field is opened while the opening cannot be logged.
+- Without the bucket, a new legal hold takes effect, but gets 503. Repeat it.
+- After any restart or reload of PostgreSQL, gateways index the files that it lacks. Until they finish, `comity erase`
+  may get 503.
+"""
 
 from __future__ import annotations
 

@@ -7,6 +7,32 @@ the bucket. What the shared database has recorded as deleted is never stored aga
 Only a gateway can tell what a hold covers, since that needs the ledger. So while any hold stands, a file that one
 gateway has deleted and another still has is stored with a pending deletion, which the gateways carry out unless the
 file is held.
+
+### Move existing gateways in
+
+Stop all gateways that have run, and bring their `attachments` folders to one machine. Name them all in one run of
+`comity gateway move-in`, the main gateway's first. It also reads backups of folders. Exit status 1 means that some
+files have no intact copy, and that everything else is stored; `--json` lists them.
+
+Where the gateways differ, these rules apply:
+
+- A lift ends only the legal holds that it names. Another gateway's legal hold on the same subject stands.
+- An erasure request that is open at one gateway is open.
+- A file that one gateway has erased stays erased. If any legal hold stands, the file is stored first. The gateways then
+  delete it at their start or, if a legal hold covers it, within an hour of the lift.
+- If one gateway has erased a subject and another has older files about it, a warning tells you to run `comity erase`
+  again. Newer files stay.
+- Of a file that is damaged at one gateway, the oldest intact copy is stored.
+- A later run is refused if it brings legal holds, and files that the shared storage has deleted. With `--skip-erased`,
+  those files stay in their folder only.
+
+Then give every gateway the same storage settings, quotas and retention times, and remove your own gateways from
+`[[attachments.copy.sources]]`. `comity doctor` fails if the gateway's folder has not been moved in, the stores
+disagree, a rule expires objects, or the bucket keeps a version of an erased file.
+
+A gateway whose folder has not been moved in treats the storage as unavailable, because it would ignore that folder's
+legal holds and erasures. A gateway without the storage settings goes on with its folder, and only the alert
+`ComityStorageNotShared` shows that.
 """
 
 from __future__ import annotations

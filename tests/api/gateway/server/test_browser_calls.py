@@ -1,4 +1,4 @@
-"""A page of another site reads the event stream in Chromium, with the code in docs/guides/gateways.md."""
+"""A page of another site reads the event stream in Chromium, with the code in docs/reference/nodes.md."""
 
 import asyncio
 import json
@@ -16,7 +16,7 @@ from tests.api import conftest
 from tests.api.fakes import signed_statement
 from tests.browser.console_support import browsing
 
-PAGE = Path(__file__).parents[4] / "docs" / "guides/gateways.md"
+PAGE = Path(__file__).parents[4] / "docs" / "reference/nodes.md"
 
 
 @pytest.fixture

@@ -42,10 +42,10 @@ from tests.api.gateway.storage.transfer_support import (
     sha,
 )
 from tests.commands import run_command
-from tests.docs.documented_commands_support import documented_commands
+from tests.docs.operator_guides_support import Operator, section
 from tests.ports import free_port
 
-PAGE = Path(__file__).resolve().parents[4] / "docs" / "guides/shared-storage.md"
+PAGE = Path(__file__).resolve().parents[4] / "docs" / "guides/gateways.md"
 CONFIG = Path("border/gateways/kz-kgd-gateway-1/gateway.toml")
 
 
@@ -114,16 +114,20 @@ def test_the_commands_of_the_manual():
         one.put(A)
         two.put(B, last)
     assert "move-in" in faults()
-    for words in documented_commands(PAGE):
-        if words[1] == "doctor":  # it also dials the validator, which does not run
-            findings = json.loads(run_command(*words[1:], "--json").stdout)["findings"]
-            verdicts = {each["check"]: each["verdict"] for each in findings}
-            assert (verdicts["bucket"], verdicts["erased files"], "move-in" in verdicts) == ("ok", "ok", False)
-            continue
-        if words[2] == "restore" and "--drill" not in words:
-            lose("schema")
-        result = run_command(*words[1:], input="y\n")
-        assert result.exit_code == 0, (words, result.output)
+    operator = Operator(Path.cwd(), [])
+    operator.run(f"CONFIG={CONFIG}")
+    operator.follow(section("guides/gateways.md", "Shared storage"))
+    operator.run(f"comity gateway move-in {first} {second} --config $CONFIG")
+    # The doctor also dials the validator, which does not run.
+    findings = json.loads(operator.attempt("comity doctor --config $CONFIG --json").stdout)["findings"]
+    verdicts = {each["check"]: each["verdict"] for each in findings}
+    assert (verdicts["bucket"], verdicts["erased files"], "move-in" in verdicts) == ("ok", "ok", False)
+    operator.run(section("guides/gateways.md", "A second gateway")[0].commands.replace("gateway-2", "gateway-3"))
+    operator.run("comity backup attachments backup --config $CONFIG")
+    operator.run("comity backup restore backup --drill --config $CONFIG")
+    lose("schema")
+    run_command("backup", "restore", "backup", "--config", CONFIG, input="y\n", status=0)
+    operator.run("comity backup confirm --config $CONFIG")
     with gateway() as shared:
         assert (shared.state()["files"], shared.store.get(sha(last))) == ({A, B}, last)
     third = load_gateway_config(Path("border/gateways/kz-kgd-gateway-3/gateway.toml"))
