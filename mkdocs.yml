@@ -4,7 +4,7 @@ site_dir: build/site
 theme:
   name: material
   font: false
-  features: [navigation.tabs, content.code.copy, search.highlight]
+  features: [navigation.tabs, navigation.sections, content.code.copy, search.highlight]
   palette:
     - {media: "(prefers-color-scheme: light)", scheme: default}
     - {media: "(prefers-color-scheme: dark)", scheme: slate}
@@ -41,69 +41,78 @@ validation:
 nav:
   - Start: [index.md, start/crossing.md, start/tutorial.md, start/practice.md, start/glossary.md, changelog.md]
   - Guides:
-      - guides/auditor.md
-      - guides/carrier.md
-      - guides/corridors.md
-      - guides/declarant.md
-      - guides/devices.md
-      - guides/exceptions.md
-      - guides/first-crossing.md
-      - guides/gateways.md
-      - guides/going-live.md
-      - guides/governance.md
-      - guides/hardware-keys.md
-      - guides/install.md
-      - guides/integrator.md
-      - guides/members.md
-      - guides/monitoring.md
-      - guides/officer.md
-      - guides/operator.md
-      - guides/other-languages.md
-      - guides/permits.md
-      - guides/python.md
-      - guides/repair.md
-      - guides/shared-storage.md
-      - guides/typescript.md
-      - guides/upgrade.md
+      - Using the border:
+          - guides/carrier.md
+          - guides/declarant.md
+          - guides/officer.md
+          - guides/exceptions.md
+          - guides/permits.md
+          - guides/personal-data.md
+          - guides/auditor.md
+      - Connecting software:
+          - guides/integrator.md
+          - guides/devices.md
+          - guides/python.md
+          - guides/typescript.md
+          - guides/other-languages.md
+      - Running a network:
+          - guides/operator.md
+          - guides/install.md
+          - guides/going-live.md
+          - guides/gateways.md
+          - guides/governance.md
+          - guides/members.md
+          - guides/repair.md
+          - guides/upgrade.md
   - Explanations:
       - explanations/architecture.md
-      - explanations/performance.md
-      - explanations/privacy.md
       - explanations/threat-model.md
+      - explanations/privacy.md
+      - explanations/performance.md
   - Reference:
-      - reference/access.md
-      - reference/api.md
-      - reference/audit.md
-      - reference/c2sp.md
-      - reference/client.md
-      - reference/commands.md
-      - reference/configuration.md
-      - reference/connect.md
-      - reference/console.md
-      - reference/contracts.md
-      - reference/declarations.md
-      - reference/decmessage.md
-      - reference/demo.md
-      - reference/dwell-times.md
-      - reference/earlier-contracts.md
-      - reference/epcis.md
-      - reference/figures.md
-      - reference/formats.md
-      - reference/http.md
-      - reference/journeys.md
-      - reference/limits.md
-      - reference/metrics.md
-      - reference/national-formats.md
-      - reference/outcomes.md
-      - reference/proofs.md
-      - reference/spreadsheets.md
-      - reference/tables.md
-      - reference/wco.md
+      - Rules:
+          - reference/contracts.md
+          - reference/border-rules.md
+          - reference/declarations.md
+          - reference/outcomes.md
+          - reference/limits.md
+      - Interfaces:
+          - reference/commands.md
+          - reference/console.md
+          - reference/http.md
+          - reference/api.md
+          - reference/client.md
+          - reference/connect.md
+          - reference/bridges.md
+          - reference/demo.md
+      - Files:
+          - reference/national-formats.md
+          - reference/spreadsheets.md
+          - reference/wco.md
+          - reference/epcis.md
+          - reference/sealed-data.md
+          - reference/formats.md
+      - Proofs and audits:
+          - reference/proofs.md
+          - reference/journeys.md
+          - reference/audit.md
+          - reference/tables.md
+          - reference/figures.md
+          - reference/access.md
+          - reference/security.md
+      - Operation:
+          - reference/configuration.md
+          - reference/nodes.md
+          - reference/keys.md
+          - reference/storage.md
+          - reference/corridors.md
+          - reference/alerts.md
+          - reference/metrics.md
   - Contribute:
-      - contribute/bounds.md
-      - contribute/contributor.md
-      - contribute/design.md
-      - contribute/test-results.md
       - contribute/testing.md
+      - contribute/design.md
       - contribute/writing-a-contract.md
       - model/README.md
+      - contribute/test-results.md
+      - contribute/bounds.md
+      - reference/earlier-contracts.md

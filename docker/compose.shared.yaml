@@ -11,7 +11,7 @@
 #   chown -R 10001:10001 docker/network/validators docker/network/gateways
 #   docker compose -f docker/compose.yaml -f docker/compose.shared.yaml up --build
 #
-# Each server runs once here. In production, replicate both (docs/guides/shared-storage.md).
+# Each server runs once here. In production, replicate both (docs/guides/gateways.md).
 x-health: &health
   interval: 15s
   timeout: 5s

@@ -22,7 +22,7 @@ imports what it needs only when it is used, so a single proof is verified quickl
 | `.receipt`, beside its statement | that one authority has it; for use while the other is down | no time |
 
 You can fetch proofs of whatever you may see. Only customs and auditors get proofs of absence, because these reveal
-which records exist. If your trust file requires [national signatures](docs/guides/governance.md#national-signatures),
+which records exist. If your trust file requires [national signatures](docs/reference/keys.md#national-signatures),
 fetch with `--further`.
 """
 

@@ -193,7 +193,7 @@ ADVICE: dict[Outcome, Advice] = {
     O.DECLARATION_NUMBER_INVALID: Advice(
         "The number does not have the form of this country's declaration numbers.",
         "Copy it from the national system. Outside Kazakhstan and China, a number is up to 35 of `A-Z`, `0-9`, `-` "
-        "and `/`; from version 4 of `declaration`, it may have dots between letters or digits.",
+        "and `/`, and may have dots between letters or digits.",
     ),
     O.DECLARATION_NUMBER_TAKEN: Advice(
         "Another declaration has this number.",
@@ -423,7 +423,7 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.NEW_SEALS_REQUIRED: Advice(
         "The load is no longer sealed: a seal broke or was opened, or the sealed unit stayed behind.",
-        "Add new seals. Since `escort` 3 you can also say in `unsealed` why there are none.",
+        "Add new seals, or say in `unsealed` why there are none.",
     ),
     O.NEW_VEHICLE_REQUIRED: Advice(
         "The goods are on another vehicle, but the statement does not name it.",
@@ -716,7 +716,7 @@ ADVICE: dict[Outcome, Advice] = {
         "The new value does not fit the value of another parameter.", "Change both parameters in one proposal."
     ),
     O.CONTRACT_VERSION_NOT_HIGHER: Advice(
-        "A contract can only change to a higher version, and since `governance` 3 by at most 8 versions at a time.",
+        "A contract can only change to a higher version, and by at most 8 versions at a time.",
         "Propose a version above the one in force. If it is far ahead, upgrade in steps.",
     ),
     O.GOVERNED_AUTHORITY_UNKNOWN: Advice(

@@ -308,7 +308,7 @@ groups:
             The other authority asks {{ $labels.instance }} to erase something
           description: >-
             `comity erase --requests` shows what. Whoever is asked decides, and carries it out.
-          runbook: docs/explanations/privacy.md#erasing-what-is-about-a-person
+          runbook: docs/guides/personal-data.md#erasing-what-is-about-a-person
   - name: comity, what ends soon
     rules:
       - alert: ComityEndsInAWeek
@@ -448,7 +448,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: >-
-            Further cosignatures are {{ $value | humanizeDuration }} behind
+            Extra cosignatures are {{ $value | humanizeDuration }} behind
           description: >-
             Run comity status: it names who has not signed. Nothing else waits for them.
           runbook: docs/reference/keys.md#extra-cosignatures

@@ -12,7 +12,7 @@ Batch signature verification is not used, because it accepts signatures that sin
 ### Special cases
 
 - Check 2 also verifies that the archive's trust file is valid, and belongs to this ledger.
-- Check 3 fails for a log key's signature outside its [period](docs/guides/governance.md#a-new-log-key-a-new-ca), even
+- Check 3 fails for a log key's signature outside its [period](docs/reference/keys.md#a-new-log-key-a-new-ca), even
   if your policy names the key.
 - Check 4 also compares the last checkpoint of each retired period. After validators change, use an updated trust file.
 - Check 5 fails for a validator's cosignature that is more than 5 s older than the last block. Times with an innocent

@@ -18,7 +18,7 @@ BACKUP_STALE_S = 3 * 3600  # as the alert ComityBackupStale
 
 
 def check_pause(tables: StateTables) -> Iterator[Finding]:
-    advice = "See docs/guides/shared-storage.md#when-the-stores-disagree."
+    advice = "See docs/reference/storage.md#when-the-stores-disagree."
     try:
         values = dict(tables.select("settings", "name, value"))
     except OSError as error:

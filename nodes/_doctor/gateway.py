@@ -90,7 +90,7 @@ def _check_corridor(config: GatewayConfig, http: Address, status: dict[str, Any]
     if page is None or page[0] != 200 or not status.get("authorities"):
         return []
     corridor = corridor_of({each["name"]: each["value"] for each in json.loads(page[1])["parameters"]})
-    advice = "Agree on a corridor file: comity governance propose --corridor FILE (docs/guides/corridors.md)."
+    advice = "Agree on a corridor file: comity governance propose --corridor FILE (docs/reference/corridors.md)."
     gaps = corridor_gaps(corridor, (each["country"] for each in status["authorities"]))
     detail = "; ".join(f"{name} {value}" for name, value in corridor.derived_parameters().items())
     return [warning("corridor", "", gap, advice) for gap in gaps] or [ok("corridor", "", detail)]

@@ -55,7 +55,7 @@ def _check_keys(config: ValidatorConfig, report: Report) -> PeerChecker | None:
         report(failed("keys", "", str(error), "Correct the file that is named: docs/reference/configuration.md."))
         return None
     except KeyUnavailable as error:
-        report(failed("keys", "", str(error), "Connect the token and check its PIN: docs/guides/hardware-keys.md."))
+        report(failed("keys", "", str(error), "Connect the token and check its PIN: docs/reference/keys.md."))
         return None
     report(ok("keys", "", "they match the genesis record and the policy"))
     return None if own.verdict == "failed" else PeerChecker(config, identity)

@@ -42,7 +42,7 @@ def _attachment_settings(table: ConfigTable, owner: str) -> dict[str, Any]:
     from comity.nodes.config._shared_storage import read_shared_storage
 
     #: `attachments.envelope_keys` (none): The key files with which the gateway
-    #: [opens sealed fields](docs/explanations/privacy.md#letting-the-gateway-open).
+    #: [opens sealed fields](docs/reference/sealed-data.md#letting-the-gateway-open).
     paths = table.files("envelope_keys") if "envelope_keys" in table else ()
     keys = tuple(_key_in(table, "envelope_keys", path, EnvelopePrivateKey.from_pem) for path in paths)
     copying = _copy_settings(table.subtable("copy")) if "copy" in table else None

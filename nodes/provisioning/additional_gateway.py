@@ -11,7 +11,7 @@ If the existing gateway has `[public_tls]`, the new one gets a TLS certificate f
 Without shared storage, each gateway has its own state:
 
 - **Attachments.** Let each gateway copy from your others, after
-  [repeating the legal holds and erasures](docs/explanations/privacy.md#a-gateway-without-its-attachments).
+  [repeating the legal holds and erasures](docs/reference/sealed-data.md#a-gateway-without-its-attachments).
 - **Legal holds, erasures and the log of openings.** Send or read them at each gateway.
 - **Vehicles that wait for an officer, enrolment requests and page cursors.** Everybody involved must use the same
   gateway, so a load balancer must keep each client on one (nginx: `ip_hash`). Enrolment requests are deleted within two

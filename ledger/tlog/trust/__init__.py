@@ -23,7 +23,7 @@ A trust file learns of each kind of retired key at another moment:
 - **A log key,** when its overlap is over. It never counts without cosigners of both sides.
 - **A registrar's key,** when the proposal takes effect. It signs statements until then. Afterwards, a membership change
   that it signs counts only if a valid key of its authority confirms it.
-- **A deputy's key,** only when a membership change [retires it](docs/guides/governance.md#retire-the-old-key). Until
+- **A deputy's key,** only when a membership change [retires it](docs/guides/repair.md#retire-the-old-key). Until
   then it can fork a trust file offline, although validators refuse every change by it but its own retirement.
 - **An extra cosigner's key,** when the verifier confirms the new agreement. It still counts for earlier checkpoints.
 - **An envelope key,** never. A dishonest gateway can show it, with a true proof, as the current key. So encrypt through

@@ -8,7 +8,7 @@ job report exit status 1, which comes with one of these errors:
 
 - `trust_rollback`, `source_too_old`, `other_network`: the source is outdated, or of another ledger. Use another one.
 - `steps_withheld`: the source's key history lacks a change that has happened. Try again, and [tell your
-  authority](docs/guides/repair.md#when-the-key-history-is-not-signed) if it lasts.
+  authority](docs/reference/keys.md#when-the-key-history-is-not-signed) if it lasts.
 - `trust_fork`, `signer_replaced`: the source contradicts your file, or relies on a registrar key that was replaced. The
   command saves the evidence in a folder beside the file. Send it to your authority, which gives you a new trust file if
   the source was right.

@@ -28,7 +28,7 @@ briefly.
    lost.
 2. Run `comity backup restore DIRECTORY --config gateway.toml`, and agree to its plan. In a script, pass `--yes`.
 3. If legal holds may be lost, start the gateways without `[attachments.copy]`, and
-   [repeat the legal holds and erasures](docs/explanations/privacy.md#a-gateway-without-its-attachments) since the
+   [repeat the legal holds and erasures](docs/reference/sealed-data.md#a-gateway-without-its-attachments) since the
    backup. The command names the subjects to erase again.
 4. Run the command again and answer its last question, or run `comity backup confirm`. If the database was behind the
    backup, nothing is deleted until then.

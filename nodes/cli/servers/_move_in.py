@@ -67,7 +67,7 @@ def gateway_move_in(folders: tuple[Path, ...], config_path: Path, skip_erased: b
         limits = config.attachments
         if limits is None or limits.shared is None:
             raise Misuse(
-                f"{config_path}: add [attachments.database] and [attachments.bucket] (docs/guides/shared-storage.md)"
+                f"{config_path}: add [attachments.database] and [attachments.bucket] (docs/guides/gateways.md)"
             )
         roots = dict.fromkeys(each.resolve() for each in folders)
         sources = [stack.enter_context(locked_folder(root, config.authority)) for root in roots]

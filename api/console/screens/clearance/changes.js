@@ -3,7 +3,7 @@
 // ### Amendments
 //
 // A new version is compared with the last one that the partner recognised, or else with the one before. Sealed values
-// open if your gateway has the [envelope key](docs/explanations/privacy.md#letting-the-gateway-open), and each opening
+// open if your gateway has the [envelope key](docs/reference/sealed-data.md#letting-the-gateway-open), and each opening
 // is logged. Until an amendment's envelope has reached your gateway, you can refuse the amendment but not allow it.
 
 import { recall, useData } from "../../core/data.js";
