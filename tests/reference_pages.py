@@ -25,7 +25,7 @@ def render():
 def _page(title, about, parts):
     notice = "<!-- `make generate` writes this page from the sources that pages.toml names. Edit those. -->"
     text = "\n\n".join([f"# {title}", notice, about.strip(), *map(_part, parts)])
-    return re.sub(r"\]\(([^)\s#:]+)", lambda link: f"]({posixpath.relpath(link[1], FOLDER)}", text) + "\n"
+    return re.sub(r"\]\(([^)\s#:]+)(?=[)#])", lambda link: f"]({posixpath.relpath(link[1], FOLDER)}", text) + "\n"
 
 
 def _part(part):

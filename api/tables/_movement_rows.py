@@ -5,7 +5,7 @@
 - `loads` has [the account of the goods](docs/reference/border-rules.md#the-account-of-the-goods). `crossed_g` was
   handed over lawfully, and `breach_g` against the rules. Goods that were destroyed abroad are in one of these, and in
   `destroyed_g` too. `returned_g` is 0 for goods that never started. A declaration counts its loads only when their
-  movements have ended.
+  movements have ended. `missing_g` was declared but never loaded; what was lost on the way is in `balances`.
 - In `balances`, `loaded_g` and `gained_g` add up to the six other masses. `basis` is `weighed`, `assumed_tare` or
   `not_weighed`.
 - In `movements`, `exit_code` and `entry_code` are the posts without their positions.

@@ -26,6 +26,7 @@ export function balanceOf(timeline) {
   const of = (...statuses) => sum(entries.filter(({ status }) => statuses.includes(status)));
   const { gained_g } = timeline.supplement;
   const basis = timeline.tare_g === null && timeline.assumed_tare_g ? "assumed_tare" : "weighed";
+  const hasWeighing = timeline.loaded_mass_g !== null || timeline.readings.some(({ goods_g }) => goods_g !== null);
   return {
     loaded_g: sum(entries) - gained_g,
     gained_g,
@@ -33,7 +34,7 @@ export function balanceOf(timeline) {
     ...Object.fromEntries(
       ["crossed", "returned", "destroyed", "seized", "lost"].map((each) => [`${each}_g`, of(each)]),
     ),
-    basis: timeline.measures.some(({ unit }) => unit === "g") ? basis : "not_weighed",
+    basis: hasWeighing && timeline.measures.some(({ unit }) => unit === "g") ? basis : "not_weighed",
   };
 }
 

@@ -1,7 +1,7 @@
 // Reads the remarks from proven records, by the table that the command uses too
 // (contracts/proofs/_assessment/remarks.py). Tests compare the two.
 
-import { accountOf } from "./account.js";
+import { accountOf, balanceOf } from "./account.js";
 import { decode, hex } from "./cbor.js";
 import {
   DECISIONS,
@@ -37,7 +37,7 @@ export function ofMovement(movement) {
   const { controls = [], control_count = 0 } = extension;
   const undone = new Set(steps.filter((step) => step.void).map(({ statement }) => idOf(statement)));
   const found = classified("movement", state);
-  if (timeline) found.push(...ofTimeline(state, timeline, extension));
+  if (timeline) found.push(...ofTimeline(state, timeline));
   else
     for (const seen of [...movement.differences, ...movement.findings])
       found.push(...classified("finding", "reported", "", { seen }));
@@ -56,7 +56,7 @@ export function ofMovement(movement) {
   return found;
 }
 
-function* ofTimeline(state, timeline, extension) {
+function* ofTimeline(state, timeline) {
   // A later ruling that the goods never crossed keeps the entry, and clears the flag.
   for (const { kind, subject } of timeline.breaches)
     yield* classified("breach", kind, subject, { resolved: !timeline.flags.includes("breach") });
@@ -68,7 +68,7 @@ function* ofTimeline(state, timeline, extension) {
     yield* classified("finding", kind, subject, { resolved, expected, seen, answer: verdict || "open" });
   }
   for (const { status, ucr, mass_g } of accountOf(timeline)) yield* classified("goods", status, ucr, { seen: mass_g });
-  yield* ofMass(timeline, extension);
+  yield* ofMass(timeline);
   yield* ofStates(state, timeline);
   for (const { result } of timeline.rulings) yield* classified("ruling", result);
   // A first signature lapses when the movement takes another step. Its last field is its time.
@@ -92,10 +92,10 @@ function wholeLoadRuledAt({ rulings, findings }) {
   return ruling !== null && loaded_g !== null && ruling.goods_g === loaded_g ? ruling.recorded_ms : 0;
 }
 
-function ofMass({ lots, readings, assumed_tare_g }, { tare_g = null }) {
-  if (!lots.length) return [];
-  if (readings.every(({ goods_g }) => goods_g === null)) return classified("mass", "not_weighed");
-  return tare_g === null && assumed_tare_g ? classified("mass", "assumed_tare", "", { seen: assumed_tare_g }) : [];
+function ofMass(timeline) {
+  const { basis } = balanceOf(timeline);
+  if (!timeline.lots.length || basis === "weighed") return [];
+  return classified("mass", basis, "", { seen: basis === "assumed_tare" ? timeline.assumed_tare_g : null });
 }
 
 // Yield the adverse states that a movement is in or has been in. A discharge also ends a trip that went wrong.

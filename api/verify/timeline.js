@@ -61,7 +61,7 @@ function readSupplement([load_number, load_changed_ms, request, stowage, removed
 
 // Return the timeline of a movement with its entries by name, or null if the record has none.
 export function readTimeline(value) {
-  const [, plan, custody, , , , incidents, , , extension, values] = decode(value, MAX_RECORD_BYTES);
+  const [, plan, custody, , , , incidents, progress, , extension, values] = decode(value, MAX_RECORD_BYTES);
   if (values === undefined) return null;
   const timeline = named(TIMELINE, values);
   for (const [name, fields] of Object.entries(TIMELINE_ENTRIES))
@@ -69,6 +69,7 @@ export function readTimeline(value) {
   // The supplement of `escort` 5 is a byte string beside the extension, or null while it has its defaults.
   timeline.supplement = extension[1] ? readSupplement(decode(extension[1], MAX_RECORD_BYTES)) : SUPPLEMENT_DEFAULTS;
   timeline.tare_g = extensionOf(extension).tare_g ?? null;
+  timeline.loaded_mass_g = named(MOVEMENT_PROGRESS, progress).loaded_mass_g;
   timeline.departure = plan[1];
   timeline.destination = plan[2];
   timeline.containers = plan[6];

@@ -1431,7 +1431,7 @@ export const WORDS = {
   "timeline.account.returned": ["returned or never left", "возвращено или не отправлялось", "қайтарылды не жөнелтілмеді", "已退回或未发运"],
   "timeline.account.destroyed": ["destroyed", "уничтожено", "жойылды", "已灭失"],
   "timeline.account.seized": ["seized", "изъято", "алып қойылды", "已扣押"],
-  "timeline.account.lost": ["lost without explanation", "недостача без объяснения", "себебі белгісіз кемдік", "不明原因短少"],
+  "timeline.account.lost": ["lost", "недостача", "кемдік", "短少"],
   "timeline.account.missing": ["missing", "отсутствует", "жоқ", "缺失"],
   "timeline.after_crossing": ["after crossing", "после пересечения границы", "шекарадан өткеннен кейін", "过境之后"],
   "timeline.in_breach": ["in breach of the rules", "с нарушением правил", "ережелерді бұза отырып", "违反规定"],

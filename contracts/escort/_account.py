@@ -13,7 +13,7 @@ gross, without the vehicle, and `balance.basis` says if they rest on an estimate
 | `crossed` | handed over; `breach` says whether that was against the rules |
 | `returned` | at home, and may be shipped again |
 | `destroyed`, `seized` | gone, and their documents stay used |
-| `lost` | gone without an explanation, as a scale has confirmed |
+| `lost` | gone, as a scale has confirmed, and no removal accounts for them |
 | `missing` | declared, but were never on the vehicle |
 
 Goods stay exported, whatever happens to them after the handover. Declarations share a load in proportion, unless
@@ -92,6 +92,8 @@ def balance_of(record: Movement) -> Balance:
     for entry in account(record.plan, timeline):
         masses_g[entry.status] += entry.mass_g
     basis = "assumed_tare" if record.extension.tare_g is None and timeline.assumed_tare_g else "weighed"
+    # A ruling can state a mass that no scale has shown. A record of `escort` 3 has its loaded mass, but no readings.
+    has_weighing = record.loaded_mass_g is not None or any(each.goods_g is not None for each in timeline.readings)
     return Balance(
         loaded_g=total_g(timeline) - timeline.supplement.gained_g,
         gained_g=timeline.supplement.gained_g,
@@ -101,7 +103,7 @@ def balance_of(record: Movement) -> Balance:
         destroyed_g=masses_g[DESTROYED],
         seized_g=masses_g[SEIZED],
         lost_g=masses_g[LOST],
-        basis="not_weighed" if timeline.measure(GRAMS) is None else basis,
+        basis=basis if has_weighing and timeline.measure(GRAMS) is not None else "not_weighed",
     )
 
 

@@ -93,7 +93,8 @@ def verify_file(data: bytes, name: str, context: Context) -> Verification:
     if kind is None:
         known = ", ".join(f"{each.what} ({each.suffix})" for each in KINDS)
         packed = "a compressed file, unpack it first; " if data.startswith(_COMPRESSED) else ""
-        checks.fails("kind", f"nothing that can be verified: {packed}expected one of {known}")
+        printed = "a PDF, verify the file that it was printed from; " if data.startswith(b"%PDF") else ""
+        checks.fails("kind", f"nothing that can be verified: {packed}{printed}expected one of {known}")
         return Verification("unknown", checks.made)
     if len(data) > kind.max_bytes:
         checks.fails("size", f"too large for {kind.what}: expected at most {kind.max_bytes} bytes, got {len(data)}")

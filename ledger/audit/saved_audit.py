@@ -19,7 +19,10 @@ but tampering is not: an attacker can recompute the hash.
 
 ## From one audit to the next
 
-After a clean audit, `--save` lets the next one read only the new entries, with `--since`. The file is valid for one
+After a clean audit, `--save` lets the next one read only the new entries, with `--since`. That audit does not notice
+if your copy of an old entry has been altered since, unless it reads them all for `--html` or `--tables`.
+
+The file is valid for one
 release and one trust file, including its updates, because a corrected program might find more. An archive that does not
 extend the earlier one fails check 8, and is audited from the start.
 """

@@ -108,8 +108,7 @@ def test_the_page_has_the_account_and_the_equation_of_escort_6(node: str, tmp_pa
         assert_same_facts(case, reports[name])
     assert_same_answers(tuple(cases.values()), list(reports.values()))
     assert reports["dwindling"]["equation"] == (
-        "30000 kg loaded + 2000 kg confirmed gain = 26000 kg crossed + 5000 kg seized"
-        " + 1000 kg lost without explanation"
+        "30000 kg loaded + 2000 kg confirmed gain = 26000 kg crossed + 5000 kg seized + 1000 kg lost"
     )
     assert reports["assumed"]["equation"].endswith("rests on an assumed tare")
     assert any("undeclared goods, code 610910" in line for line in reports["undeclared"]["said"]["en"])

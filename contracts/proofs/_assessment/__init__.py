@@ -30,6 +30,7 @@ An event, such as a confirmed loss, stays adverse after the discharge. A conditi
 resolved when it ends. So is a reading that an officer declared wrong, and a loss after both sides have ruled that the
 whole load was `delivered`.
 
-**An authentic file exits with 0 even if it records a loss**, unless you add `--require in-order`. A journey with bad
-news, and a pass that may not be used now, always exit with 1.
+**An authentic file exits with 0 even if it records a loss**, unless you add `--require in-order`. One that is out of
+date does so too, unless you add `--against` and `--require current`. A journey with bad news, and a pass that may not
+be used now, always exit with 1.
 """

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from comity.contracts.declaration.record import Declaration
-from comity.contracts.escort._account import account_of
+from comity.contracts.escort._account import account_of, balance_of
 from comity.contracts.escort._special_cases import specific_kind
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import BREACH, JOURNEY, MISREAD, Ruling, Timeline
@@ -109,12 +109,10 @@ def _whole_load_ruled_ms(timeline: Timeline) -> int:
 
 
 def _of_mass(record: Movement, timeline: Timeline) -> list[Remark]:
-    if not timeline.lots:
+    basis = balance_of(record).basis
+    if not timeline.lots or basis == "weighed":
         return []
-    if all(each.goods_g is None for each in timeline.readings):
-        return classified("mass", "not_weighed")
-    is_assumed = record.extension.tare_g is None and timeline.assumed_tare_g
-    return classified("mass", "assumed_tare", seen=timeline.assumed_tare_g) if is_assumed else []
+    return classified("mass", basis, seen=timeline.assumed_tare_g if basis == "assumed_tare" else None)
 
 
 def _of_states(state: str, timeline: Timeline) -> Iterator[Remark]:

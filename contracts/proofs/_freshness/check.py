@@ -25,7 +25,7 @@ source then proves the present hash of each record in the file.
   new entries make a new checkpoint, so allow for quiet nights.
 - A source that is older than the file, or signed with retired keys, gives exit status 3.
 - A proof of absence can be compared only with an archive, and so can records under a policy that requires national
-  signatures. An archive is executed from its first entry. Evidence cannot be compared at all.
+  signatures. An archive is executed from its first entry. `--against` takes no file of evidence.
 - In Python, pass the result of `comity.verify.open_source` in `Context.sources`.
 """
 

@@ -13,7 +13,8 @@ its number of entries, which `--from` also takes.
 
 **A period cannot show that a statement repeats one from another period**, or that the archive has stray files. `--join`
 checks both, hashes all files again, executes whatever follows the saved periods, and gives the verdict of a full audit.
-A period at whose end no state is kept, such as an unfinished month, is executed again.
+It needs the state at the end of each period. Where that is missing, as for an unfinished month, it executes the period
+again to get it.
 
 A saved period vouches for its entries, so protect it like the trust file. It stays valid for any later release, and the
 joined report names the release that checked each period.

@@ -156,6 +156,12 @@ def audit(
     for path in (save_path, html_path):
         if path is not None and not path.parent.is_dir():  # fail now, not after hours of auditing
             stop(f"{path}: there is no folder {path.parent}", EXIT_UNAVAILABLE)
+    if policy_path.resolve().is_relative_to(directory.resolve()):
+        click.echo(f"warning: {policy_path} came with the archive: get a trust file from your authority", err=True)
+    if since is not None and (html_path or tables_path) and not _has_its_entries(directory, policy):
+        # The page and the tables are made from the old entries too, so the verdict must cover those.
+        click.echo(f"{directory}: its entries do not match its checkpoint, so all of them are audited", err=True)
+        since = None
     kept = None
     if is_period:
         run = prepare_period(directory, states_path, first, last)
@@ -221,6 +227,20 @@ def audit(
         click.echo(f"error: {line}", err=True)
     held = EXIT_UNAVAILABLE if unwritten else EXIT_OK
     raise SystemExit(held if report.holds else EXIT_FAILED)
+
+
+def _has_its_entries(directory: Path, policy: bytes) -> bool:
+    """Say whether all entries of the archive hash to its checkpoint."""
+    from comity.ledger.archive.entries import read_checkpoint, read_entries
+    from comity.ledger.errors import LedgerError
+    from comity.ledger.tlog.policy import parse_policy
+
+    try:
+        for _ in read_entries(directory, read_checkpoint(directory, parse_policy(policy))):
+            pass
+    except LedgerError:
+        return False
+    return True
 
 
 def _write_tables(directory: Path, report: AuditReport, folder: Path | None, unwritten: list[str]) -> dict[Path, int]:

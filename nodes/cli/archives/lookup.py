@@ -93,6 +93,8 @@ def find(
     Exit status: 0 found; 1 nothing that you may see was found, the gateway refused, or the archive is invalid; 2 usage
     error; 3 the gateway or a file is unavailable.
     """
+    if first and last and first > last:
+        stop("--from is after --to", EXIT_USAGE)
     with _open_source(gateway, participant_id, key, archive, policy_path, index_folder, no_index) as source:
         every = source.find(identifier, kind=kind or "", page_items=min(limit, 100))
         found = list(islice(_within(_with_movements(every, source), first, last), limit + 1))
@@ -109,7 +111,8 @@ def find(
             click.echo(f"there are more than {limit} results: raise --limit to see them")
         if not found:
             where = f"that {participant_id} may see" if archive is None else f"in {archive}"
-            click.echo(f"nothing {where} mentions {identifier}", err=True)
+            when = " in that period" if first or last else ""
+            click.echo(f"nothing {where} mentions {identifier}{when}", err=True)
     if out is not None and not written:
         click.echo(f"{out}: no certificate was written, because the results have no movement", err=True)
     raise SystemExit(EXIT_OK if found else EXIT_FAILED)

@@ -63,15 +63,20 @@ def test_a_hanging_reader_blocks_nothing_and_later_gets_complete_lines(pipe: tup
         output.put(line)
     assert not output.flush(0.01)
     assert output.dropped > 0
-    taken: list[bytes] = []
-    reader = threading.Thread(target=lambda: taken.extend(iter(lambda: os.read(read, 65536).rstrip(b"!") or b"", b"")))
+    taken = bytearray()
+
+    def read_to_the_last_line() -> None:
+        while not taken.endswith(b"end\n"):
+            taken.extend(os.read(read, 65536))
+
+    reader = threading.Thread(target=read_to_the_last_line, daemon=True)
     reader.start()
     assert output.flush(30)
     output.put("end")
     assert output.flush(30)
-    os.write(write, b"!")
     reader.join(PATIENCE_S)
-    *lines, last = b"".join(taken).decode().splitlines()
+    assert not reader.is_alive()
+    *lines, last = taken.decode().splitlines()
     assert last == "end"
     events = [json.loads(each) for each in lines]
     assert sum(each.get("lines", 0) for each in events) == output.dropped

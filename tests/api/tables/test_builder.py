@@ -297,7 +297,9 @@ def test_somebody_elses_file_is_left_alone(tmp_path):
 
 def test_the_example_queries_agree_with_the_rows(database, tables):
     results = {path.stem: database.sql.execute(path.read_text()).fetchall() for path in QUERIES}
-    assert len(results) == 9
+    assert len(results) == 10
+    lost_t = sum(row["lost_g"] for row in tables["balances"]) / 1e6
+    assert sum(row[2] for row in results["losses"]) == pytest.approx(lost_t)
     in_trade = [row for row in tables["declarations"] if row["status"] in ("accepted", "released", "cleared")]
     assert sum(row[3] for row in results["mirror-by-month"]) == len(in_trade)
     waits = [row for row in tables["movements"] if row["border_wait_s"] is not None]

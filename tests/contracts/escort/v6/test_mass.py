@@ -133,6 +133,12 @@ def test_before_the_start_a_confirmed_difference_is_what_was_loaded(p):
     assert balance(p, truck) == {"loaded": 25, "on_board": 25}
 
 
+def test_a_mass_that_only_a_ruling_states_is_not_weighed(p):
+    truck = p.trip(p.declare(30), "at_border", load=UNWEIGHED)
+    p.rule(truck, "handed_over", goods_g=25 * T)
+    assert (balance(p, truck)["crossed"], p.view(truck)["balance"]["basis"]) == (25, "not_weighed")
+
+
 def test_the_first_weighing_replaces_an_estimate(p):
     truck = p.trip(p.declare(30), "at_border", load=UNWEIGHED)
     assert p.view(truck)["balance"]["basis"] == "not_weighed"

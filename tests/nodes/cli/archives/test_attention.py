@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 from functools import cache
 from types import SimpleNamespace
 from xml.etree.ElementTree import fromstring
@@ -21,6 +22,7 @@ from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY
 from tests.contracts.escort.v4.post_support import CN, CN_REGISTRAR, FAR, KZ, KZ_REGISTRAR, T1, WHY
 from tests.contracts.timelines_support import ChainedPost
+from tests.installed import ROOT
 from tests.ledger.archives import edit, flip
 
 
@@ -135,6 +137,21 @@ def test_the_page_opens_with_it_in_every_language(tmp_path, language):
     assert ("<b>false</b> invoice" in rows[5][3], body.find(".//b")) == (True, None)
     words = [row[3] for row in rows] + [each.text for each in body.iter("h3")]
     assert all(each[0].isascii() == (language == "en") for each in words)
+
+
+@pytest.mark.parametrize("option", ["--html", "--tables"])
+def test_a_resumed_audit_that_reports_on_old_entries_finds_an_altered_one(tmp_path, option):
+    shutil.copytree(ROOT / "docs/examples/archive", tmp_path / "archive")
+    shutil.copy(ROOT / "docs/examples/archive.trust", tmp_path / "policy")
+    assert audit_again(tmp_path, "--save", tmp_path / "saved").exit_code == 0
+    edit(tmp_path / "archive/tile/entries/001", lambda data: data.replace(b"Power cut", b"Power out"))
+    resumed = audit_again(tmp_path, "--since", tmp_path / "saved", option, tmp_path / "out")
+    assert (resumed.exit_code, "entry 502" in resumed.stdout) == (1, True)
+
+
+def test_an_archive_that_is_audited_with_its_own_trust_file_gets_a_warning():
+    archive = ROOT / "docs/examples/archive"
+    assert "came with the archive" in run_command("audit", archive, "--policy", archive / "trust", "--jobs", 1).stderr
 
 
 def test_a_resumed_audit_reports_what_a_full_one_does_and_an_invalid_archive_nothing(tmp_path):

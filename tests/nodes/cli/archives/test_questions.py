@@ -68,6 +68,10 @@ def test_an_exporters_crossings_in_a_month(month):
     assert (result.exit_code, sorted(map(str, Path("crossings").iterdir()))) == (0, files)
     assert sorted(re.findall("certificate written to (.*)", result.stdout)) == files
     assert month.earlier not in result.stdout
+    none = run_command("find", AGRO, "--archive", "archive", "--policy", "my.trust", "--to", "2001-01-01")
+    assert none.stderr == f"nothing in archive mentions {AGRO} in that period\n"
+    reversed_days = ("--from", month.days[1], "--to", month.days[0])
+    assert run_command("find", AGRO, "--archive", "archive", "--policy", "my.trust", *reversed_days).exit_code == 2
 
 
 def test_find_names_its_files_in_json_and_says_when_there_are_none(month):
