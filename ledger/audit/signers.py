@@ -193,7 +193,9 @@ class SignerCheck:
         own = parse_policy(archive_policy(self._policy))
         if replace(found, logs=()) != replace(own, logs=()):
             self._faults.add(
-                AuditCheck.ARCHIVE_POLICY, "witnesses, groups or quorum are not the auditor's", file=POLICY
+                AuditCheck.ARCHIVE_POLICY,
+                "witnesses, groups or quorum are not the auditor's (is your trust file up to date?)",
+                file=POLICY,
             )
         # Each authority's policy has only its own log key. The executed log shows whose the others are.
         self._faults.complete(AuditCheck.ARCHIVE_POLICY)

@@ -440,8 +440,9 @@ def status(gateway: str, as_json: bool) -> None:
             f"{document['origin']} through {document['gateway']} of {document['authority']}: {document['state']}"
         )
         click.echo(
-            f"  {document['size']} entries, {document['final_size']} of them final, height {document['height']}, "
-            f"finality lag {document['final_lag_ms']} ms"
+            # The two sizes can come from different moments.
+            f"  {max(document['size'], document['final_size'])} entries, {document['final_size']} of them final, "
+            f"height {document['height']}, finality lag {document['final_lag_ms']} ms"
             if document["authorities"]
             else "  entries, finality lag and authorities: unknown, because no validator responds"
         )

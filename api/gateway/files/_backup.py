@@ -11,6 +11,7 @@ behind its backup, or whose holds were restored from it, is paused (`api.gateway
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import secrets
@@ -36,7 +37,8 @@ from comity.ledger.errors import LedgerError, Misuse
 
 Progress = Callable[[int, int], None]
 
-# Written last, so that an interrupted first backup is never restored as if it were whole.
+# Written last, so that an interrupted first backup is never restored as if it were whole. It lists what the backup
+# had then, as JSON. Earlier releases left it empty.
 COMPLETE = "backup-complete"
 # The same random text in a folder and in its backups. A folder that was started anew lacks it.
 IDENTITY = "backup-identity"
@@ -95,8 +97,39 @@ def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
             report.databases = _copy_databases(_databases(folder), backup)
             with _database(backup / INDEX) as index, index:  # the gateway has forgotten what deleted files are about
                 index.executemany("INSERT INTO about VALUES (?, ?) ON CONFLICT (subject, sha256) DO NOTHING", links)
-            replace_file(backup / COMPLETE, b"", PRIVATE_FILE_MODE)
+            mark_complete(backup)
     return report
+
+
+def mark_complete(backup: Path) -> None:
+    """Record what the backup contains, so that a later loss of a part of it is noticed."""
+    inventory = {"databases": [path.name for path in _databases(backup)], "files": _count_files(backup)}
+    replace_file(backup / COMPLETE, json.dumps(inventory).encode(), PRIVATE_FILE_MODE)
+
+
+def _count_files(root: Path) -> int:
+    return sum(len(_names(root, prefix)) for prefix in _PREFIXES)
+
+
+def _inventory(backup: Path) -> tuple[list[str], int]:
+    """Return the databases and the number of files that the last complete run left. Raises Misuse."""
+    try:
+        marker = backup / COMPLETE
+        inventory = json.loads(marker.read_bytes() or "{}") if marker.exists() else {}
+        return [str(name) for name in inventory.get("databases", ())], int(inventory.get("files", 0))
+    except (ValueError, TypeError, AttributeError) as error:
+        raise Misuse(f"{backup / COMPLETE}: is damaged: back up again, or empty this file to restore") from error
+
+
+def _ruined_databases(backup: Path) -> list[str]:
+    """Return the names of the backup's databases that have vanished, or are no databases any more."""
+    present = (name for name in (HOLDS, ERASURES, INDEX) if (backup / name).exists())
+    return sorted(name for name in {*_inventory(backup)[0], *present} if not _is_database(backup / name))
+
+
+def count_missing_files(backup: Path) -> int:
+    """Return how many files the backup has lost since its last complete run."""
+    return max(0, _inventory(backup)[1] - _count_files(backup))
 
 
 def _lacks_holds(folder: Path, backup: Path) -> bool:
@@ -247,8 +280,8 @@ def plan_restore(backup: Path, folder: Path) -> RestorePlan:
 
 def damaged_files(backup: Path, progress: Progress) -> list[str]:
     """Verify every file and database of a backup, and return the names of the damaged ones."""
-    damaged = []
     with locked(backup, BACKUP_LOCK, "another backup or restore is using it"):
+        damaged = _ruined_databases(backup)
         for path in _databases(backup):
             with _database(path) as database:
                 damaged += [path.name] if database.execute("PRAGMA quick_check").fetchall() != [("ok",)] else []
@@ -296,11 +329,12 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
         replace_file(folder / IDENTITY, _identity(backup), PRIVATE_FILE_MODE)
         erased = _journaled_deletions(folder)
         lacking = _lacking_databases(backup, folder)
+        report.damaged = [name for name in _ruined_databases(backup) if not _is_database(folder / name)]
         # The holds come last: a run that is interrupted before the pause is set still finds them lacking.
         report.databases = _copy_databases([path for path in lacking if path.name != HOLDS], folder)
+        if (backup / HOLDS in lacking or HOLDS in report.damaged) and not (folder / JOURNAL / HOLDS).exists():
+            _await_confirmation(folder, int((backup / COMPLETE).stat().st_mtime))
         if backup / HOLDS in lacking:
-            if not (folder / JOURNAL / HOLDS).exists():
-                _await_confirmation(folder, int((backup / COMPLETE).stat().st_mtime))
             report.databases += _copy_databases([backup / HOLDS], folder)
         _request_reconciliation(folder)
         _forget_lost_journals(folder)

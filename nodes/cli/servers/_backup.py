@@ -298,6 +298,7 @@ def backup_restore(
             _index_restored_folder(place)
             _offer_to_resume(place, is_attended)
             _exit_if_damaged(report, directory, "Copy them from the other authority with comity attachment mirror")
+            _exit_if_incomplete(directory, "Copy them from the other authority with comity attachment mirror")
             return
         with progress_bar("folders") as progress:
             moved = shared_backup.restore(directory, place, config.authority, progress)
@@ -342,8 +343,16 @@ def _finish_drill(directory: Path, plan: RestorePlan, as_json: bool) -> None:
     if plan.damaged:
         detail = f"{len(plan.damaged)} files are damaged, such as {plan.damaged[0]}"
         stop(f"{directory}: {detail}. Remove them there, and back up again", EXIT_FAILED)
+    _exit_if_incomplete(directory, "Back up again")
     if not as_json:
         click.echo("every file of the backup is intact; nothing was changed")
+
+
+def _exit_if_incomplete(directory: Path, advice: str) -> None:
+    from comity.api.gateway.files._backup import count_missing_files
+
+    if missing := count_missing_files(directory):
+        stop(f"{directory}: {missing} files of the last complete backup are missing. {advice}", EXIT_FAILED)
 
 
 def _offer_to_resume(place: Path | SharedState, is_attended: bool) -> None:

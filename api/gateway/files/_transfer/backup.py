@@ -140,7 +140,7 @@ def back_up(shared: SharedState, backup: Path, authority: str, progress: Progres
         )
         shared.set_setting(manifest.setting, str(manifest.runs))
         _write_manifest(backup, manifest)
-        replace_file(backup / _backup.COMPLETE, b"", PRIVATE_FILE_MODE)
+        _backup.mark_complete(backup)
     return report
 
 

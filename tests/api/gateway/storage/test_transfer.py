@@ -788,3 +788,32 @@ def test_a_restore_reports_the_erasure_that_overlooked_a_file_which_it_adds(fold
         vanish(A, folder, seaweed, shared)
         one.store.get(sha(A))
     assert re.search("warning: .*UCR1", comity("backup", "restore", "saved", "--yes"))
+
+
+def test_a_drill_finds_what_the_backup_itself_has_lost(folder):
+    with gateway() as one:
+        one.put(A, B)
+        one.hold("UCR1")
+    comity("backup", "attachments", "saved")
+    path_of("saved", A).unlink()
+    assert "1 files of the last complete backup" in comity("backup", "restore", "saved", "--drill", status=1)
+    comity("backup", "attachments", "saved")
+    comity("backup", "restore", "saved", "--drill")
+    Path("saved/holds").unlink()
+    assert "such as holds" in comity("backup", "restore", "saved", "--drill", status=1)
+
+
+@pytest.mark.parametrize("folder", ["folder"], indirect=True)
+@pytest.mark.parametrize("is_of_an_earlier_release", [False, True])
+def test_a_restore_without_its_holds_fails_and_pauses_deletion(folder, is_of_an_earlier_release):
+    with gateway() as one:
+        one.put(A)
+        one.hold("UCR1")
+    comity("backup", "attachments", "saved")
+    if is_of_an_earlier_release:
+        Path("saved/backup-complete").write_bytes(b"")
+    Path("saved/holds").write_bytes(b"not a database any more")
+    lose_everything(folder)
+    assert "such as holds" in comity("backup", "restore", "saved", "--yes", status=1)
+    with gateway() as one, pytest.raises(DeletionPaused):
+        one.erase(A)
