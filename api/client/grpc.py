@@ -4,7 +4,8 @@
 
 Guarantees: a statement passed to `submit` stays queued until it is committed, rejected or refused. A broken stream, a
 stopped gateway or an unavailable authority only delays it. Statements are sent in submission order, also after a
-reconnection; the ledger accepts each once.
+reconnection. One that the gateway cannot take yet is sent again later, and others may overtake it. If the order
+matters, await `committed()` before you submit the next. The ledger accepts each statement once.
 
 It does not verify proofs. The queue is in memory: to survive a restart, a device must save `unanswered` itself.
 """

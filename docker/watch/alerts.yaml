@@ -47,7 +47,7 @@ groups:
           summary: >-
             {{ $labels.instance }} does not reach {{ $value }} of the other validators
           description: >-
-            Run comity status: it names them, and the reason for each.
+            Run comity status: it names them. If it gives no reason, read /readyz of this validator.
           runbook: docs/reference/nodes.md#when-the-other-authority-is-down
   - name: comity, is anything final
     rules:

@@ -6,10 +6,12 @@ A connection has a handle for each record: `movement(mrn)`, `declaration(ucr)`, 
 `trip(reference)` and `proposal(id)`. `submit(kind, subject, payload)` takes any kind of statement by name. Fields are
 signed in the open, whereas `comity import` encrypts prices.
 
-Nothing is submitted before the gateway has accepted the token and proven itself against the trust file. A call signs at
-most once, and sends the same bytes again after a temporary failure. Each of its eight attempts waits `timeout_s` plus
-two seconds. If there is still no verdict, the statement stays in `unconfirmed`, and the same call sends it again. That
-list is in memory: to survive a restart, sign first and save the bytes, or use an outbox.
+Nothing is submitted before the gateway has accepted the token. The connection also tries the trust file on a proof
+first, unless the gateway has none yet.
+
+A call signs at most once, and sends the same bytes again after a temporary failure. Each of its eight attempts waits
+`timeout_s` plus two seconds. If there is still no verdict, the statement stays in `unconfirmed`, and the same call
+sends it again. That list is in memory: to survive a restart, sign first and save the bytes, or use an outbox.
 
 ### What is verified
 

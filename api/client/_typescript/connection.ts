@@ -1,7 +1,7 @@
 // A participant's connection to a gateway, in the shape of the Python one (api/client/_sdk/connection.py).
 //
 // Guarantees: a call signs at most once, and a call that failed without a verdict is not signed again if it is
-// repeated. Nothing is submitted before the gateway has accepted the token and proven itself against the trust file,
+// repeated. Nothing is submitted before the gateway has accepted the token,
 // and an error after the statement is recorded says so.
 // Certificates, and the statements of results and events, have been verified against the trust file. Records and
 // states are the gateway's word.

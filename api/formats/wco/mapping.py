@@ -192,9 +192,7 @@ ROWS: tuple[ElementMapping, ...] = (
         f"{CONSIGNMENT}/GoodsLocation/Name", ValueDisposition.ESCORT, "goods_location, a UN/LOCODE where it is one"
     ),
     ElementMapping(f"{CONSIGNMENT}/GoodsLocation/TypeCode", ValueDisposition.NOWHERE, _NATIONAL),
-    ElementMapping(
-        f"{CONSIGNMENT}/GoodsLocation/Address/TypeCode", ValueDisposition.CHECK, "U: the place begins with a UN/LOCODE"
-    ),
+    ElementMapping(f"{CONSIGNMENT}/GoodsLocation/Address/TypeCode", ValueDisposition.NOWHERE, "any type is reported"),
     ElementMapping(
         f"{CONSIGNMENT}/GoodsLocation/Address/CountryCode", ValueDisposition.CHECK, "country of the goods' location"
     ),

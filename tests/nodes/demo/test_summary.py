@@ -52,4 +52,4 @@ def test_an_interrupted_run_is_not_reported_as_passed():
 def test_the_suggested_command_can_be_pasted_when_the_folder_has_a_space():
     report = {"papers": {"printed": None}, "network": {"authorities": [{"policy": "policy/kz.policy"}]}}
     lines = list(next_steps(report, Path("my run"), verbose=False))
-    assert lines[1].endswith("  comity verify 'my run/papers'/*.crossing --policy 'my run/policy/kz.policy'")
+    assert lines[1].endswith("  comity verify 'my run/papers'/*.crossing --policy 'my run/policy/kz.trust'")
