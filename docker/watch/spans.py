@@ -1,6 +1,6 @@
 """Prints every span that it is sent, for a rehearsal without a collector: ``python docker/watch/spans.py``.
 
-Takes OpenTelemetry's traces over HTTP (OTLP, protobuf) on loopback, at the endpoint that docs/guides/operator.md
+Takes OpenTelemetry's traces over HTTP (OTLP, protobuf) on loopback, at the endpoint that docs/reference/nodes.md
 names. Needs `comity[tracing]`. Keeps nothing.
 """
 

@@ -52,5 +52,5 @@ def judge_readiness(ready: bool, state: str) -> Finding:
     if ready:
         return ok("readiness", "", first_clause)
     return failed(
-        "readiness", "", first_clause, "comity status has the whole reason, and docs/guides/operator.md the steps."
+        "readiness", "", first_clause, "comity status has the whole reason, and docs/reference/nodes.md the steps."
     )

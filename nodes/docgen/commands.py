@@ -14,7 +14,7 @@ _PREAMBLE = """# Commands
 
 Generated from the program by `make generate`. Exit status of every command: 0 success or valid, 1 invalid or
 refused, 2 usage error, 3 something needed is unavailable. `validator run` also has 4, 5 and 6, see
-[repair.md](nodes.md#exit-status-of-a-validator); `demo` exits with 130 when it is interrupted.
+[Nodes](nodes.md#exit-status-of-a-validator); `demo` exits with 130 when it is interrupted.
 """
 
 

@@ -25,7 +25,7 @@ STANDARD_METRIC_PREFIXES = ("process_", "python_")
 _INTRODUCTION = """# Metrics
 
 Written by `make generate` from what validators and gateways register; do not edit by hand. The alerts
-based on them are in [monitoring.md](../guides/operator.md). A counter's name ends in `_total`; a histogram has
+based on them are in [Alerts](alerts.md). A counter's name ends in `_total`; a histogram has
 `_bucket`, `_sum` and `_count`. A validator also has `process_open_fds`, `process_resident_memory_bytes` and the others
 that Prometheus defines for a process.
 """

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import tomllib
 from pathlib import Path
 
 import pytest
@@ -57,3 +58,11 @@ def test_every_test_that_a_page_mentions_exists() -> None:
 def test_every_page_is_in_the_navigation_of_the_site() -> None:
     listed = set(re.findall(r"[\w/-]+\.md", (ROOT / "mkdocs.yml").read_text()))
     assert listed == {page.relative_to(ROOT / "docs").as_posix() for page in (ROOT / "docs").rglob("*.md")}
+
+
+def test_every_redirect_leads_from_a_page_that_is_gone_to_one_that_exists() -> None:
+    docs = ROOT / "docs"
+    for old, targets in tomllib.loads((docs / "redirects.toml").read_text()).items():
+        assert not (docs / old.partition("#")[0]).exists(), "the redirect would overwrite this page"
+        for page, _, anchor in (target.partition("#") for target in targets):
+            assert anchor in {"", *anchors(docs / page)}, old
