@@ -67,4 +67,4 @@ def check_validity(subject: str, path: Path, renew: str) -> Finding:
 
 def check_cas(cas: dict[str, Path]) -> Iterator[Finding]:
     for authority, path in cas.items():
-        yield check_validity(f"CA of {authority}", path, "Agree on a new CA: docs/guides/governance.md.")
+        yield check_validity(f"CA of {authority}", path, "Agree on a new CA: docs/reference/keys.md.")

@@ -472,4 +472,6 @@ def status(gateway: str, as_json: bool) -> None:
             click.echo(f"  EVIDENCE: {line}; comity evidence export --gateway URL fetches it")
         for line in document.get("releases_needed", ()):
             click.echo(f"  RELEASE NEEDED: {line}")
-    raise SystemExit(0 if document["ready"] else EXIT_UNAVAILABLE)
+    # A gateway that waits for cosignatures still takes statements, but none of them becomes final.
+    is_ready = document["ready"] and document.get("state_code") != "waiting_for_cosignature"
+    raise SystemExit(0 if is_ready else EXIT_UNAVAILABLE)

@@ -486,6 +486,16 @@ class FinalityTracker:
                 found[authority] = ()
         return found
 
+    def absent_cosigners(self, reachable: set[str]) -> dict[str, tuple[str, ...]]:
+        """Return the authorities that have too few reachable validators for the policy, each with its absent ones."""
+        found: dict[str, tuple[str, ...]] = {}
+        for authority in self._authorities:
+            others = {name for name, party in self._authority_of.items() if party != authority}
+            if not self._policy.quorum_met_by({*reachable, *others}):
+                theirs = (key.name for party, key in self._cosigner_keys.values() if party == authority)
+                found[authority] = tuple(name for name in theirs if name not in reachable)
+        return found
+
     def answer(
         self, final_size: int, executed_size: int, final_root: bytes
     ) -> list[tuple[int, bytes, tuple[NoteSignature, ...]]]:

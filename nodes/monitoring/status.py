@@ -271,9 +271,11 @@ class StatusReport:
                 f"ready; its ledger was lost, so it signs nothing up to size {sources.promises.floor}",
             )
         lag_ms = self.final_lag_ms()
-        if lag_ms > LATE_FINAL_MS:
+        # An idle ledger has no lag, although its next entry could not become final.
+        absent = sources.finality.absent_cosigners(reachable)
+        if absent or lag_ms > LATE_FINAL_MS:
             late = []
-            for name, names in sources.finality.lacking().items():
+            for name, names in (absent or sources.finality.lacking()).items():
                 who = f"{', '.join(names)} missing" if names else "no signature of a valid log key"
                 late.append(f"{name} ({who})")
             return (

@@ -332,8 +332,11 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
         report.damaged = [name for name in _ruined_databases(backup) if not _is_database(folder / name)]
         # The holds come last: a run that is interrupted before the pause is set still finds them lacking.
         report.databases = _copy_databases([path for path in lacking if path.name != HOLDS], folder)
+        if INDEX in report.damaged:
+            AttachmentIndex(folder / INDEX).close()  # the gateway fills it from the files
         if (backup / HOLDS in lacking or HOLDS in report.damaged) and not (folder / JOURNAL / HOLDS).exists():
-            _await_confirmation(folder, int((backup / COMPLETE).stat().st_mtime))
+            # Without the backup's holds, every hold since the beginning must be placed again.
+            _await_confirmation(folder, 0 if HOLDS in report.damaged else int((backup / COMPLETE).stat().st_mtime))
         if backup / HOLDS in lacking:
             report.databases += _copy_databases([backup / HOLDS], folder)
         _request_reconciliation(folder)

@@ -261,7 +261,8 @@ def compare(held: Path, offered: Path, as_json: bool) -> None:
         click.echo(json.dumps(report, indent=2))
     else:
         for path, names in zip((held, offered), signers, strict=True):
-            click.echo(f"{path}: key history signed by {', '.join(names) or 'nobody'}")
+            history = f"key history signed by {', '.join(names)}" if names else "no signed change of keys"
+            click.echo(f"{path}: {history}")
         for line in found or ["the files do not contradict each other"]:
             click.echo(line)
     raise SystemExit(EXIT_FAILED if found else 0)

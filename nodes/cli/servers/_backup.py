@@ -30,8 +30,11 @@ briefly.
 3. If legal holds may be lost, start the gateways without `[attachments.copy]`, and
    [repeat the legal holds and erasures](docs/reference/sealed-data.md#a-gateway-without-its-attachments) since the
    backup. The command names the subjects to erase again.
-4. Run the command again and answer its last question, or run `comity backup confirm`. If the database was behind the
-   backup, nothing is deleted until then.
+4. Run the command again and answer its last question, or run `comity backup confirm` with `--config`. If the database
+   was behind the backup, nothing is deleted until then.
+
+If a database of a folder's backup is malformed, move it out of the backup. The restore then returns everything else,
+and exits with 1. Without `holds`, place every legal hold again. Without `index.sqlite`, repeat every erasure.
 
 | what was lost | what is gone since the backup |
 | --- | --- |
@@ -297,8 +300,9 @@ def backup_restore(
             _print(report, as_json)
             _index_restored_folder(place)
             _offer_to_resume(place, is_attended)
-            _exit_if_damaged(report, directory, "Copy them from the other authority with comity attachment mirror")
-            _exit_if_incomplete(directory, "Copy them from the other authority with comity attachment mirror")
+            advice = "The other authority may have the attachments (comity attachment mirror), but no database of yours"
+            _exit_if_damaged(report, directory, advice)
+            _exit_if_incomplete(directory, advice)
             return
         with progress_bar("folders") as progress:
             moved = shared_backup.restore(directory, place, config.authority, progress)
@@ -341,7 +345,7 @@ def _finish_drill(directory: Path, plan: RestorePlan, as_json: bool) -> None:
     if as_json:
         click.echo(json.dumps(asdict(plan), indent=2))
     if plan.damaged:
-        detail = f"{len(plan.damaged)} files are damaged, such as {plan.damaged[0]}"
+        detail = f"{len(plan.damaged)} files are damaged or missing, such as {plan.damaged[0]}"
         stop(f"{directory}: {detail}. Remove them there, and back up again", EXIT_FAILED)
     _exit_if_incomplete(directory, "Back up again")
     if not as_json:

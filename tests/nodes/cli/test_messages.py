@@ -212,3 +212,10 @@ def test_the_status_gives_no_figures_when_no_validator_responds(monkeypatch: pyt
     assert shown.exit_code == EXIT_UNAVAILABLE
     assert "unknown, because no validator responds" in shown.output
     assert "0 entries" not in shown.output
+
+
+@pytest.mark.parametrize(("state_code", "status"), [("ready", 0), ("disk_slow", 0), ("waiting_for_cosignature", 3)])
+def test_status_fails_while_nothing_becomes_final(monkeypatch, state_code, status):
+    client = SimpleNamespace(status=lambda: EXAMPLE_STATUS | {"ready": True, "state_code": state_code})
+    monkeypatch.setattr("comity.nodes.cli.participant.open_client", lambda *_: nullcontext(client))
+    assert run_command("status", "--gateway", "http://gateway.x.invalid").exit_code == status

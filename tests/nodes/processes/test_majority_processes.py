@@ -26,6 +26,11 @@ async def test_one_of_three_offline_is_tolerated_and_two_stop_finality_and_are_n
             for client in (ours, theirs):
                 await all_final(network, "kz-kgd-1", [await accepted(client, signer.enrol())])
             processes.kill("kz-kgd-2")
+
+            async def warns_while_idle() -> bool:
+                return (await theirs.status()).state_code == "waiting_for_cosignature"
+
+            await until(warns_while_idle, what="the warning that nothing can become final")
             # Four of six are a majority with both authorities: it is ordered and executed, and final for nobody.
             before = (await theirs.status()).final_size
             waiting = await accepted(theirs, signer.enrol())

@@ -185,7 +185,7 @@ async def get_health() -> Response:
 @router.get(
     "/readyz",
     operation_id="getReadiness",
-    summary="Whether statements can be made final now",
+    summary="Whether statements can be ordered and executed now",
     response_model=Health,
     responses={
         200: example({"status": "ok", "detail": "ready"}),

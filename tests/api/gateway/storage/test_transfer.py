@@ -814,6 +814,19 @@ def test_a_restore_without_its_holds_fails_and_pauses_deletion(folder, is_of_an_
         Path("saved/backup-complete").write_bytes(b"")
     Path("saved/holds").write_bytes(b"not a database any more")
     lose_everything(folder)
-    assert "such as holds" in comity("backup", "restore", "saved", "--yes", status=1)
+    said = comity("backup", "restore", "saved", "--yes", status=1)
+    assert ("such as holds" in said, "place the holds since 1970" in said) == (True, True)
     with gateway() as one, pytest.raises(DeletionPaused):
         one.erase(A)
+
+
+@pytest.mark.parametrize("folder", ["folder"], indirect=True)
+def test_a_backup_without_its_index_still_returns_its_files(folder):
+    with gateway() as one:
+        one.put(A, B)
+    comity("backup", "attachments", "saved")
+    Path("saved/index.sqlite").unlink()
+    lose_everything(folder)
+    assert "such as index.sqlite" in comity("backup", "restore", "saved", "--yes", status=1)
+    with gateway() as one:
+        assert one.state()["files"] == {A, B}
