@@ -43,15 +43,13 @@ CLICKS = {
     "help": ("nav a[href='#/help']", ["[data-screen=help] .card"]),
     "work queue": ("nav a[href='#/decide']", ["[data-screen=decide] .card"]),
     "overview": ("nav a[href='#/overview']", [".stage-row", ".map-truck", ".plot canvas"]),
+    "statistics": ("a[href='#/post']", ["#days tbody tr", ".plot canvas"]),
     "fleet board": ("nav a[href='#/trucks']", [".trip-line", ".map-truck"]),
     "tab of the board": (".tabs a[href*='to_border']", [".tabs [aria-current][href*='to_border']", ".map-truck"]),
     "sort the board": ("th:nth-child(5) button", ["th:nth-child(5)[aria-sort]"]),
     "next page": (".table-foot [aria-label='Next page']", [".table-foot [aria-label='Previous page']:enabled"]),
     "movement": ("tbody .record-link", ["#journey", ".cargo tbody tr", ".map-truck"]),
     "declarations": ("nav a[href='#/declarations']", ["[data-screen=declarations] tbody tr"]),
-    "trip history": ("nav a[href='#/trips']", ["[data-screen=trips] tbody tr"]),
-    "statistics": ("nav a[href='#/post']", ["#days tbody tr", ".plot canvas"]),
-    "log": ("nav a[href='#/log']", ["[data-screen=log] tbody tr"]),
 }
 # Element Timing reports when a frame was presented, so a mark is added to the first frame that has the content.
 _AWAIT_ANSWER = """(wanted) => {
