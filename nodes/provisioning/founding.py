@@ -26,7 +26,7 @@ partner, yet the outage of any authority stops them all.
 
 If the same two authorities open another crossing, add its posts to the corridor. Found another ledger for another pair
 of authorities, or when an outage at one border must not stop the other. Corridors share only machines and the program
-([what each needs](docs/explanations/performance.md)).
+([what each needs](docs/explanations/performance.md#several-corridors)).
 
 - Found it like the first, in a new folder, with unused ports, a unique origin and its own corridor file.
 - Nodes' names repeat between corridors. Give each node's folder a prefix, as in

@@ -87,6 +87,8 @@ def find(
     may see. In an archive it finds everything: it first compares every entry that the index lacks with the checkpoint
     that both authorities cosigned, and re-executes it.
 
+    A declaration number counts once customs have recorded it, so the number in an imported file is not found.
+
     A declarant's declarations are each followed by their movements, so --from, --to and --out give a firm's crossings
     in a period. A national number is found once customs have recorded it, not from the imported file alone.
 
