@@ -559,7 +559,8 @@ def applies_twice_after_a_restart() -> list[Patch]:
     return [(Chain, "append_block", wrong), (Chain, "_check_block", lets_pass), (Chain, "used_ctis", forgets)]
 
 
-@_bug(30, "nothing acknowledged is lost")
+# The acknowledgement has an invented index, which a later read may contradict before anything is lost.
+@_bug(30, "nothing acknowledged is lost", "reads agree")
 def acknowledges_what_is_only_proposed() -> list[Patch]:
     """Acknowledged when only proposed."""
 
