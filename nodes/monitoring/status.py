@@ -272,10 +272,10 @@ class StatusReport:
             )
         lag_ms = self.final_lag_ms()
         # An idle ledger has no lag, although its next entry could not become final.
-        absent = sources.finality.absent_cosigners(reachable)
-        if absent or lag_ms > LATE_FINAL_MS:
+        too_few = sources.finality.absent_cosigners(reachable)
+        if too_few or lag_ms > LATE_FINAL_MS:
             late = []
-            for name, names in (absent or sources.finality.lacking()).items():
+            for name, names in (too_few or sources.finality.lacking()).items():
                 who = f"{', '.join(names)} missing" if names else "no signature of a valid log key"
                 late.append(f"{name} ({who})")
             return (
