@@ -476,7 +476,6 @@ class ContentReader:
         office = leaves.take(leaves.one(self._declaration, "ExitOffice", "ID"), ValueDisposition.ESCORT, "exit_office")
         location = leaves.one(consignment, "GoodsLocation")
         place = leaves.take(leaves.one(location, "Name"), ValueDisposition.ESCORT, "goods_location")
-        leaves.take(leaves.one(location, "Address", "TypeCode"), ValueDisposition.NOWHERE, "any type is reported")
         country = leaves.take(
             leaves.one(location, "Address", "CountryCode"), ValueDisposition.CHECK, "country of the goods' location"
         )
