@@ -51,6 +51,7 @@ _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
     ("escort", 4): "escort._rules.definition:ESCORT_4",
     ("escort", 5): "escort._rules.definition:ESCORT_5",
     ("escort", 6): "escort._rules.definition:ESCORT_6",
+    ("escort", 7): "escort._rules.definition:ESCORT_7",
     ("governance", 1): "governance.v1_3.contract:GOVERNANCE",
     ("governance", 2): "governance.v1_3.contract:GOVERNANCE_2",
     ("governance", 3): "governance.v1_3.contract:GOVERNANCE_3",

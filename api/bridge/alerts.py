@@ -52,6 +52,8 @@ class LaneAlert:
 HALT_REASONS: Final[Mapping[str, str]] = {
     "unknown_vehicle": "the vehicle is not known",
     "no_movement": "no movement of the vehicle is expected at this gate",
+    "ambiguous": "what was read belongs to several movements",
+    "already_passed": "a vehicle with this movement has passed already",
     "incomplete": "not everything could be read",
     "truck_silent": "the truck has not reported the border",
     "other_state": "the movement waits for something else",

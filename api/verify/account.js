@@ -25,7 +25,8 @@ export function balanceOf(timeline) {
   const sum = (rows) => rows.reduce((total, { mass_g }) => total + mass_g, 0);
   const of = (...statuses) => sum(entries.filter(({ status }) => statuses.includes(status)));
   const { gained_g } = timeline.supplement;
-  const basis = timeline.tare_g === null && timeline.assumed_tare_g ? "assumed_tare" : "weighed";
+  const isAssumed = timeline.assumed_tare_g || timeline.supplement.additions.tare_unknown;
+  const basis = timeline.tare_g === null && isAssumed ? "assumed_tare" : "weighed";
   const hasWeighing = timeline.loaded_mass_g !== null || timeline.readings.some(({ goods_g }) => goods_g !== null);
   return {
     loaded_g: sum(entries) - gained_g,

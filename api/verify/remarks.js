@@ -64,7 +64,7 @@ function* ofTimeline(state, timeline) {
   for (const { kind, subject, expected, seen, verdict, recorded_ms } of timeline.findings) {
     const isOverturned = kind === "mass" && recorded_ms <= restored_ms;
     const isCured = Boolean(verdict) && (TOPICS.finding.curable.includes(kind) || isOverturned);
-    const resolved = isCured || verdict === "misread";
+    const resolved = isCured || ["misread", "vehicle"].includes(verdict);
     yield* classified("finding", kind, subject, { resolved, expected, seen, answer: verdict || "open" });
   }
   for (const { status, ucr, mass_g } of accountOf(timeline)) yield* classified("goods", status, ucr, { seen: mass_g });
@@ -95,7 +95,7 @@ function wholeLoadRuledAt({ rulings, findings }) {
 function ofMass(timeline) {
   const { basis } = balanceOf(timeline);
   if (!timeline.lots.length || basis === "weighed") return [];
-  return classified("mass", basis, "", { seen: basis === "assumed_tare" ? timeline.assumed_tare_g : null });
+  return classified("mass", basis, "", { seen: basis === "assumed_tare" ? timeline.assumed_tare_g || null : null });
 }
 
 // Yield the adverse states that a movement is in or has been in. A discharge also ends a trip that went wrong.

@@ -741,7 +741,8 @@ export const SUPPLEMENT_DEFAULTS = {
   "gained_g": 0,
   "items": [],
   "undeclared": [],
-  "keeps_documents": 0
+  "keeps_documents": 0,
+  "additions": {}
 };
 
 export const REMOVAL = [
@@ -1036,7 +1037,8 @@ export const TOPICS = {
       "liable": "minor",
       "out_of_place": "minor",
       "tare": "minor",
-      "unweighed": "minor"
+      "unweighed": "minor",
+      "seal_count": "minor"
     },
     "curable": [
       "unrecognised",
@@ -1046,7 +1048,8 @@ export const TOPICS = {
       "liable",
       "out_of_place",
       "tare",
-      "unweighed"
+      "unweighed",
+      "seal_count"
     ]
   },
   "breach": {
@@ -1075,6 +1078,7 @@ export const TOPICS = {
       "out_of_place": "critical",
       "tare": "critical",
       "unweighed": "critical",
+      "seal_count": "critical",
       "uncontrolled": "critical"
     },
     "curable": []
@@ -1175,7 +1179,8 @@ export const TOPICS = {
       "entry_post": null,
       "route": null,
       "carrier": null,
-      "receiver": null
+      "receiver": null,
+      "burns_fuel": null
     },
     "curable": []
   },

@@ -43,9 +43,12 @@ export function readMovement(value) {
 }
 
 // What `escort` 6 adds is one array at the end of the list of rulings, where earlier lanes do not look.
+// What later versions add is a byte string before it, which is longer than a statement's id.
 function readSupplement([load_number, load_changed_ms, request, stowage, removed, rulings]) {
   const [gained_g = 0, items = [], undeclared = [], keeps_documents = 0, details = []] =
     rulings.find(Array.isArray) ?? [];
+  const strings = rulings.filter((each) => !Array.isArray(each));
+  const additions = strings.find((each) => each.length > 32);
   const parts = (rows) => rows.map((each) => named(["ucr", "hs", "mass_g"], each));
   return {
     ...{ load_number, load_changed_ms, request, stowage, gained_g, keeps_documents },
@@ -53,7 +56,8 @@ function readSupplement([load_number, load_changed_ms, request, stowage, removed
       const [fate, ...codes] = details[at] ?? [each[3], "", ""];
       return { ...named(REMOVAL, [...each, ...codes]), fate };
     }),
-    list_rulings: rulings.filter((each) => !Array.isArray(each)).map(hex),
+    list_rulings: strings.filter((each) => each !== additions).map(hex),
+    additions: additions ? Object.fromEntries(decode(additions, MAX_RECORD_BYTES)[1]) : {},
     items: parts(items),
     undeclared: parts(undeclared),
   };

@@ -4,6 +4,14 @@ from typing import Final
 
 # Current module -> released name -> `module:name` that has it now.
 IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
+    "api.bridge._lane.lane": {
+        "EXPECTING_STATES": "api.bridge._lane.passage:EXPECTING_STATES",
+        "LaneReadings": "api.bridge._lane.passage:LaneReadings",
+        "further_readings": "api.bridge._lane.passage:further_readings",
+        "payload": "api.bridge._lane.passage:payload",
+        "repeats_misreading": "api.bridge._lane.passage:repeats_misreading",
+        "waits_for_truck": "api.bridge._lane.passage:waits_for_truck",
+    },
     "api.bridge._lane.readings": {
         "parse_vehicle": "contracts.kernel.identifiers:parse_vehicle",
     },
@@ -375,6 +383,7 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "nodes.config._lane": {
         "DRIVERS": "api.bridge._drivers.indicators:DRIVERS",
+        "EXPECTING_STATES": "api.bridge._lane.passage:EXPECTING_STATES",
         "KINDS": "api.bridge._lane.readings:KINDS",
         "Malformed": "ledger.errors:Malformed",
         "parse_key_location": "ledger.keys.loader:parse_key_location",

@@ -154,6 +154,7 @@ class BalanceView(TypedDict):
 class ParticularsView(TypedDict):
     empty: bool
     manned: bool
+    burns_fuel: bool
     priority: str | None
     guarantee: GuaranteeView | None
     unsealed: str | None

@@ -156,6 +156,35 @@ class BreachView(_Timed):
     statement: str | None
 
 
+class PoorReadingView(TypedDict):
+    """What a lane could not read, or read nearly right. Unless it was `forgiven`, it stopped the truck."""
+
+    part: str
+    expected: str | None
+    seen: str | None
+    step: str
+    by: str
+    statement: str
+    forgiven: bool
+
+
+class ClearanceView(TypedDict):
+    """The permission for one lane to open its barrier once."""
+
+    step: str
+    lane: str
+    ticket: int
+
+
+class AssistanceView(TypedDict):
+    """An event that an officer signed in the place of a lane."""
+
+    event: str
+    lane: str | None
+    by: str
+    recorded_ms: int
+
+
 class TimelineView(TypedDict):
     phase: str
     milestone: str
@@ -180,3 +209,7 @@ class TimelineView(TypedDict):
     rulings: list[RulingView]
     breaches: list[BreachView]
     notes: list[NoteView]
+    seal_count: int | None
+    poor_readings: list[PoorReadingView]
+    clearances: list[ClearanceView]
+    assistance: list[AssistanceView]

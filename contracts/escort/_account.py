@@ -91,7 +91,8 @@ def balance_of(record: Movement) -> Balance:
     timeline, masses_g = timeline_of(record), Counter[str]()
     for entry in account(record.plan, timeline):
         masses_g[entry.status] += entry.mass_g
-    basis = "assumed_tare" if record.extension.tare_g is None and timeline.assumed_tare_g else "weighed"
+    is_assumed = timeline.assumed_tare_g or timeline.supplement.additions.tare_unknown
+    basis = "assumed_tare" if record.extension.tare_g is None and is_assumed else "weighed"
     # A ruling can state a mass that no scale has shown. A record of `escort` 3 has its loaded mass, but no readings.
     has_weighing = record.loaded_mass_g is not None or any(each.goods_g is not None for each in timeline.readings)
     return Balance(

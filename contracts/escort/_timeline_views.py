@@ -32,7 +32,7 @@ def _maps(names: tuple[str, ...], rows: Iterable[tuple[Any, ...]] | None) -> Any
 def timeline_view(timeline: Timeline) -> TimelineView:
     mass = timeline.measure(GRAMS)
     signature = ("authority", "by", "statement", "reason_code", "reason")
-    manifest = timeline.manifest
+    manifest, additions = timeline.manifest, timeline.supplement.additions
     return {
         "phase": timeline.phase,
         "milestone": timeline.milestone,
@@ -73,4 +73,8 @@ def timeline_view(timeline: Timeline) -> TimelineView:
         "rulings": [_entry(each, signatures=_maps(signature, each.signatures)) for each in timeline.rulings],
         "breaches": [_entry(each) for each in timeline.breaches],
         "notes": notes_view(timeline.notes),
+        "seal_count": additions.seal_count or None,
+        "poor_readings": [_entry(each, forgiven=bool(each.forgiven)) for each in additions.poor_readings],
+        "clearances": [_entry(each) for each in additions.clearances],
+        "assistance": [_entry(each) for each in additions.assistance],
     }

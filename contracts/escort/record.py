@@ -501,6 +501,7 @@ def movement_authors(movement: Movement) -> frozenset[str]:
     sightings = [by for by, _, _ in movement.extension.sightings]
     if (timeline := movement.timeline) is not None:
         readings += [each.by for entries in (timeline.readings, timeline.notes) for each in entries]
+        readings += [each.lane for each in timeline.supplement.additions.assistance]  # it must read the record to open
     return frozenset(
         filter(None, (*readings, *seals, *incidents, *controls, *sightings, *movement.extension.gates, movement.by))
     )

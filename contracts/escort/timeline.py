@@ -4,7 +4,7 @@ Phase, custody and flags are stored independently. The released `state` is deriv
 lists hold what was seen and decided. Each entry has two times: when it happened, and when the ledger recorded it.
 
 The encoding is an array of the fields in class order, with each entry as an array of its own fields. Lanes of release
-0.3.0 decode it and reject any other length, so new fields go into the `Supplement`, which is stored apart. No field
+0.3.0 decode it and reject any other length, so new fields go into the `Additions`, which are stored apart. No field
 holds a boolean, because the encodings are cached and `True == 1`.
 """
 
@@ -16,6 +16,8 @@ from functools import lru_cache
 from operator import attrgetter
 from typing import Any, NamedTuple, TypeVar
 
+from comity.contracts.escort._additions import NO_ADDITIONS, Additions, decode_additions, encode_additions
+from comity.contracts.escort._finding_kinds import FINDING_ROWS
 from comity.contracts.kernel.notes import Note
 from comity.ledger.cbor import decode, encode, encode_sequence, head
 
@@ -60,6 +62,7 @@ BREACH = "breach"  # a joint ruling found that the goods crossed against the rul
 # Verdicts on a finding.
 CONFIRMED = "confirmed"
 MISREAD = "misread"
+_OF_VEHICLE = "vehicle"  # the difference in mass is real, and is not in the goods
 # Stored instead of an officer's id when the contract closed a finding by itself.
 BY_RULE = "rule"
 
@@ -72,35 +75,9 @@ DESTROYED, SEIZED, RETURNED, LOST = "destroyed", "seized", "returned", "lost"
 # How a declaration counts them.
 FREE, UNDER_WAY, EXPORTED, BREACHED = "free", "under_way", "exported", "breached"
 
+FINDING_KINDS = {kind: row.meaning for kind, row in FINDING_ROWS.items()}
 # Those of version 4, which never change.
-FINDING_KINDS_4 = {
-    "mass": "the mass of the goods differs from an earlier weighing",
-    "quantity": "a count or volume differs from an earlier reading or from the declarations",
-    "excess": "more goods than the declarations have left",
-    "tare": "the empty mass of the vehicle is unknown, impossible, or not the one on record",
-    "unweighed": "the mass of the goods is not known",
-    "seal_broken": "a seal in force is broken",
-    "seal_missing": "a seal in force was not found",
-    "seal_unknown": "a seal was found that is not in force",
-    "container_missing": "a container was not found",
-    "container_unknown": "a container was found that is not on the movement",
-    "vehicle": "another vehicle was seen",
-    "trailer": "another trailer was seen",
-    "out_of_place": "the other side has the vehicle, and there was no handover",
-    "unrecognised": "a declaration is not recognised",
-    "not_released": "a declaration is not released",
-    "in_use": "a truck, trailer, container or seal is on another movement",
-    "liable": "the liable party has no key that is not revoked",
-    "document": "a required document is missing or not valid",
-    "goods_missing": "all goods of a declaration are missing",
-    "reported": "a difference that was reported in words",
-}
-FINDING_KINDS = {
-    **FINDING_KINDS_4,
-    "inspection": "an inspection or a control found something",
-    "left": "the other side saw the vehicle or a container leave on another journey",
-    "undeclared": "goods were found that the declaration does not have",
-}
+FINDING_KINDS_4 = dict([*FINDING_KINDS.items()][:20])
 
 
 class Step(NamedTuple):
@@ -184,7 +161,8 @@ class Finding(NamedTuple):
             return f"mass differs by {int(self.seen or 0) - int(self.expected or 0)} g"
         if self.kind == "undeclared" and self.expected:
             return f"{self.expected} g of {self.subject} are undeclared goods {self.seen}"
-        values = "" if self.expected is None else f"expected {self.expected}, seen {self.seen}"
+        seen = "nothing" if self.seen is None and self.kind in ("vehicle", "trailer") else self.seen
+        values = "" if self.expected is None else f"expected {self.expected}, seen {seen}"
         return " ".join(filter(None, (self.kind.replace("_", " "), self.subject, values)))
 
 
@@ -272,7 +250,7 @@ class Part(NamedTuple):
 
 
 class Supplement(NamedTuple):
-    """What versions 5 and 6 add to a timeline. The record stores it outside the timeline's array."""
+    """What versions 5 and later add to a timeline. The record stores it outside the timeline's array."""
 
     load_number: int = 0  # rises whenever an inspection would no longer be of this load
     load_changed_ms: int = 0
@@ -285,6 +263,7 @@ class Supplement(NamedTuple):
     items: tuple[Part, ...] = ()  # the proportions of a lot's goods, without the removals that name theirs
     undeclared: tuple[Part, ...] = ()  # those on the vehicle
     keeps_documents: int = 0  # 1 if goods that came back still use their documents
+    additions: Additions = NO_ADDITIONS  # since version 7
 
     def removed_g(self, ucr: str, *, abroad: bool) -> int:
         return sum(each.mass_g for each in self.removed if each.ucr == ucr and each.abroad == abroad)
@@ -296,11 +275,12 @@ class Supplement(NamedTuple):
     def needs_version_6(self) -> bool:
         """Return whether a reader that knows only version 5 would miss or misreport a part of it."""
         is_new = (each.undeclared or each.hs or each.fate not in (DELIVERED, DESTROYED) for each in self.removed)
-        return any(self[_FIELDS_OF_VERSION_5:]) or any(is_new)
+        return any(self[_FIELDS_OF_VERSION_5:-1]) or any(is_new)
 
 
 NO_SUPPLEMENT = Supplement()
 _FIELDS_OF_VERSION_5 = Supplement._fields.index("gained_g")
+_STATEMENT_ID_BYTES = 32
 
 
 @dataclass(slots=True)
@@ -420,16 +400,17 @@ def encode_supplement(supplement: Supplement) -> bytes | None:
 
     Lanes of release 0.4.0 reject a longer supplement or removal, but do not look into `list_rulings`. So what version 6
     adds, if there is any, is one array at the end of that list. That release takes a fate that it does not know for
-    a delivery. So a new fate stands in that array too, and its own place says `destroyed`.
+    a delivery. So a new fate stands in that array too, and its own place says `destroyed`. The additions come before
+    that array, as a byte string, which earlier releases take for the id of a ruling that nothing refers to.
     """
     if supplement == NO_SUPPLEMENT:
         return None
     first, removed, list_rulings = supplement[:4], supplement.removed, supplement.list_rulings
-    added: list[Any] = []
+    added: list[Any] = [] if supplement.additions == NO_ADDITIONS else [encode_additions(supplement.additions)]
     if supplement.needs_version_6():
         parts = ([*map(tuple, supplement.items)], [*map(tuple, supplement.undeclared)])
         details = [(each.fate, each.undeclared, each.hs) for each in removed]
-        added = [(supplement.gained_g, *parts, supplement.keeps_documents, details)]
+        added += [(supplement.gained_g, *parts, supplement.keeps_documents, details)]
     rows = [(*each[:3], DELIVERED if each.fate == DELIVERED else DESTROYED, each.abroad) for each in removed]
     return encode((*first, rows, (*list_rulings, *added)))
 
@@ -464,6 +445,9 @@ def _decode_supplement(raw: bytes) -> Supplement:
     details = [(fate, "", "") for _, _, _, fate, _ in removed]
     if list_rulings and isinstance(list_rulings[-1], tuple):
         list_rulings, (gained_g, items, undeclared, keeps_documents, details) = list_rulings[:-1], list_rulings[-1]
+    additions = NO_ADDITIONS
+    if list_rulings and len(list_rulings[-1]) > _STATEMENT_ID_BYTES:
+        list_rulings, additions = list_rulings[:-1], decode_additions(list_rulings[-1])
     return Supplement(
         load_number=load_number,
         load_changed_ms=load_changed_ms,
@@ -478,6 +462,7 @@ def _decode_supplement(raw: bytes) -> Supplement:
         items=tuple(map(Part._make, items)),
         undeclared=tuple(map(Part._make, undeclared)),
         keeps_documents=keeps_documents,
+        additions=additions,
     )
 
 

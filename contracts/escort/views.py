@@ -213,6 +213,7 @@ def _particulars_view(record: Movement) -> ParticularsView:
     return {
         "empty": extension.empty,
         "manned": extension.manned,
+        "burns_fuel": timeline_of(record).supplement.additions.uses_fuel(extension.manned),
         "priority": extension.priority or None,
         "guarantee": None
         if guarantee is None

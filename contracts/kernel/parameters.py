@@ -204,6 +204,31 @@ PARAMETERS: dict[str, IntegerParameter | TextParameter] = {
         "the corridor file: time zones, languages, posts and routes; once set, it decides `posts` and `zones`",
         ("governance", 5),
     ),
+    "gate_wait_s": IntegerParameter(
+        DAY_S,
+        10,
+        30 * DAY_S,
+        "how long an offer lasts while the truck waits between the gates, if that is longer than `offer_lapse_s`",
+        ("escort", 7),
+    ),
+    "fuel_burn_g_per_hour": IntegerParameter(
+        17_000,
+        0,
+        200_000,
+        "how much lighter a vehicle that burns fuel may become in an hour on the road",
+        ("escort", 7),
+    ),
+    "fuel_burn_limit_g": IntegerParameter(
+        250_000, 0, 2_000_000, "the most fuel that a vehicle may burn, however long it is on the road", ("escort", 7)
+    ),
+    "fuel_tank_g": IntegerParameter(420_000, 0, 2_000_000, "how much a vehicle may gain by filling up", ("escort", 7)),
+    "vehicle_verdict_limit_g": IntegerParameter(
+        1_000_000,
+        0,
+        10_000_000,
+        "the largest difference that one side's officers may put down to the vehicle",
+        ("escort", 7),
+    ),
 }
 # The original parameters. Every genesis state has a record for each, so that existing ledgers replay unchanged.
 GENESIS_PARAMETERS = (
@@ -327,6 +352,11 @@ class Parameters:
     outvoted_scale_limit: int = 1
     named_decisions: int = 0
     corridor: Corridor | None = None
+    gate_wait_s: int = 0
+    fuel_burn_g_per_hour: int = 0
+    fuel_burn_limit_g: int = 0
+    fuel_tank_g: int = 0
+    vehicle_verdict_limit_g: int = 0
 
     def mass_within_tolerance(self, one_g: int, other_g: int) -> bool:
         """Return whether two masses differ by at most the relative or the fixed tolerance, using only integers."""

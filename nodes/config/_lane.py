@@ -10,7 +10,9 @@ the terminal's private key.
 | key | meaning |
 | --- | --- |
 | `participant`, `key`, `lane` | the signer, its key, and the lane's name in the console |
-| `signs`, `seal_class`, `patience_s`, `unseen_s` | see [what a lane signs](#what-a-lane-signs) |
+| `signs`, `seal_class`, `seals_per_container` | see [what a lane signs](#what-a-lane-signs) |
+| `reread_s`, `patience_s`, `unseen_s` | how long it reads again, waits to call a person, and remembers a vehicle |
+| `strictness` | `normal`, `strict` or `lenient` about [poor readings](docs/reference/border-rules.md#poor-readings) |
 | `listen` | where devices post to `/NAME`. **It is unauthenticated:** keep it on the gate's own network |
 | `readings.name`, `topic` | the device's name, and its MQTT topic if it does not post |
 | `readings.kind` | `vehicle`, `containers`, `seals`, `photo` (JPEG), `pass` (QR text), `hikvision` or `dahua` |
@@ -50,9 +52,9 @@ from comity.api.bridge._drivers.mqtt import Broker
 from comity.api.bridge._drivers.weighbridge import OpcUaSource, TcpLineSource
 from comity.api.bridge._lane.lane import SEAL_CLASSES as SEAL_CLASSES
 from comity.api.bridge._lane.lane import LaneRules
-from comity.api.bridge._lane.passage import EXPECTING_STATES
 from comity.api.bridge._lane.readings import ReaderConfig
 from comity.api.bridge.config import FleetConfig, LaneConfig
+from comity.contracts.escort._lane_steps import LANE_STEPS
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import validate_payload
@@ -113,12 +115,16 @@ def _rules(table: ConfigTable, weighbridge: ConfigTable | None, readings: tuple[
         table,
         {"not_weighed": lambda *_: _not_weighed(table, weighbridge)},
         without=("weighed_until_open",),
+        devices=(*(each.kind for each in readings), *(() if weighbridge is None else ("weighbridge",))),
+        weighs_net=weighbridge is not None and "value" in weighbridge and weighbridge.text("value") == "Net",
         reads_trailers=any(each.of_trailer for each in readings),
     )
-    if not rules.signs or list(rules.signs) != [event for event in EXPECTING_STATES if event in rules.signs]:
+    if not rules.signs or list(rules.signs) != [event for event in LANE_STEPS if event in rules.signs]:
         raise table.fault(
-            "signs", f"expected some of {', '.join(EXPECTING_STATES)}, in this order, got {', '.join(rules.signs)}"
+            "signs", f"expected some of {', '.join(LANE_STEPS)}, in this order, got {', '.join(rules.signs)}"
         )
+    if rules.weighs_empty_vehicles and (weighbridge is None or rules.weighs_net):
+        raise table.fault("signs", "weigh_in and weigh_out need a [weighbridge] that shows the gross mass")
     if len(rules.name) > MAX_NAME_CHARS:
         raise table.fault("lane", f"expected at most {MAX_NAME_CHARS} characters, got {len(rules.name)}")
     if weighbridge is not None and "until_open" in weighbridge:

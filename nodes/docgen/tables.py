@@ -9,7 +9,7 @@ from comity.api.formats.wco.mapping import ROWS, UNNAMED
 from comity.api.formats.wco.notifications import DOCUMENTARY_CONTROL
 from comity.api.formats.wco.notifications import ROWS as NOTIFICATIONS
 from comity.api.tables._schema import SOURCE_COLUMNS, TABLES
-from comity.contracts.escort._rules.verdicts import VERDICTS, Verdict
+from comity.contracts.escort._finding_kinds import FINDING_ROWS
 
 
 def elements() -> Iterator[str]:
@@ -49,13 +49,9 @@ def analyst_tables() -> Iterator[str]:
 
 
 def verdicts() -> Iterator[str]:
-    yield from ("| finding | `confirmed` | `misread` |", "| --- | --- | --- |")
-    kinds: dict[Verdict, list[str]] = {}
-    for kind, verdict in VERDICTS.items():
-        kinds.setdefault(verdict, []).append(f"`{kind}`")
-    for verdict, names in kinds.items():
-        confirmed = "; ".join(filter(None, (verdict.follows, verdict.needs and f"needs {verdict.needs}")))
-        yield f"| {', '.join(names)} | {confirmed} | {verdict.misread} |"
+    yield from ("| finding | meaning | when it is confirmed | it may first need |", "| --- | --- | --- | --- |")
+    for kind, row in FINDING_ROWS.items():
+        yield f"| `{kind}` | {row.meaning} | {row.confirm.value} | {row.needs} |"
 
 
 # Kept because it is a released name. docs/reference/pages.toml says which page has which table.

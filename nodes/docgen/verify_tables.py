@@ -91,7 +91,7 @@ def tables_js() -> str:
                 ("notes", Note),
             )
         },
-        "SUPPLEMENT_DEFAULTS": Supplement()._asdict(),
+        "SUPPLEMENT_DEFAULTS": {**Supplement()._asdict(), "additions": {}},
         "REMOVAL": list(Removal._fields),
         "JOURNEY": list(JOURNEY),
         "BY_RULE": BY_RULE,

@@ -529,6 +529,7 @@ TABLES = {
     ("escort", 4): _escort(escort_4.TAKEN, escort_4.FACTS),
     ("escort", 5): _escort(escort_4.TAKEN_5, escort_4.FACTS_5),
     ("escort", 6): _escort(escort_4.TAKEN_6, escort_4.FACTS_6),
+    ("escort", 7): _escort(escort_4.TAKEN_6, escort_4.FACTS_6),
     # The versions differ in what can be governed, not in who may say what.
     ("governance", 1): _governance(),
     ("governance", 2): _governance(),

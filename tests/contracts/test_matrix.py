@@ -287,6 +287,7 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.Ledger]]] = {
     ("escort", 4): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 4)),
     ("escort", 5): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 5)),
     ("escort", 6): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 6)),
+    ("escort", 7): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 7)),
     ("trip", 1): (words(matrix_escort_4.TRIP_STATES), trip_in),
     ("trip", 2): (words(matrix_escort_4.TRIP_STATES), lambda state: trip_in(state).under("trip", 2)),
     ("governance", 1): (PROPOSAL_STATES, proposal_in),

@@ -34,7 +34,7 @@ class Today(c.Ledger):
 
 def versions_with(escort: int) -> dict[str, int]:
     """The newest versions that were released together with a version of `escort`."""
-    earlier = {6: {}, 5: {"declaration": 4, "document": 2}}.get(escort, {"declaration": 3, "document": 1})
+    earlier = {7: {}, 6: {}, 5: {"declaration": 4, "document": 2}}.get(escort, {"declaration": 3, "document": 1})
     return {**newest_versions(), **({"trip": 1} if escort < 6 else {}), **earlier, "escort": escort}
 
 

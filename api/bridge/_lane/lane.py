@@ -1,19 +1,17 @@
 """Controls one lane of a gate: collects device readings, signs the gate's statements, and opens the barrier.
 
-The contracts, not the lane, validate the readings. `api.bridge._lane.passage` determines what they need next.
+The contract, not the lane, judges the readings. `api.bridge._lane.decisions` says what to sign next.
 
 ### When the barrier opens
 
-The barrier opens when a proof, cosigned by both authorities, shows that the movement has passed this lane.
+The barrier opens once, when a proof that both authorities have cosigned shows
+[a clearance](docs/reference/border-rules.md#clearances) for this lane.
 
-- **A reading that differs** from the record becomes a finding. The barrier stays shut until an officer answers it, also
-  during a later outage. After the answer *misread*, the lane waits for a different reading. A trailer's plate and the
-  scale's tare are signed as seen.
-- **A second lane** can settle a wrong mass or a misread trailer plate without an officer. Give each lane its own
-  `participant`, and send the truck to another lane of the same side. That lane signs its own reading once, and goes on
-  as usual if this closes the finding.
+- **A finding** keeps the barrier shut until an officer answers it, also during a later outage.
+- **A second lane** can settle a wrong mass or a poor reading without an officer. Give each lane its own `participant`,
+  and send the truck to another lane of the same side.
 - **A vehicle that still waits** after `patience_s`, for whatever reason, appears in the console with its readings. An
-  officer can then sign instead.
+  officer can then sign instead, and the barrier opens.
 - **After a rejection**, the lane tries again on a new reading, or after a minute.
 - **Offline**, which means no network for 5 seconds or no response for 10, the vehicle's crossing pass opens the
   barrier, once for each pass. The pass must show the state that the lane expects, so an accepting lane needs one from
@@ -31,41 +29,39 @@ import asyncio
 import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from pathlib import Path
-from typing import Annotated, Any, Final, Protocol
+from typing import Any, Final, Protocol
 
 from comity.api._payload_fields import version_in_force
 from comity.api.bridge._drivers.barrier import Barrier, BarrierFailed
+from comity.api.bridge._lane import superseded
 from comity.api.bridge._lane.alerter import LaneAlerter
 from comity.api.bridge._lane.blocked import BlockedMovements
+from comity.api.bridge._lane.decisions import SEALS_SETTLE_S as SEALS_SETTLE_S
+from comity.api.bridge._lane.decisions import Action, Decision, Statement, Visit
+from comity.api.bridge._lane.identification import MovementFinder, View, identifiers_read
 from comity.api.bridge._lane.offline_passages import ALERT_DURATION_MS, OfflinePassageLog
 from comity.api.bridge._lane.passage import (
     DIFFERENCES,
     DIFFERS,
-    EXPECTING_STATES,
     READ,
-    LaneReadings,
     MovementStatus,
-    can_weigh_again,
-    further_readings,
     has_passed_lane,
     missing_readings,
     next_event,
-    payload,
     reads_seals,
-    repeats_misreading,
-    waits_for_truck,
 )
 from comity.api.bridge._lane.pictures import PhotoStore
 from comity.api.bridge._lane.presence import Passage, VehicleTracker
 from comity.api.bridge._lane.readings import DeviceReading
+from comity.api.bridge._lane.rules import SEAL_CLASSES as SEAL_CLASSES
+from comity.api.bridge._lane.rules import LaneRules as LaneRules
+from comity.api.bridge._lane.statements import lane_payload
 from comity.api.bridge.alerts import ALERT_INTERVAL_S, AlertPublisher, Halt, LaneAlert, with_timeout
 from comity.api.client.exchange import ClientError, Overloaded, RejectedStatement, Unavailable, Unreachable
 from comity.api.client.http import AsyncClient
 from comity.api.client.onboard import Refusal, SendResult
-from comity.api.runtime._settings import Key, OneOf, Range
-from comity.contracts.escort import record as escort
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.proofs.file_verifier import Context
 from comity.contracts.proofs.proof_verifiers import check_pass, check_status_proof
@@ -74,7 +70,6 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.tlog.proof_check import Verdict
 
-SEAL_CLASSES: Final = ("I", "S", "H")
 POLL_INTERVAL_S: Final = 0.25
 QUERY_INTERVAL_S: Final = 1.0
 # How long the ledger must be unreachable before the crossing pass decides.
@@ -86,33 +81,13 @@ RETRY_DELAY_S: Final = 10.0
 REFUSAL_RETRY_S: Final = 60.0
 # After a longer power cut, another vehicle may be in the lane.
 SAME_VEHICLE_S: Final = 120.0
-# A reader may report new seals one by one. Sign them together once no new one has arrived for this long.
-SEALS_SETTLE_S: Final = 3.0
 # Signing, finality and the proof may take this long together, however short `patience_s` is.
 _STALLED_S: Final = 30.0
-_ESCORT_WITH_TRAILERS: Final = 4
-_ESCORT_WITH_SECOND_SCALE: Final = 5
-_ESCORT_WITH_SECOND_CAMERA: Final = 6
-_WITH_TRAILER: Final = ("load", "offer", "accept")
+# How often to ask for the proof that opens the barrier.
+_PROOF_INTERVAL_S: Final = 0.05
+_ESCORT_WITH_CLEARANCES: Final = 7
+_NOTHING_READ: Final = Halt("unknown_vehicle", missing=("vehicle",))
 _UNAVAILABLE: Final = (Unreachable, Unavailable, Overloaded)
-
-
-@dataclass(frozen=True, slots=True)
-class LaneRules:
-    """The settings of a lane. `signs` lists the events that it signs, in the order in which a vehicle passes."""
-
-    name: Annotated[str, Key("lane")]
-    signs: tuple[str, ...]
-    patience_s: Annotated[float, Range(1, 3600, whole=True)] = 90.0
-    seal_class: Annotated[str, OneOf(SEAL_CLASSES)] = "H"
-    # A vehicle has left if its plate was not read for this long.
-    unseen_s: Annotated[float, Range(10, 86_400, whole=True)] = 600.0
-    # True if the vehicle stays on the weighbridge until the barrier opens; False if it drives on to the barrier.
-    weighed_until_open: bool = True
-    # Whether a device reads trailers' plates, so that the lane waits for one if the movement has a trailer.
-    reads_trailers: bool = False
-    # Why the lane has no scale. It signs this instead of waiting for a mass.
-    not_weighed: str = ""
 
 
 class Signer(Protocol):
@@ -156,14 +131,20 @@ class Lane:
         self._blocked = BlockedMovements(folder / "blocked.json")
         # The last known version of the contract `escort`, which decides the fields that a reading may have.
         self._escort_version = 0
+        self._version_asked_for: Passage | None = None
+        self._finder = MovementFinder(rules, device.participant, link)
+        self._awaits_proof = False
         kept = self._load_passage()
+        # It changes only when the barrier opens, so a truck that backs off a stuck barrier keeps its clearance.
+        self._ticket = kept.ticket if kept is not None and kept.ticket and not kept.opened_ms else clock_ms() + 1
+        if kept is not None:
+            kept.seals_changed_ms = clock_ms()
         self._presence = VehicleTracker(kept, say, unseen_s=rules.unseen_s, weighed_until_open=rules.weighed_until_open)
         # If the restored vehicle was last seen long ago, that time: it must be seen again after it.
         self._seen_before_ms = -1
         if kept is not None and not 0 <= clock_ms() - kept.seen_ms < SAME_VEHICLE_S * 1000:
             self._seen_before_ms = kept.seen_ms = min(kept.seen_ms, clock_ms())
         self._changed = asyncio.Event()
-        self._seals_changed_ms = clock_ms()
         # When the ledger's outage began, and when it was last observed (0 after a response).
         self._offline_since_ms = self._last_offline_ms = 0
         self._departed_alerted_ms = 0
@@ -191,24 +172,18 @@ class Lane:
 
     def take(self, read: DeviceReading) -> None:
         """Add a device reading, and write it to disk before returning. Raises OSError."""
-        now_ms, before = self._clock_ms(), self._presence.passage
-        seals_before = {} if before is None else before.seen.seals
+        now_ms = self._clock_ms()
         if read.photo and read.seen.photo_sha256 is not None and not self._presence.is_leaving(read.seen, now_ms):
             self._pictures.keep(read.seen.photo_sha256, read.photo)
         if not self._presence.take(read, now_ms):
             return
-        passage = self._presence.passage
-        if passage is not None and passage.seen.seals != seals_before:
-            self._seals_changed_ms = now_ms
         self._save_passage()
         self._changed.set()
 
-    def _sign(self, event: str, mrn: str, seen: LaneReadings) -> None:
-        """Sign one event from the readings. Raises PayloadError, OSError or KeyUnavailable."""
-        if seen.photo_sha256 is not None:
-            self._pictures.name(seen.photo_sha256)
-        fields = payload(event, seen, self._rules.seal_class, self._rules.not_weighed)
-        fields |= further_readings(event, seen, self._escort_version)
+    def _sign(self, event: str, mrn: str, fields: Mapping[str, Any]) -> None:
+        """Sign one event. Raises PayloadError, OSError or KeyUnavailable."""
+        if "photo_sha256" in fields:
+            self._pictures.name(fields["photo_sha256"])
         self._device.sign(f"escort.{event}", mrn, fields)
 
     def weighed(self, mass_g: int, tare_g: int | None = None) -> None:
@@ -252,7 +227,7 @@ class Lane:
             self._save_passage()
         passage = self._presence.passage
         await self._alerter.only_for(passage)
-        halt = None
+        halt, self._awaits_proof = None, False
         if passage is not None and not passage.opened_ms:
             try:
                 is_seen = passage.seen_ms > self._seen_before_ms
@@ -271,7 +246,10 @@ class Lane:
         if self._background is None or self._background.done():
             self._background = asyncio.create_task(self._run_background_work())
             await asyncio.sleep(0)
-        return POLL_INTERVAL_S if halt is None else QUERY_INTERVAL_S
+        if halt is not None:
+            return QUERY_INTERVAL_S
+        is_urgent = self._awaits_proof and self._clock_ms() - self._accounted_ms < OFFLINE_AFTER_S * 1000
+        return _PROOF_INTERVAL_S if is_urgent else POLL_INTERVAL_S
 
     async def _alert_if_waiting(self, passage: Passage, halt: Halt | None) -> None:
         now_ms = self._clock_ms()
@@ -295,7 +273,7 @@ class Lane:
         """Repeat or clear the alerts for vehicles that were let through offline and whose statements were refused."""
         for gone in list(self._let_through.refused.values()):
             try:
-                standing = await with_timeout(self._fetch_status(gone.movement))
+                standing = await with_timeout(superseded.fetch_status(self._link, gone.movement))
                 is_settled = has_passed_lane(self._rules.signs, standing) or phase_of(standing.state) == OVER
             except (*_UNAVAILABLE, KeyUnavailable):
                 return
@@ -334,6 +312,7 @@ class Lane:
             return
         if passage is not None and statement.sub == passage.movement:
             passage.refused, passage.refused_ms = outcome, self._clock_ms()
+            passage.refused_event, passage.signed = statement.kind.removeprefix("escort."), passage.signed_before
         elif not self._let_through.has(statement.sub):
             return
         elif statement.kind == "escort.accept" and outcome in DIFFERENCES:
@@ -347,10 +326,9 @@ class Lane:
 
     async def _advance(self, passage: Passage) -> Halt | None:
         """Take the next step for a vehicle, or return the reason why the lane is blocked."""
-        if not passage.seen.vehicle:
-            return Halt("unknown_vehicle", missing=("vehicle",))
-        if "seal" in self._rules.signs and 0 <= self._clock_ms() - self._seals_changed_ms < SEALS_SETTLE_S * 1000:
-            return None
+        if not passage.ticket:
+            passage.ticket = self._ticket
+            self._save_passage()
         asked_ms, waiting = self._clock_ms(), self._device.waiting
         unsent: ClientError | None = None
         try:
@@ -361,9 +339,8 @@ class Lane:
                 for refusal in sent.refusals:
                     self._take_refusal(refusal, passage)
                 unsent = sent.last_error
-            await self._learn_version(passage.seen)
-            found = await with_timeout(self._movement_status(passage))
-            weighs_again = found is not None and await self._weighs_again(found)
+            read = identifiers_read(passage)
+            decision = await with_timeout(self._decide(passage))
             self._last_offline_ms = 0
         except _UNAVAILABLE as error:
             if self._device.waiting < waiting:
@@ -374,118 +351,92 @@ class Lane:
             return await self._offline(passage, error)
         except ClientError as error:
             return Halt("no_answer", str(error))
-        if self._presence.passage is not passage:
-            return None  # the vehicle left during the request
-        if found is None:
+        if self._presence.passage is not passage or identifiers_read(passage) != read:
+            return None  # during the request, the vehicle has left, or was read as something else
+        if isinstance(decision, Statement):
+            return self._sign_once(decision, passage, unsent)
+        if unsent is not None and self._device.waiting:
+            return Halt("no_answer", str(unsent))
+        if decision is Action.OPEN:
+            return await self._open_on_proof(passage)
+        return decision if isinstance(decision, Halt) else None
+
+    @property
+    def _has_clearances(self) -> bool:
+        return self._escort_version >= _ESCORT_WITH_CLEARANCES
+
+    def _visit(self, passage: Passage, view: View) -> Visit:
+        return Visit(self._rules, self._device.participant, passage, view, self._clock_ms())
+
+    async def _decide(self, passage: Passage) -> Decision:
+        """Find the vehicle's movement, and return what to do about it. Raises ClientError."""
+        if not self._has_clearances and self._version_asked_for is not passage:
+            self._escort_version = version_in_force(await self._link.governance(), "escort")
+            self._version_asked_for = passage
+        if not self._has_clearances:
+            return await self._decide_without_clearances(passage)
+        if not passage.shows_vehicle:
+            return _NOTHING_READ
+        views = await self._finder.find(passage, self._clock_ms())
+        if len(views) > 1:
+            return Halt("ambiguous", ", ".join(sorted(each["mrn"] for each in views)))
+        if not views:
+            return Halt("no_movement", passage.seen.vehicle) if identifiers_read(passage) else _NOTHING_READ
+        passage.recorded_vehicle = views[0]["vehicle"]
+        self._note_movement(passage, MovementStatus.of_view(views[0]))
+        if any(self._device.waits(f"escort.{event}", passage.movement) for event in (*self._rules.signs, READ)):
+            return Action.WAIT  # the record does not show yet what the contract makes of it
+        return self._visit(passage, views[0]).decide()
+
+    async def _decide_without_clearances(self, passage: Passage) -> Decision:
+        if self._rules.weighs_empty_vehicles:
+            return Halt("refused", f"weighing in or out needs version {_ESCORT_WITH_CLEARANCES} of escort")
+        if not passage.seen.vehicle:
+            return _NOTHING_READ
+        status = await superseded.find_status(self._link, self._rules.signs, passage)
+        if status is None:
             return Halt("no_movement", passage.seen.vehicle)
-        self._blocked.record(found.mrn, ", ".join(found.findings))
-        if weighs_again and passage.seen.mass_g is not None:
-            return self._sign_event(READ, passage, found, unsent)
-        if found.findings:
-            return Halt("finding", ", ".join(found.findings))
-        if not has_passed_lane(self._rules.signs, found):
-            return self._sign_next(passage, found, unsent)
-        try:
-            proof = await with_timeout(self._link.status_proof("movements", found.mrn))
-            proven = check_status_proof(proof, Context(self._policy, self._clock_ms() // 1000, present=True))
-        except ClientError:
-            return None  # not final yet, or no response: retry on the next step
-        if not proven.holds or proven.facts["key"] != f"escort/{found.mrn}":
-            return Halt("no_answer", "the proof of the movement is invalid")
-        if proven.facts["record"] and has_passed_lane(
-            self._rules.signs, MovementStatus.of_view(proven.facts["record"])
-        ):
-            return await self._open(passage)
-        return None
+        self._note_movement(passage, status)
+        terminal, now_ms = self._device.participant, self._clock_ms()
+        return superseded.decide(self._rules, terminal, passage, status, self._escort_version, now_ms)
 
-    def _sign_next(self, passage: Passage, standing: MovementStatus, unsent: ClientError | None) -> Halt | None:
-        """Sign the next event, or return why that is impossible. `unsent` is the last error from sending."""
-        event = next_event(self._rules.signs, standing)
-        if event is None:
-            waits = waits_for_truck(self._rules.signs, standing)
-            return Halt("truck_silent" if waits else "other_state", standing.state)
-        return self._sign_event(event, passage, standing, unsent)
+    def _note_movement(self, passage: Passage, status: MovementStatus) -> None:
+        self._blocked.record(status.mrn, ", ".join(status.findings))
+        if passage.movement != status.mrn:
+            passage.movement, passage.refused = status.mrn, ""
+            self._save_passage()
 
-    def _sign_event(
-        self, event: str, passage: Passage, standing: MovementStatus, unsent: ClientError | None
-    ) -> Halt | None:
-        lacks = missing_readings(event, passage.seen, standing, weighs=not self._rules.not_weighed)
-        if self._rules.reads_trailers and standing.trailer and not passage.seen.trailer and event in _WITH_TRAILER:
-            lacks.append(f"trailer {standing.trailer}")
-        if event in _WITH_TRAILER and repeats_misreading(passage.seen, standing):
-            lacks.append("a new reading")
-        if lacks:
-            return Halt("incomplete", missing=tuple(lacks))
-        if event == "accept" and passage.refused in DIFFERENCES:
-            event = DIFFERS
-        elif passage.refused and 0 <= self._clock_ms() - passage.refused_ms < REFUSAL_RETRY_S * 1000:
+    def _sign_once(self, statement: Statement, passage: Passage, unsent: ClientError | None) -> Halt | None:
+        """Sign a statement, or return why that is impossible. `unsent` is the last error from sending."""
+        is_paused = passage.refused and 0 <= self._clock_ms() - passage.refused_ms < REFUSAL_RETRY_S * 1000
+        if is_paused and statement.event == passage.refused_event:
             return Halt("refused", passage.refused)
-        if self._device.waits(f"escort.{event}", standing.mrn):
+        if self._device.waits(f"escort.{statement.event}", passage.movement):
             return None if unsent is None else Halt("no_answer", str(unsent))
         try:
-            self._sign(event, standing.mrn, passage.seen)
+            self._sign(statement.event, passage.movement, statement.payload)
         except PayloadError as error:
-            return Halt("refused", f"{event}: {error}")
+            return Halt("refused", f"{statement.event}: {error}")
+        passage.signed_before, passage.signed = passage.signed, (*passage.signed, *statement.marks)
         self._accounted_ms = self._clock_ms()
         self._changed.set()  # send it at once
         return None
 
-    async def _learn_version(self, seen: LaneReadings) -> None:
-        """Ask for the contract's version if a newer one would take more of the readings. Raises ClientError."""
-        known = further_readings("offer", seen, self._escort_version)
-        if known != further_readings("offer", seen, _ESCORT_WITH_TRAILERS):
-            await self._fetch_version()
-
-    async def _fetch_version(self) -> None:
-        self._escort_version = version_in_force(await with_timeout(self._link.governance()), "escort")
-
-    async def _weighs_again(self, standing: MovementStatus) -> bool:
-        """Return whether this lane's weighing could close the movement's findings. Raises ClientError."""
-        if not can_weigh_again(self._rules.signs, self._device.participant, standing):
-            return False
-        has_plate = standing.doubted_mass is not None and standing.doubted_mass.has_plate
-        needed = _ESCORT_WITH_SECOND_CAMERA if has_plate else _ESCORT_WITH_SECOND_SCALE
-        if self._escort_version < needed:
-            await self._fetch_version()
-        return self._escort_version >= needed
-
-    async def _movement_status(self, passage: Passage) -> MovementStatus | None:
-        """Return the status of the vehicle's movement according to the gateway, whether final or not."""
-        if not passage.movement:
-            passage.movement = await self._movement_of(passage.seen.vehicle)
-            if not passage.movement:
-                return None
-            self._save_passage()
-        standing = await self._fetch_status(passage.movement)
-        signs = self._rules.signs
-        if (
-            not has_passed_lane(signs, standing)
-            and not next_event(signs, standing)
-            and not waits_for_truck(signs, standing)
-        ):
-            another = await self._movement_of(passage.seen.vehicle)
-            if another not in ("", passage.movement):  # a new movement was planned while the vehicle waited
-                passage.movement, passage.refused = another, ""
-                self._save_passage()
-                return await self._fetch_status(another)
-        return standing
-
-    async def _fetch_status(self, movement: str) -> MovementStatus:
-        return MovementStatus.of_view((await self._link.movement(movement))["record"])
-
-    async def _movement_of(self, vehicle: str) -> str:
-        """Return the MRN of the vehicle's newest movement that waits for this lane, else a held one, or ""."""
-        states = {state for event in self._rules.signs for state in EXPECTING_STATES[event]} | {escort.DISPUTED}
-        held = ""
-        async for found in self._link.find(vehicle, kind="vehicle"):
-            if found["contract"] == "escort" and found["state"] in (*states, escort.HELD):
-                record = (await self._link.movement(found["subject"]))["record"]
-                if record["vehicle"] != vehicle:  # the search also finds movements that have changed vehicle
-                    continue
-                if found["state"] != escort.HELD:
-                    return str(record["mrn"])
-                held = held or str(record["mrn"])
-        return held
+    async def _open_on_proof(self, passage: Passage) -> Halt | None:
+        self._awaits_proof = True
+        try:
+            proof = await with_timeout(self._link.status_proof("movements", passage.movement))
+            proven = check_status_proof(proof, Context(self._policy, self._clock_ms() // 1000, present=True))
+        except ClientError:
+            return None  # not final yet, or no response: retry on the next step
+        if not proven.holds or proven.facts["key"] != f"escort/{passage.movement}":
+            return Halt("no_answer", "the proof of the movement is invalid")
+        view = proven.facts["record"]
+        if view and self._has_clearances:
+            may_open = self._visit(passage, view).may_open()
+        else:
+            may_open = view and has_passed_lane(self._rules.signs, MovementStatus.of_view(view))
+        return await self._open(passage) if may_open else None
 
     async def _open(self, passage: Passage) -> Halt | None:
         if self._presence.passage is not passage:
@@ -494,6 +445,7 @@ class Lane:
         try:
             await self._barrier.open()
             self._presence.opened(passage, self._clock_ms())
+            self._ticket = max(self._ticket + 1, self._clock_ms())
         except BarrierFailed as error:
             if str(error) != self._barrier_fault:
                 self._barrier_fault = str(error)
@@ -503,7 +455,9 @@ class Lane:
             self._presence.opening = False
         self._save_passage()
         took_s = (passage.opened_ms - passage.began_ms) / 1000
-        self._log(f"{passage.seen.vehicle}: opened after {took_s:.1f} s; movement {passage.movement}")
+        self._log(
+            f"{passage.recorded_vehicle or passage.seen.vehicle}: opened after {took_s:.1f} s; movement {passage.movement}"
+        )
         self._barrier_fault = ""
         await self._alerter.only_for(None)
         return None
@@ -514,7 +468,9 @@ class Lane:
         now_ms = self._clock_ms()
         if now_ms - self._offline_since_ms < OFFLINE_AFTER_S * 1000 or self._presence.passage is not passage:
             return None
-        if not passage.crossing_pass:
+        if not passage.seen.vehicle:
+            return _NOTHING_READ
+        if not passage.crossing_pass or self._rules.weighs_empty_vehicles:
             return Halt("no_pass", str(error), ("pass",))
         seen = passage.seen
         intact = tuple(sorted(number for number, state in seen.seals.items() if state == "intact"))
@@ -553,5 +509,9 @@ class Lane:
                 continue
             if missing_readings(event, passage.seen, standing, weighs=not self._rules.not_weighed):
                 return
+            if self._has_clearances:
+                fields = lane_payload(event, self._rules.signs[-1], self._rules, passage, with_seals=event != "load")
+            else:
+                fields = superseded.fields_of(event, self._rules, passage.seen, standing, self._escort_version)
             with suppress(PayloadError):
-                self._sign(event, standing.mrn, passage.seen)
+                self._sign(event, standing.mrn, fields)

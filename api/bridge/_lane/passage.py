@@ -1,26 +1,6 @@
-"""Determines which statement a gate signs next for the vehicle in its lane, and which readings are still missing.
+"""The readings of a lane, and what a movement's released `state` says about the lane's steps.
 
-These are pure functions of the readings and the movement's state. The contracts decide what is accepted.
-
-## What a lane signs
-
-The lane finds the movement by its vehicle. `signs` lists some of these events, in this order:
-
-| event | when the movement is | the lane needs |
-| --- | --- | --- |
-| `load` | planned | containers and mass |
-| `seal` | loaded | new, closed customs seals of `seal_class` (H), unchanged for 3 seconds, and a photo |
-| `reach_border` | started, even if overdue | nothing more |
-| `offer` | at the border | all customs seals, mass and a photo |
-| `accept` | offered | all customs seals and mass |
-| `arrive` | handed over, even if overdue | nothing more |
-
-A vehicle without a key needs no fleet bridge. Customs plans it as `manned` and without `truck`, and the gate's
-`reach_border` is then enough.
-
-A lane without a scale signs the reason in `not_weighed` instead of a mass, and gives no estimate. The load then counts
-as the mass of its manifest, or as all that its declarations have left. For a part load, customs must send `load` with
-an estimate, after the lane's and before the start.
+The functions serve a lane that has only a crossing pass to go by, or a ledger before `escort` 7 (`superseded`).
 """
 
 from __future__ import annotations
@@ -80,14 +60,17 @@ class LaneReadings:
     # The tare that was set on the weighbridge, if `mass_g` includes it.
     tare_g: int | None = None
     trailer: str = ""
+    # Container numbers whose form or check digit is wrong.
+    garbled: tuple[str, ...] = ()
 
     def there(self) -> list[str]:
         """Describe the readings in words, for an officer."""
+        containers = (*self.containers, *self.garbled)
         seals = [number if state == INTACT else f"{number} {state}" for number, state in self.seals.items()]
         return [
             *([f"vehicle {self.vehicle}"] if self.vehicle else []),
             *([f"trailer {self.trailer}"] if self.trailer else []),
-            *([f"containers {', '.join(self.containers)}"] if self.containers else []),
+            *([f"containers {', '.join(containers)}"] if containers else []),
             *([f"seals {', '.join(seals)}"] if seals else []),
             *([f"mass {self.mass_g / 1e6:.2f} t"] if self.mass_g is not None else []),
             *([f"tare {self.tare_g / 1e6:.2f} t"] if self.tare_g is not None else []),

@@ -28,9 +28,12 @@ from typing import Final
 from comity.api.bridge._drivers.indicators.driver import EMPTY_G
 from comity.api.bridge._lane.passage import LaneReadings
 from comity.api.bridge._lane.readings import DeviceReading, merge_readings
+from comity.contracts.escort._lane_steps import is_near_plate
 
 # How long a vehicle that was let through may remain in front of the camera.
 CLEARANCE_S: Final = 10.0
+# How long before its plate or its mass a vehicle's seals may be read.
+_APPROACH_S: Final = 30.0
 # How often to record that a vehicle is still on the weighbridge.
 PRESENCE_REFRESH_MS: Final = 60_000
 # Characters that cameras confuse.
@@ -53,6 +56,25 @@ class Passage:
     seen_ms: int = 0
     # Whether the vehicle has left the weighbridge for a barrier beyond it.
     went_on: bool = False
+    # What tells this visit's clearance from that of an earlier one.
+    ticket: int = 0
+    # The fields below are not stored. After a restart, the lane signs its readings again.
+    recorded_vehicle: str = ""  # the movement's plate, if another identifier may have found the movement
+    weighed_ms: int = 0
+    seals_changed_ms: int = 0
+    refused_event: str = ""
+    signed: tuple[str, ...] = ()  # see `decisions.Statement`
+    signed_before: tuple[str, ...] = ()  # the same without the last statement, in case it is rejected
+
+    @property
+    def shows_vehicle(self) -> bool:
+        """Whether more than seals was read. The reader of an empty lane also hears the seals in the next one."""
+        return replace(self.seen, seals={}, photo_sha256=None) != LaneReadings() or bool(self.crossing_pass)
+
+    @property
+    def is_plate_confirmed(self) -> bool:
+        """Whether the plate that was read is that of the vehicle's movement."""
+        return bool(self.movement) and self.recorded_vehicle in ("", self.seen.vehicle)
 
     def encode(self) -> bytes:
         seen = self.seen
@@ -71,6 +93,8 @@ class Passage:
             "went_on": self.went_on,
             "tare_g": seen.tare_g,
             "trailer": seen.trailer,
+            "garbled": list(seen.garbled),
+            "ticket": self.ticket,
         }
         return json.dumps(document).encode()
 
@@ -87,6 +111,7 @@ class Passage:
             None if photo is None else bytes.fromhex(photo),
             document.get("tare_g"),
             document.get("trailer", ""),
+            tuple(document.get("garbled", ())),
         )
         return cls(
             document["began_ms"],
@@ -96,6 +121,7 @@ class Passage:
             opened_ms=document["opened_ms"],
             seen_ms=document["seen_ms"],
             went_on=document["went_on"],
+            ticket=document.get("ticket", 0),
         )
 
 
@@ -133,7 +159,7 @@ class VehicleTracker:
         passage = self.passage
         if passage is None or not passage.opened_ms or not 0 <= now_ms - passage.opened_ms < CLEARANCE_S * 1000:
             return False
-        return not seen.vehicle or plates_are_similar(seen.vehicle, passage.seen.vehicle)
+        return seen.vehicle in ("", passage.recorded_vehicle) or plates_are_similar(seen.vehicle, passage.seen.vehicle)
 
     def take(self, read: DeviceReading, now_ms: int) -> bool:
         """Apply a reading. Return False if it was ignored."""
@@ -141,15 +167,15 @@ class VehicleTracker:
         if self.is_leaving(seen, now_ms):
             self._next_mass_g = seen.mass_g or self._next_mass_g
             return False
-        if passage is not None and passage.opened_ms:
+        if passage is not None and (passage.opened_ms or self._has_only_old_seals(passage, now_ms)):
             passage = None
         elif passage is not None and passage.seen.vehicle and seen.vehicle not in ("", passage.seen.vehicle):
-            if not self._weighed_now(passage):
-                passage = self._on_other_plate(seen.vehicle, passage, now_ms)
-            elif not plates_are_similar(seen.vehicle, passage.seen.vehicle):
+            if self._is_read_again(seen.vehicle, passage, now_ms):
+                seen = replace(seen, vehicle=passage.seen.vehicle) if passage.is_plate_confirmed else seen
+            elif self._weighed_now(passage):
                 passage = self._on_second_plate(seen.vehicle, passage, now_ms)
-            elif passage.movement:  # the earlier plate matched a movement, so it was correct
-                seen = replace(seen, vehicle=passage.seen.vehicle)
+            else:
+                passage = self._on_other_plate(seen.vehicle, passage, now_ms)
         if passage is None:
             went_on = self._next_mass_g is not None and self._scale_g == 0
             passage = Passage(now_ms, LaneReadings(mass_g=self._next_mass_g), seen_ms=now_ms, went_on=went_on)
@@ -157,11 +183,28 @@ class VehicleTracker:
         if seen.vehicle or passage.seen.seals.keys() & seen.seals.keys():
             passage.seen_ms = now_ms
         before, passage.seen = passage.seen, merge_readings(passage.seen, seen)
+        if passage.seen.seals != before.seals:
+            passage.seals_changed_ms = now_ms
+        if before.mass_g is None and seen.mass_g is not None:
+            passage.weighed_ms = now_ms
         passage.crossing_pass = read.crossing_pass or passage.crossing_pass
         if replace(passage.seen, photo_sha256=None) != replace(before, photo_sha256=None):
             passage.refused = ""  # only for a real change: devices repeat readings, and every photo differs
         self.passage = passage
         return True
+
+    def _has_only_old_seals(self, passage: Passage, now_ms: int) -> bool:
+        return not passage.shows_vehicle and now_ms - passage.began_ms > _APPROACH_S * 1000
+
+    def _is_read_again(self, plate: str, passage: Passage, now_ms: int) -> bool:
+        """Return whether a different plate is another reading of the same one, and not that of another vehicle."""
+        earlier = passage.seen.vehicle
+        is_alike = plates_are_similar(plate, earlier) or is_near_plate(plate, earlier)
+        if self._weighed_now(passage):
+            return is_alike or plate == passage.recorded_vehicle
+        # Off the scale, the next truck of a fleet has a similar plate too.
+        is_prompt = 0 <= now_ms - passage.began_ms < CLEARANCE_S * 1000
+        return plate == passage.recorded_vehicle or (is_alike and is_prompt and not passage.is_plate_confirmed)
 
     def _on_other_plate(self, vehicle: str, passage: Passage, now_ms: int) -> Passage | None:
         """Handle a different plate: return the earlier passage if it continues, or None for a new vehicle.
@@ -182,9 +225,9 @@ class VehicleTracker:
         self._log(f"{passage.seen.vehicle}, on the weighbridge, is now read as {vehicle}")
         before, self._previous_passage = self._previous_passage, passage
         if before is not None and before.seen.vehicle == vehicle:
-            before.seen = replace(before.seen, mass_g=passage.seen.mass_g)
+            before.seen = replace(before.seen, mass_g=passage.seen.mass_g, tare_g=passage.seen.tare_g)
             return before
-        return Passage(now_ms, LaneReadings(mass_g=passage.seen.mass_g))
+        return Passage(now_ms, LaneReadings(mass_g=passage.seen.mass_g, tare_g=passage.seen.tare_g))
 
     def weighed(self, mass_g: int, now_ms: int) -> bool:
         """Apply a stable mass from the weighbridge (0 if empty). Return False if nothing has changed."""

@@ -7,6 +7,7 @@ a list are skipped, because a seal reader also picks up the tags on pallets.
 from __future__ import annotations
 
 import hashlib
+import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Annotated, Any, Final
@@ -18,6 +19,7 @@ from comity.api.bridge._lane.passage import INTACT, LaneReadings
 from comity.api.bridge._lane.plates import with_country
 from comity.api.bridge.report import Salvage, Unreadable, parse_json_object, value_at
 from comity.api.runtime._settings import Key, OneOf, Range
+from comity.contracts.escort._base.fields import MAX_CONTAINERS
 from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel._plates import parse_any_vehicle
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_seal
@@ -29,6 +31,8 @@ from comity.ledger.parsing.codes import LOOK_ALIKES
 KINDS: Final = ("vehicle", "containers", "seals", "photo", "pass", *CAMERAS)
 # What cameras send when they could not read a plate. Every plate has a digit, but fleet vehicle names need not.
 _NOTHING_READ: Final = ("", "UNKNOWN", "NOPLATE", "NONE", "NULL", "NA")
+# A container number has 11 characters. Cameras also read size codes and brands, which have fewer digits.
+_resembles_container = re.compile(r"(?=(?:\D*\d){4})[A-Z0-9?*_]{9,13}").fullmatch
 SEAL_STATES: Final = (INTACT, "broken", "missing")
 
 
@@ -81,9 +85,7 @@ def read(reading: ReaderConfig, payload: bytes) -> DeviceReading:
             case "vehicle":
                 return DeviceReading(_plate(value_at(parse_json_object(payload), reading.field), reading))
             case "containers":
-                texts = _texts(value_at(parse_json_object(payload), reading.field))
-                found, remark = _identified(parse_container, texts)
-                return DeviceReading(LaneReadings(containers=tuple(found.values())), remark=remark)
+                return _containers(_texts(value_at(parse_json_object(payload), reading.field)))
         return _seals(value_at(parse_json_object(payload), reading.field))
     except (IdentifierError, Malformed) as error:
         raise Unreadable(f"{reading.name}: {error}") from error
@@ -122,6 +124,7 @@ def merge_readings(before: LaneReadings, more: LaneReadings) -> LaneReadings:
         photo_sha256=more.photo_sha256 or before.photo_sha256,
         tare_g=before.tare_g if more.mass_g is None else more.tare_g,
         trailer=more.trailer or before.trailer,
+        garbled=tuple(dict.fromkeys((*before.garbled, *more.garbled)))[-MAX_CONTAINERS:],
     )
 
 
@@ -155,6 +158,20 @@ def _texts(value: Any) -> list[str]:
     if values and not texts:
         raise Unreadable("expected a string or a list of strings")
     return texts
+
+
+def _containers(texts: Sequence[str]) -> DeviceReading:
+    """Read container numbers. One that is nearly valid is kept too, because it may be all that shows a swap."""
+    compact = {text: re.sub(r"[\s.-]", "", text.translate(LOOK_ALIKES)).upper() for text in texts}
+    nearly = [text for text in texts if _resembles_container(compact[text])]
+    try:
+        found, remark = _identified(parse_container, texts)
+    except IdentifierError as error:
+        if not nearly:
+            raise
+        found, remark = {}, str(error)
+    garbled = tuple(compact[text] for text in nearly if text not in found)
+    return DeviceReading(LaneReadings(containers=tuple(found.values()), garbled=garbled), remark=remark)
 
 
 def _seals(value: Any) -> DeviceReading:

@@ -39,6 +39,25 @@ class Share(TypedDict):
     hs: NotRequired[str]
 
 
+class Passage(TypedDict):
+    """- `step`: the step after which this lane opens its barrier
+    - `ticket`: a number that the lane changes each time that it opens
+    - `strictness`: how poor readings are treated at this lane
+    - `unread`: what it could not read
+    - `garbled`: container numbers that are not valid
+    - `seals_per_container`: 1 by default; the plan's `seal_count` comes first
+    - `net`: true: the scale has already subtracted the vehicle
+    """
+
+    step: Literal["weigh_in", "load", "seal", "reach_border", "offer", "accept", "arrive", "weigh_out"]
+    ticket: int
+    strictness: NotRequired[Literal["strict", "normal", "lenient"]]
+    unread: NotRequired[list[Literal["vehicle", "trailer", "mass"]]]
+    garbled: NotRequired[list[str]]
+    seals_per_container: NotRequired[int]
+    net: NotRequired[bool]
+
+
 NewSeal = TypedDict(
     "NewSeal", {"id": str, "class": Literal["I", "S", "H"], "container": NotRequired[str], "device": NotRequired[str]}
 )

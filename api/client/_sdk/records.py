@@ -335,6 +335,35 @@ class Note(Record):
     recorded_ms: int
 
 
+class PoorReading(Record):
+    """What a lane could not read, or read nearly right. Unless it was `forgiven`, it stopped the truck."""
+
+    part: str
+    expected: str | None
+    seen: str | None
+    step: str
+    by: str
+    statement: str
+    forgiven: bool
+
+
+class Clearance(Record):
+    """The permission for one lane to open its barrier once."""
+
+    step: str
+    lane: str
+    ticket: int
+
+
+class Assistance(Record):
+    """An event that an officer signed in the place of a lane."""
+
+    event: str
+    lane: str | None
+    by: str
+    recorded_ms: int
+
+
 class AccountEntry(Record):
     """Goods of one declaration that share a container and a status."""
 
@@ -427,6 +456,7 @@ class Movement(Record):
     pending: list[Pending]
     empty: bool
     manned: bool
+    burns_fuel: bool
     priority: str | None
     guarantee: Guarantee | None
     unsealed: str | None
@@ -470,6 +500,10 @@ class Movement(Record):
     rulings: list[Ruling]
     breaches: list[Breach]
     notes: list[Note]
+    seal_count: int | None
+    poor_readings: list[PoorReading]
+    clearances: list[Clearance]
+    assistance: list[Assistance]
     account: list[AccountEntry]
     balance: Balance
 

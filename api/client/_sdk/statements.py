@@ -24,6 +24,7 @@ from comity.api.client._sdk.payloads import (
     Manifest,
     NewSeal,
     OnwardTransit,
+    Passage,
     Receipt,
     RemovedGoods,
     RuledGoods,
@@ -63,6 +64,8 @@ class MovementStatements(Statements[R]):
         manifest: Manifest | None = None,
         request: str | None = None,
         on_paper: bool | None = None,
+        seal_count: int | None = None,
+        burns_fuel: bool | None = None,
     ) -> R:
         """Customs of departure plans a movement: its goods, or that it is empty; vehicle, posts, route and time
         limits.
@@ -74,7 +77,7 @@ class MovementStatements(Statements[R]):
         - `limit_to_destination_s`: omit if an empty vehicle's journey ends at the border
         - `empty`: true: a vehicle or containers without goods
         - `partner`: the destination authority of an empty vehicle
-        - `tare_g`: mass of an empty vehicle, without containers
+        - `tare_g`: mass of the vehicle without goods; it includes the containers, unless it is `empty`
         - `manned`: whether somebody is on board; required without `truck`
         - `priority`: the kind of urgent goods
         - `guarantee`: released when the movement is discharged
@@ -82,6 +85,8 @@ class MovementStatements(Statements[R]):
         - `manifest`: the list of parcels, one to a line, which is stored off the ledger
         - `request`: the reference of the carrier's `trip.request` that it answers
         - `on_paper`: true: it has already happened, and a joint ruling will say how
+        - `seal_count`: how many seals a terminal must apply
+        - `burns_fuel`: whether the vehicle's mass changes on the road; by default, if manned
         """
         return self._statement("escort.plan", locals())
 
@@ -99,6 +104,8 @@ class MovementStatements(Statements[R]):
         vehicle: str | None = None,
         trailer: str | None = None,
         shares: list[Share] | None = None,
+        passage: Passage | None = None,
+        lane: str | None = None,
     ) -> R:
         """The departure side has loaded, and has weighed or says why not. Before the start, a second report
         replaces the first.
@@ -112,6 +119,8 @@ class MovementStatements(Statements[R]):
         - `vehicle`: the vehicle that was seen
         - `trailer`: the trailer's plate
         - `shares`: how the load divides between its declarations and containers, by the documents
+        - `passage`: from a lane that asks to open its barrier
+        - `lane`: from an officer: the terminal at whose barrier the truck stands
         """
         return self._statement("escort.load", locals())
 
@@ -121,6 +130,8 @@ class MovementStatements(Statements[R]):
         seals: list[NewSeal] | None = None,
         unsealed: str | None = None,
         photo_sha256: bytes | None = None,
+        passage: Passage | None = None,
+        lane: str | None = None,
         photo: bytes | None = None,
     ) -> R:
         """Customs or the terminal of departure has closed the load with these seals, or says why there are none. A
@@ -128,6 +139,8 @@ class MovementStatements(Statements[R]):
 
         - `seals`: new seals
         - `unsealed`: why no seal is applied
+        - `passage`: from a lane that asks to open its barrier
+        - `lane`: from an officer: the terminal at whose barrier the truck stands
         - `photo`: a JPEG file to upload, instead of `photo_sha256`
         """
         return self._statement("escort.seal", locals())
@@ -179,6 +192,8 @@ class MovementStatements(Statements[R]):
         photo_sha256: bytes | None = None,
         in_place_of: Literal["truck", "gate"] | None = None,
         reason: str | None = None,
+        passage: Passage | None = None,
+        lane: str | None = None,
         photo: bytes | None = None,
     ) -> R:
         """The truck or the departure gate reports arrival at the border. The state changes when both have
@@ -186,6 +201,8 @@ class MovementStatements(Statements[R]):
 
         - `in_place_of`: the device for which an officer reports
         - `reason`: why the device cannot report
+        - `passage`: from a lane that asks to open its barrier
+        - `lane`: from an officer: the terminal at whose barrier the truck stands
         - `photo`: a JPEG file to upload, instead of `photo_sha256`
         """
         return self._statement("escort.reach_border", locals())
@@ -203,6 +220,8 @@ class MovementStatements(Statements[R]):
         containers: list[str] | None = None,
         vehicle: str | None = None,
         trailer: str | None = None,
+        passage: Passage | None = None,
+        lane: str | None = None,
         photo: bytes | None = None,
     ) -> R:
         """The departure side reads the seals, weighs, and offers the goods. A difference holds them.
@@ -215,6 +234,8 @@ class MovementStatements(Statements[R]):
         - `containers`: all containers that were seen
         - `vehicle`: the vehicle that was seen
         - `trailer`: the trailer's plate
+        - `passage`: from a lane that asks to open its barrier
+        - `lane`: from an officer: the terminal at whose barrier the truck stands
         - `photo`: a JPEG file to upload, instead of `photo_sha256`
         """
         return self._statement("escort.offer", locals())
@@ -234,6 +255,8 @@ class MovementStatements(Statements[R]):
         note: str | None = None,
         found: list[str] | None = None,
         by_line: list[LineFinding] | None = None,
+        passage: Passage | None = None,
+        lane: str | None = None,
         photo: bytes | None = None,
     ) -> R:
         """The destination side reads the seals, weighs, and reports any other difference. If nothing differs and
@@ -248,6 +271,8 @@ class MovementStatements(Statements[R]):
         - `trailer`: the trailer's plate
         - `found`: other differences, such as goods on an empty truck
         - `by_line`: differences in single lines of the manifest
+        - `passage`: from a lane that asks to open its barrier
+        - `lane`: from an officer: the terminal at whose barrier the truck stands
         - `photo`: a JPEG file to upload, instead of `photo_sha256`
         """
         return self._statement("escort.accept", locals())
@@ -386,9 +411,19 @@ class MovementStatements(Statements[R]):
         """
         return self._statement("escort.turn_back", locals())
 
-    def arrive(self, *, fix: Fix | None = None, photo_sha256: bytes | None = None, photo: bytes | None = None) -> R:
+    def arrive(
+        self,
+        *,
+        fix: Fix | None = None,
+        photo_sha256: bytes | None = None,
+        passage: Passage | None = None,
+        lane: str | None = None,
+        photo: bytes | None = None,
+    ) -> R:
         """The destination terminal reports the arrival.
 
+        - `passage`: from a lane that asks to open its barrier
+        - `lane`: from an officer: the terminal at whose barrier the truck stands
         - `photo`: a JPEG file to upload, instead of `photo_sha256`
         """
         return self._statement("escort.arrive", locals())
@@ -958,6 +993,8 @@ class MovementStatements(Statements[R]):
         here: bool | None = None,
         containers_left: list[str] | None = None,
         by_declaration: list[Finding] | None = None,
+        passage: Passage | None = None,
+        lane: str | None = None,
         photo: bytes | None = None,
     ) -> R:
         """Either side records what it saw, in any phase. Differences become findings. What the side with custody
@@ -975,6 +1012,8 @@ class MovementStatements(Statements[R]):
         - `here`: true: it is on the sender's side of the line, as an officer implies
         - `containers_left`: containers seen leaving on another journey
         - `by_declaration`: the differences for each declaration
+        - `passage`: from a lane that asks to open its barrier
+        - `lane`: from an officer: the terminal at whose barrier the truck stands
         - `photo`: a JPEG file to upload, instead of `photo_sha256`
         """
         return self._statement("escort.read", locals())
@@ -983,7 +1022,7 @@ class MovementStatements(Statements[R]):
         self,
         *,
         findings: list[int],
-        verdict: Literal["confirmed", "misread"],
+        verdict: Literal["confirmed", "misread", "vehicle"],
         reason_code: Literal[
             "checked",
             "inspection",
@@ -1008,7 +1047,8 @@ class MovementStatements(Statements[R]):
         """An officer answers open findings.
 
         - `findings`: their numbers
-        - `verdict`: `confirmed`: the record follows what was seen; `misread`: it stays
+        - `verdict`: `confirmed`: the record follows what was seen; `misread`: it stays; `vehicle`: the
+          vehicle's mass differs
         - `reason_code`: the reason, which each side reads in its language
         - `reason`: in words; required without `reason_code`
         """
@@ -1059,6 +1099,7 @@ class MovementStatements(Statements[R]):
         add_seals: list[NewSeal] | None = None,
         removed: list[RemovedGoods] | None = None,
         removals_before: int | None = None,
+        burns_fuel: bool | None = None,
     ) -> R:
         """Customs of the side with custody restates parts of the movement. What is left out stays.
 
@@ -1082,6 +1123,7 @@ class MovementStatements(Statements[R]):
         - `add_seals`: beside those in force
         - `removed`: goods that have left the vehicle while the rest goes on
         - `removals_before`: the movement's `removals`, against a repetition
+        - `burns_fuel`: whether the vehicle's mass changes on the road; by default, if manned
         """
         return self._statement("escort.amend", locals())
 

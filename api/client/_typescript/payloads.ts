@@ -29,6 +29,23 @@ export interface Share {
   hs?: string;
 }
 
+export interface Passage {
+  /** the step after which this lane opens its barrier */
+  step: "weigh_in" | "load" | "seal" | "reach_border" | "offer" | "accept" | "arrive" | "weigh_out";
+  /** a number that the lane changes each time that it opens */
+  ticket: number;
+  /** how poor readings are treated at this lane */
+  strictness?: "strict" | "normal" | "lenient";
+  /** what it could not read */
+  unread?: Array<"vehicle" | "trailer" | "mass">;
+  /** container numbers that are not valid */
+  garbled?: Array<string>;
+  /** 1 by default; the plan's `seal_count` comes first */
+  seals_per_container?: number;
+  /** true: the scale has already subtracted the vehicle */
+  net?: boolean;
+}
+
 export interface NewSeal {
   id: string;
   /** ISO 17712: indicative, security, high security */
@@ -641,7 +658,7 @@ export interface MovementPlanPayload {
   empty?: boolean;
   /** the destination authority of an empty vehicle */
   partner?: string;
-  /** mass of an empty vehicle, without containers */
+  /** mass of the vehicle without goods; it includes the containers, unless it is `empty` */
   tare_g?: number;
   /** whether somebody is on board; required without `truck` */
   manned?: boolean;
@@ -657,6 +674,10 @@ export interface MovementPlanPayload {
   request?: string;
   /** true: it has already happened, and a joint ruling will say how */
   on_paper?: boolean;
+  /** how many seals a terminal must apply */
+  seal_count?: number;
+  /** whether the vehicle's mass changes on the road; by default, if manned */
+  burns_fuel?: boolean;
 }
 
 /** The departure side has loaded, and has weighed or says why not. Before the start, a second report replaces the first. */
@@ -681,6 +702,10 @@ export interface MovementLoadPayload {
   trailer?: string;
   /** how the load divides between its declarations and containers, by the documents */
   shares?: Array<Share>;
+  /** from a lane that asks to open its barrier */
+  passage?: Passage;
+  /** from an officer: the terminal at whose barrier the truck stands */
+  lane?: string;
 }
 
 /** Customs or the terminal of departure has closed the load with these seals, or says why there are none. A second report before the start replaces the seals. */
@@ -690,6 +715,10 @@ export interface MovementSealPayload {
   /** why no seal is applied */
   unsealed?: string;
   photo_sha256?: Uint8Array;
+  /** from a lane that asks to open its barrier */
+  passage?: Passage;
+  /** from an officer: the terminal at whose barrier the truck stands */
+  lane?: string;
   /** a JPEG file to upload, instead of `photo_sha256` */
   photo?: Uint8Array;
 }
@@ -721,6 +750,10 @@ export interface MovementReachBorderPayload {
   in_place_of?: "truck" | "gate";
   /** why the device cannot report */
   reason?: string;
+  /** from a lane that asks to open its barrier */
+  passage?: Passage;
+  /** from an officer: the terminal at whose barrier the truck stands */
+  lane?: string;
   /** a JPEG file to upload, instead of `photo_sha256` */
   photo?: Uint8Array;
 }
@@ -745,6 +778,10 @@ export interface MovementOfferPayload {
   vehicle?: string;
   /** the trailer's plate */
   trailer?: string;
+  /** from a lane that asks to open its barrier */
+  passage?: Passage;
+  /** from an officer: the terminal at whose barrier the truck stands */
+  lane?: string;
   /** a JPEG file to upload, instead of `photo_sha256` */
   photo?: Uint8Array;
 }
@@ -772,6 +809,10 @@ export interface MovementAcceptPayload {
   found?: Array<string>;
   /** differences in single lines of the manifest */
   by_line?: Array<LineFinding>;
+  /** from a lane that asks to open its barrier */
+  passage?: Passage;
+  /** from an officer: the terminal at whose barrier the truck stands */
+  lane?: string;
   /** a JPEG file to upload, instead of `photo_sha256` */
   photo?: Uint8Array;
 }
@@ -836,6 +877,10 @@ export interface MovementTurnBackPayload {
 export interface MovementArrivePayload {
   fix?: Fix;
   photo_sha256?: Uint8Array;
+  /** from a lane that asks to open its barrier */
+  passage?: Passage;
+  /** from an officer: the terminal at whose barrier the truck stands */
+  lane?: string;
   /** a JPEG file to upload, instead of `photo_sha256` */
   photo?: Uint8Array;
 }
@@ -1129,6 +1174,10 @@ export interface MovementReadPayload {
   containers_left?: Array<string>;
   /** the differences for each declaration */
   by_declaration?: Array<Finding>;
+  /** from a lane that asks to open its barrier */
+  passage?: Passage;
+  /** from an officer: the terminal at whose barrier the truck stands */
+  lane?: string;
   /** a JPEG file to upload, instead of `photo_sha256` */
   photo?: Uint8Array;
 }
@@ -1137,8 +1186,8 @@ export interface MovementReadPayload {
 export interface MovementAnswerPayload {
   /** their numbers */
   findings: Array<number>;
-  /** `confirmed`: the record follows what was seen; `misread`: it stays */
-  verdict: "confirmed" | "misread";
+  /** `confirmed`: the record follows what was seen; `misread`: it stays; `vehicle`: the vehicle's mass differs */
+  verdict: "confirmed" | "misread" | "vehicle";
   /** the reason, which each side reads in its language */
   reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
   /** in words; required without `reason_code` */
@@ -1191,6 +1240,8 @@ export interface MovementAmendPayload {
   removed?: Array<RemovedGoods>;
   /** the movement's `removals`, against a repetition */
   removals_before?: number;
+  /** whether the vehicle's mass changes on the road; by default, if manned */
+  burns_fuel?: boolean;
 }
 
 /** The party that an amendment names as carrier or receiver accepts the liability. */

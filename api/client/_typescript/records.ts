@@ -313,6 +313,32 @@ export interface Note {
   recorded_ms: number;
 }
 
+/** What a lane could not read, or read nearly right. Unless it was `forgiven`, it stopped the truck. */
+export interface PoorReading {
+  part: string;
+  expected: string | null;
+  seen: string | null;
+  step: string;
+  by: string;
+  statement: string;
+  forgiven: boolean;
+}
+
+/** The permission for one lane to open its barrier once. */
+export interface Clearance {
+  step: string;
+  lane: string;
+  ticket: number;
+}
+
+/** An event that an officer signed in the place of a lane. */
+export interface Assistance {
+  event: string;
+  lane: string | null;
+  by: string;
+  recorded_ms: number;
+}
+
 /** Goods of one declaration that share a container and a status. */
 export interface AccountEntry {
   ucr: string;
@@ -382,6 +408,7 @@ export interface Movement {
   pending: Array<Pending>;
   empty: boolean;
   manned: boolean;
+  burns_fuel: boolean;
   priority: string | null;
   guarantee: Guarantee | null;
   unsealed: string | null;
@@ -425,6 +452,10 @@ export interface Movement {
   rulings: Array<Ruling>;
   breaches: Array<Breach>;
   notes: Array<Note>;
+  seal_count: number | null;
+  poor_readings: Array<PoorReading>;
+  clearances: Array<Clearance>;
+  assistance: Array<Assistance>;
   account: Array<AccountEntry>;
   balance: Balance;
 }

@@ -15,8 +15,8 @@ Customs and auditors of either authority see everything. Everybody else sees onl
   acted last, and by the latest 16 terminals that reported the border or the arrival.
 - A movement is also seen by the terminals that it is waiting for, since they must see an offer to accept it. These are
   the terminals of the departure side until the border, those of both sides there, and those of the destination side
-  after the handover. While a finding about its mass or a plate stops it, the terminals of that side see it for a second
-  reading.
+  after the handover. While a finding about its mass, a plate or something unread stops it, the terminals of that side
+  see it for a second reading. So does a lane that an officer has named.
 - A participant's record is seen by that participant.
 - An official document is seen by its holders, and by the agencies of both sides that are enrolled for its kind.
 - A record of another contract is seen by the participants that the contract's `visible_to` names.
@@ -439,11 +439,14 @@ def named_by_movement(movement: Movement) -> Viewers:
     return Viewers(members, terminals_of, speakers, former_devices(movement))
 
 
+_SETTLED_BY_A_LANE = ("mass", "vehicle", "trailer", "seal_missing", "container_missing")
+
+
 def _sides_that_may_weigh_again(movement: Movement) -> frozenset[str]:
     if movement.timeline is None or movement.state not in (HELD, DISPUTED):
         return frozenset()
     found = movement.timeline.open_findings()
-    return frozenset(each.authority for each in found if each.kind in ("mass", "vehicle", "trailer"))
+    return frozenset(each.authority for each in found if each.kind in _SETTLED_BY_A_LANE)
 
 
 def _named_by_declaration(declaration: Declaration) -> Viewers:

@@ -21,7 +21,7 @@ from typing import Any
 
 from comity.contracts.escort import record as states
 from comity.contracts.escort._base.positions import MAX_FORMER_TRUCKS
-from comity.contracts.escort._rules.answers import close_findings, confirm_own_findings
+from comity.contracts.escort._rules.answers import close_findings, close_unknown_tare, confirm_own_findings
 from comity.contracts.escort._rules.draft import MovementDraft, Terms
 from comity.contracts.escort._rules.kinds import StepKind
 from comity.contracts.escort._rules.load_parts import amend_parts
@@ -104,6 +104,7 @@ def _particulars(draft: MovementDraft) -> dict[str, Any]:
         "vehicle": draft.vehicle,
         "truck": draft.truck,
         "manned": int(draft.extension.manned),
+        "burns_fuel": draft.additions.burns_fuel,
         "removed_g": sum(each.mass_g for each in draft.timeline.supplement.named_removals()),
         "trailer": draft.timeline.trailer,
         "seals": tuple(seal.id for seal in seals_in_force(draft)),
@@ -142,6 +143,7 @@ def restate(draft: MovementDraft, terms: Terms, kept_seals: Sequence[Seal] = ())
         draft.end_delay(draft.happened_ms)
     if "tare_g" in terms:
         take_tare(draft, terms["tare_g"])
+        close_unknown_tare(draft)
         confirm_own_findings(draft)
     if "mass_g" in terms or "quantities" in terms:
         record_reading(draft, with_identity=False)
@@ -189,6 +191,10 @@ def _restate_vehicle(draft: MovementDraft, terms: Terms) -> None:
     is_other = terms.get("vehicle", draft.vehicle) != draft.vehicle and terms.get("reason_code") != "data_error"
     if is_other and draft.rules.vehicle_has_own_crew:
         terms = {"truck": "", "manned": "truck" not in terms, **terms}
+    if "burns_fuel" in terms:
+        draft.amend_additions(burns_fuel=int(terms["burns_fuel"]))
+    elif is_other and draft.additions.burns_fuel is not None:
+        draft.amend_additions(burns_fuel=None)
     if "manned" in terms:
         draft.amend_extension(manned=terms["manned"])
     draft.vehicle, draft.truck = terms.get("vehicle", draft.vehicle), terms.get("truck", draft.truck)

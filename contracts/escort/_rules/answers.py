@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
+from functools import partial
 
 from comity.contracts.declaration.quantities import to_millionths
 from comity.contracts.escort import record as states
+from comity.contracts.escort._finding_kinds import FINDING_ROWS, Confirmation
 from comity.contracts.escort._rules.draft import MovementDraft
-from comity.contracts.escort._rules.findings import STATED_TARE, is_weighed, open_finding
+from comity.contracts.escort._rules.findings import STATED_TARE, is_unknown_tare, is_weighed, open_finding
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
 from comity.contracts.escort._rules.load_parts import take_as_missing
 from comity.contracts.escort._rules.mass import take_amount
@@ -16,7 +18,9 @@ from comity.contracts.escort._rules.quantities import differs_from
 from comity.contracts.escort._rules.seals import end_seals
 from comity.contracts.escort._rules.stale_readings import is_superseded, keep_findings_newer_than_confirmed
 from comity.contracts.escort._rules.tares import has_own_tare, weighed_g, weighing_behind
+from comity.contracts.escort._rules.vehicle_mass import fuel_change_g, take_vehicle_change
 from comity.contracts.escort.timeline import (
+    _OF_VEHICLE,
     BY_RULE,
     CONFIRMED,
     DISPUTED,
@@ -30,10 +34,8 @@ from comity.contracts.escort.timeline import (
     Part,
     Timeline,
 )
-from comity.contracts.kernel.machine import Context
+from comity.contracts.kernel.machine import OFFICER, Context
 from comity.contracts.registry.record import load_participant
-
-_SEAL_STATES: dict[str, str] = {FindingKind.SEAL_BROKEN: states.BROKEN, FindingKind.SEAL_MISSING: states.MISSING}
 
 
 def answerable(timeline: Timeline, authority: str, verdict: str = CONFIRMED) -> list[Finding]:
@@ -51,16 +53,20 @@ def answerable(timeline: Timeline, authority: str, verdict: str = CONFIRMED) -> 
 def answer(ctx: Context, draft: MovementDraft) -> None:
     found, verdict = draft.timeline.open_findings(), ctx.payload["verdict"]
     numbers = {*ctx.payload["findings"]}
-    if verdict == MISREAD and draft.rules.misread_covers_whole_weighing:
+    if verdict != CONFIRMED and draft.rules.misread_covers_whole_weighing:
         # If one finding of the weighing stayed open, confirming it would still make that the mass on record.
         weighed = [each for each in found if is_weighed(each)]
         misread = {each.statement for each in weighed if each.number in numbers}
         numbers |= {each.number for each in weighed if each.statement in misread}
-    close_findings(draft, [each for each in found if each.number in numbers], verdict)
-    if verdict == MISREAD and has_own_tare(draft):
-        for each in found:
-            if each.number in numbers and each.subject == STATED_TARE:
-                _compare_again(draft, each, MISREAD)
+    answered = [each for each in found if each.number in numbers]
+    close_findings(draft, answered, verdict)
+    if verdict == _OF_VEHICLE:
+        take_vehicle_change(draft, answered)
+    for tare in (each for each in answered if each.subject == STATED_TARE and has_own_tare(draft)):
+        if verdict == MISREAD:
+            _compare_again(draft, tare, MISREAD)
+        elif verdict == _OF_VEHICLE:
+            _check_weighing_behind(draft, tare)
     if draft.rules.late_readings_keep_their_time:
         keep_findings_newer_than_confirmed(draft)
 
@@ -127,30 +133,86 @@ def _may_follow(draft: MovementDraft, finding: Finding) -> bool:
 
 
 def _follow(draft: MovementDraft, finding: Finding) -> None:
-    """Change the record as a confirmed finding says. `verdicts` says what becomes of the other kinds."""
-    timeline = draft.timeline
-    if finding.kind in (FindingKind.MASS, FindingKind.EXCESS):
-        _close_the_count(draft)
-    if finding.kind in _SEAL_STATES:
-        end_seals(draft, _SEAL_STATES[finding.kind], [seal for seal in draft.seals if seal.id == finding.subject])
-    elif finding.subject == STATED_TARE:
-        if finding.authority == draft.plan.destination or not draft.has_crossed:
-            draft.amend_extension(tare_g=finding.seen)
-            if has_own_tare(draft):
-                _compare_again(draft, finding, CONFIRMED)
-    elif finding.kind == FindingKind.GOODS_MISSING:
-        take_as_missing(draft, finding.subject)
-    elif finding.kind == FindingKind.UNDECLARED and finding.expected:  # otherwise it repeats what the account says
+    """Change the record as the row of a confirmed finding says."""
+    confirm = Confirmation.TAKE_TARE if finding.subject == STATED_TARE else FINDING_ROWS[finding.kind].confirm
+    _CONFIRMATIONS[confirm](draft, finding)
+
+
+def _take_mass(draft: MovementDraft, finding: Finding) -> None:
+    _close_the_count(draft)
+    _take_weighed_goods(draft, finding)
+
+
+def _take_weighed_goods(draft: MovementDraft, finding: Finding) -> None:
+    if isinstance(finding.seen, int) and not _is_replaced(draft, finding, draft.timeline.measure(GRAMS)):
+        take_amount(draft, GRAMS, weighed_g(draft, finding), finding.authority, finding.number, confirmed=True)
+
+
+def _take_tare(draft: MovementDraft, finding: Finding) -> None:
+    if finding.subject != STATED_TARE:  # the tare is impossible, and the finding has the goods that it left
+        _take_weighed_goods(draft, finding)
+    elif finding.authority == draft.plan.destination or not draft.has_crossed:
+        draft.amend_extension(tare_g=finding.seen)
+        if has_own_tare(draft):
+            _compare_again(draft, finding, CONFIRMED)
+
+
+def _take_quantity(draft: MovementDraft, finding: Finding) -> None:
+    if not _is_replaced(draft, finding, draft.timeline.measure(finding.subject)):
+        seen = to_millionths(str(finding.seen))
+        take_amount(draft, finding.subject, seen, finding.authority, finding.number, confirmed=True)
+
+
+def _end_seal(state: str, draft: MovementDraft, finding: Finding) -> None:
+    end_seals(draft, state, [seal for seal in draft.seals if seal.id == finding.subject])
+
+
+def _release_equipment(draft: MovementDraft, finding: Finding) -> None:
+    release_what_left(draft, [finding.subject], vehicle=not finding.subject)
+
+
+def _book_undeclared_goods(draft: MovementDraft, finding: Finding) -> None:
+    if finding.expected:  # otherwise it repeats what the account says
         part = Part(finding.subject, str(finding.seen), int(finding.expected))
-        others = [each for each in timeline.supplement.undeclared if each[:2] != part[:2]]
+        others = [each for each in draft.timeline.supplement.undeclared if each[:2] != part[:2]]
         draft.amend_supplement(undeclared=(*others, part)[-MAX_SHARES:])
-    elif finding.kind == FindingKind.LEFT:
-        release_what_left(draft, [finding.subject], vehicle=not finding.subject)
-    elif finding.kind == FindingKind.QUANTITY or isinstance(finding.seen, int):
-        unit = GRAMS if isinstance(finding.seen, int) else finding.subject
-        if not _is_replaced(draft, finding, timeline.measure(unit)):
-            seen = weighed_g(draft, finding) if unit == GRAMS else to_millionths(str(finding.seen))
-            take_amount(draft, unit, seen, finding.authority, finding.number, confirmed=True)
+
+
+_CONFIRMATIONS: dict[Confirmation, Callable[[MovementDraft, Finding], None]] = {
+    Confirmation.TAKE_MASS: _take_mass,
+    Confirmation.TAKE_TARE: _take_tare,
+    Confirmation.TAKE_QUANTITY: _take_quantity,
+    Confirmation.END_BROKEN_SEAL: partial(_end_seal, states.BROKEN),
+    Confirmation.END_MISSING_SEAL: partial(_end_seal, states.MISSING),
+    Confirmation.RELEASE_EQUIPMENT: _release_equipment,
+    Confirmation.BOOK_MISSING_GOODS: lambda draft, finding: take_as_missing(draft, finding.subject),
+    Confirmation.BOOK_UNDECLARED_GOODS: _book_undeclared_goods,
+    Confirmation.KEEP: lambda draft, finding: None,
+}
+
+
+def close_unknown_tare(draft: MovementDraft) -> None:
+    """Close the finding that no tare is known, once there is one."""
+    if draft.timeline.findings and draft.extension.tare_g is not None:
+        found = [each for each in draft.timeline.open_findings() if is_unknown_tare(each)]
+        close_as_mended(draft, found)
+
+
+def close_as_mended(draft: MovementDraft, findings: Iterable[Finding]) -> None:
+    """Close findings about something that the statement has supplied. They count as answered only by an officer."""
+    is_officer = draft.issuer is not None and OFFICER in draft.issuer.roles
+    close_findings(draft, findings, CONFIRMED, by_rule="" if is_officer else "equipment_fault", follows=False)
+
+
+def _check_weighing_behind(draft: MovementDraft, tare: Finding) -> None:
+    """After the verdict `vehicle` on a tare, the goods must agree by the old tare or by the new one."""
+    behind = weighing_behind(draft, tare)
+    if behind is None:
+        return
+    by_old_g, by_new_g = (behind.gross_g - int(each or 0) for each in (tare.expected, tare.seen))
+    expected_g = differs_from(draft, GRAMS, by_new_g)
+    if expected_g is not None and differs_from(draft, GRAMS, by_old_g - fuel_change_g(draft, by_old_g)) is not None:
+        open_finding(draft, FindingKind.MASS, expected=expected_g, seen=by_new_g, authority=tare.authority)
 
 
 def _compare_again(draft: MovementDraft, tare: Finding, verdict: str) -> None:

@@ -90,3 +90,26 @@ def update_claims(draft: MovementDraft) -> None:
     for key in earlier if needed != earlier else ():
         if key not in needed and not key.startswith("seal/") and working.row(key) == own:
             working.put(key, None)
+
+
+def plate_key(plate: str) -> str:
+    """Return the key of the row with a plate's newest plan. A plan does not claim its vehicle before the start."""
+    return f"plate/{plate}"
+
+
+def index_plates(draft: MovementDraft) -> None:
+    if draft.timeline.phase == PLANNED:
+        for plate in filter(None, (draft.vehicle, draft.timeline.trailer)):
+            draft.working.put(plate_key(plate), (draft.plan.mrn,))
+
+
+def is_plate_of_other_movement(draft: MovementDraft, plate: str) -> bool:
+    """Return whether a vehicle or trailer is under way on another movement, or its newest plan is still open."""
+    if other_holder(draft, vehicle_key(plate)) is not None:
+        return True
+    row = draft.working.row(plate_key(plate))
+    other = None if row is None or row[0] == draft.plan.mrn else load_movement(draft.working, str(row[0]))
+    if other is None:
+        return False
+    timeline = timeline_of(other)
+    return timeline.phase not in (ENDED, CLOSED) and plate in (other.vehicle, timeline.trailer)

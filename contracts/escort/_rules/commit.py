@@ -12,9 +12,10 @@ from comity.contracts.escort import record as states
 from comity.contracts.escort._account import account
 from comity.contracts.escort._base.fields import MAX_FINDINGS
 from comity.contracts.escort._rules import superseded_version_4 as version_4
-from comity.contracts.escort._rules.claims import update_claims
+from comity.contracts.escort._rules.claims import index_plates, update_claims
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.kinds import StepKind
+from comity.contracts.escort._rules.lanes import update_clearances
 from comity.contracts.escort._rules.quantities import agrees
 from comity.contracts.escort._rules.scales import count_outvoted
 from comity.contracts.escort._rules.seals import seals_in_force
@@ -23,13 +24,13 @@ from comity.contracts.escort.record import Custody, Movement, movement_key
 from comity.contracts.escort.record_extension import EMPTY_EXTENSION
 from comity.contracts.escort.timeline import (
     CLOSED,
+    CONFIRMED,
     DEPARTING,
     DISPUTED,
     FINDING,
     GRAMS,
     HELD,
     LATE,
-    MISREAD,
     RETURNED,
     VEHICLE_CHANGED,
     Finding,
@@ -63,6 +64,8 @@ def commit(draft: MovementDraft) -> Movement:
         judge_goods_abroad(draft)
     if draft.before.phase == CLOSED and rules.answers_after_closing:  # a later finding is answered, not undone
         draft.undoable = False
+    if rules.clears_lanes:
+        update_clearances(draft)
     _record_progress(draft)
     # Bookings and claims write into the timeline, so they must come before it is frozen.
     if not rules.balances_follow_account:
@@ -70,6 +73,8 @@ def commit(draft: MovementDraft) -> Movement:
     elif balances_may_have_changed(draft):
         settle(draft)
     update_claims(draft)
+    if rules.forgives_poor_readings and draft.event in ("plan", "amend"):
+        index_plates(draft)
     after = _frozen_record(draft)
     if not rules.balances_follow_account:
         version_4.update_write_offs(draft, after)
@@ -193,7 +198,7 @@ def _run_time_limit(draft: MovementDraft) -> None:
 
 def _full_limit_s(draft: MovementDraft) -> int:
     if draft.timeline.milestone == states.OFFERED:
-        return draft.parameters.dispute_s if DISPUTED in draft.timeline.flags else draft.parameters.offer_lapse_s
+        return draft.parameters.dispute_s if DISPUTED in draft.timeline.flags else draft.offer_limit_s
     if draft.timeline.milestone == states.STARTED:
         return draft.plan.limit_to_border_s
     return draft.plan.limit_to_destination_s or draft.parameters.leg_limit_s
@@ -227,7 +232,7 @@ def _fill_version_3_fields(draft: MovementDraft, state: str) -> None:
         changes["custody"] = Custody(now.authority, now.liable, now.happened_ms, now.statement)
     if timeline.findings is not draft.before.findings:
         # `findings` has all that were real; `differences` has those that still await an answer.
-        changes["findings"] = _texts([each for each in timeline.findings if each.verdict != MISREAD])
+        changes["findings"] = _texts([each for each in timeline.findings if each.verdict in ("", CONFIRMED)])
         changes["differences"] = _texts(timeline.open_findings())
     if record.before is not None:
         changes["before"] = None  # undo data of version 3, which `timeline.undo` replaces

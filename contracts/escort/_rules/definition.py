@@ -12,12 +12,14 @@ from comity.contracts.escort._rules.commit import commit
 from comity.contracts.escort._rules.departure import planned_record
 from comity.contracts.escort._rules.draft import MovementDraft, begin_change
 from comity.contracts.escort._rules.events import SAME, Change, events
+from comity.contracts.escort._rules.lane_payloads import LANE_EVENTS
+from comity.contracts.escort._rules.lanes import lane_fits
 from comity.contracts.escort._rules.mass import take_over_account
 from comity.contracts.escort._rules.payloads import schemas
 from comity.contracts.escort._rules.result_checks import ResultCheck, account_balances
 from comity.contracts.escort._rules.scales import scale_tasks
 from comity.contracts.escort._rules.stops import pass_limit
-from comity.contracts.escort._rules.versions import VERSION_4, VERSION_5, VERSION_6, Rules, only_if
+from comity.contracts.escort._rules.versions import VERSION_4, VERSION_5, VERSION_6, VERSION_7, Rules, only_if
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.listing import LISTING
 from comity.contracts.escort.record import Movement
@@ -85,7 +87,12 @@ def _transitions(rules: Rules) -> Transitions:
     for event in events(rules):
         change = cast(Change, event.change)
         effect = event.effect or _committing(rules, change)
-        checks = (*event.guards, *only_if(rules.conserves_mass and event.change is not None, account_balances))
+        of_lane = only_if(rules.clears_lanes and event.name in LANE_EVENTS, lane_fits)
+        checks = (
+            *of_lane,
+            *event.guards,
+            *only_if(rules.conserves_mass and event.change is not None, account_balances),
+        )
         guards = tuple(_checking(rules, change, each) if isinstance(each, ResultCheck) else each for each in checks)
         for phase in event.phases:
             targets = [phase if each == SAME else each for each in (*event.to, *event.also_to.get(phase, ()))]
@@ -127,3 +134,4 @@ def _contract(rules: Rules) -> Contract:
 ESCORT_4 = _contract(VERSION_4)
 ESCORT_5 = _contract(VERSION_5)
 ESCORT_6 = _contract(VERSION_6)
+ESCORT_7 = _contract(VERSION_7)

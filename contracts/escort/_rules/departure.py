@@ -7,12 +7,14 @@ from comity.contracts.escort._base.guards import reports_for_truck
 from comity.contracts.escort._base.positions import is_implausible_fix, newest_position
 from comity.contracts.escort._base.records import gate_change, new_record
 from comity.contracts.escort._rules.amendments import manifest_of
+from comity.contracts.escort._rules.answers import close_as_mended
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.findings import open_finding
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
 from comity.contracts.escort._rules.quantities import divide
 from comity.contracts.escort._rules.readings import record_reading
 from comity.contracts.escort._rules.seals import restate_seals
+from comity.contracts.escort._rules.tares import lacks_tare
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import GRAMS, PLANNED, CustodyPeriod, Lot, Timeline
 from comity.contracts.kernel.machine import Context
@@ -37,6 +39,8 @@ def plan(ctx: Context, draft: MovementDraft) -> None:
     draft.timeline.trailer, draft.timeline.manifest = ctx.payload.get("trailer", ""), manifest_of(ctx.payload)
     divide(draft, _documented_g(draft), anew=True)
     draft.step(StepKind.PLANNED)
+    if stated := {name: int(ctx.payload[name]) for name in ("burns_fuel", "seal_count") if name in ctx.payload}:
+        draft.amend_additions(**stated)
     if "request" in ctx.payload and draft.rules.request_follows_plan:
         draft.amend_supplement(request=ctx.payload["request"])
 
@@ -57,6 +61,8 @@ def load(ctx: Context, draft: MovementDraft) -> None:
         if draft.extension.empty and draft.rules.weighs_empty_containers:
             draft.amend_extension(containers_g=0)
     record_reading(draft)
+    if "mass_g" in ctx.payload and lacks_tare(draft, ctx.payload["mass_g"]):
+        return  # the lane reports the loading again once the tare is known
     if "mass_g" not in ctx.payload and timeline.measure(GRAMS) is None:
         divide(draft, _documented_g(draft), anew=True)
     if "estimate_g" in ctx.payload and not timeline.lots:
@@ -68,6 +74,7 @@ def load(ctx: Context, draft: MovementDraft) -> None:
 
 def seal(ctx: Context, draft: MovementDraft) -> None:
     restate_seals(draft, ctx.payload.get("seals", ()))
+    close_as_mended(draft, [each for each in draft.timeline.open_findings() if each.kind == FindingKind.SEAL_COUNT])
     draft.move(states.SEALED, StepKind.SEALED)
 
 

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple, cast
 
 from comity.contracts.declaration.record import Declaration, load_declaration
 from comity.contracts.escort import record as states
+from comity.contracts.escort._additions import Additions
 from comity.contracts.escort._rules.kinds import StepKind
 from comity.contracts.escort._rules.versions import Rules
 from comity.contracts.escort.changeover import timeline_of
@@ -142,6 +143,20 @@ class MovementDraft:
         """Whether the record follows what the sender's side reports about the vehicle, without an answer."""
         return not self.rules.only_holder_changes_facts or has_vehicle(self.timeline, self.authority)
 
+    @property
+    def additions(self) -> Additions:
+        return self.timeline.supplement.additions
+
+    @property
+    def passage(self) -> Terms:
+        """What a lane says of the truck's visit. It is empty for other senders."""
+        return cast(Terms, self.payload.get("passage", {}))
+
+    @property
+    def offer_limit_s(self) -> int:
+        parameters = self.parameters
+        return max(parameters.offer_lapse_s, parameters.gate_wait_s if self.rules.offer_outlasts_queue else 0)
+
     def declaration(self, ucr: str) -> Declaration:
         return cast(Declaration, load_declaration(self.working, ucr))
 
@@ -166,10 +181,15 @@ class MovementDraft:
         return mass_g - self.removed_abroad_g()
 
     def amend_extension(self, **changes: Any) -> None:
+        if "tare_g" in changes and self.additions.vehicle_changes:  # they were differences from the old tare
+            self.amend_additions(vehicle_changes=())
         self.extension = self.extension.amended(**changes)
 
     def amend_supplement(self, **changes: Any) -> None:
         self.timeline.supplement = self.timeline.supplement._replace(**changes)
+
+    def amend_additions(self, **changes: Any) -> None:
+        self.amend_supplement(additions=self.additions._replace(**changes))
 
     def set_flag(self, flag: str, is_set: bool = True) -> None:
         flags = self.timeline.flags

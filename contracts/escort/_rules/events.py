@@ -39,12 +39,14 @@ from comity.contracts.escort._rules import (
 )
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.guards import has_occasion, reason_is_given
+from comity.contracts.escort._rules.lanes import seals_are_as_many_as_expected
 from comity.contracts.escort._rules.result_checks import (
     ResultCheck,
     goods_may_start,
     invariants_hold,
     no_breach_follows,
     record_follows_what_is_confirmed,
+    vehicle_can_explain_it,
     what_crossed_stands,
 )
 from comity.contracts.escort._rules.versions import Rules, only_if
@@ -149,7 +151,7 @@ def _departure(rules: Rules) -> Iterator[Event]:
         phases=(ABSENT,),
         senders=by.DEPARTURE,
         guards=(
-            plan_has_goods_or_is_empty,
+            guards.plan_is_loaded_or_empty if rules.vehicle_has_own_mass else plan_has_goods_or_is_empty,
             partner_is_known,
             *_named_in_terms(rules),
             mrn_is_of_departure_country,
@@ -171,7 +173,12 @@ def _departure(rules: Rules) -> Iterator[Event]:
         name="seal",
         phases=(PLANNED,),
         senders=(*by.DEPARTURE, *by.DEPARTURE_TERMINAL),
-        guards=(terminal_is_on_route, guards.new_seals_fit(rules), invariants_hold),
+        guards=(
+            terminal_is_on_route,
+            *only_if(rules.clears_lanes, seals_are_as_many_as_expected),
+            guards.new_seals_fit(rules),
+            invariants_hold,
+        ),
         change=departure.seal,
     )
     may_start = (goods_may_start,) if rules.one_crossing_rule else (invariants_hold, documents_allow_start)
@@ -425,7 +432,12 @@ def _answer(rules: Rules, phases: tuple[str, ...]) -> Event:
         name="answer",
         phases=phases,
         senders=by.OFFICER_OF_EITHER,
-        guards=(reason_is_given, guards.findings_can_be_answered, *_result_is_sound(rules)),
+        guards=(
+            reason_is_given,
+            guards.findings_can_be_answered,
+            *only_if(rules.vehicle_has_own_mass, vehicle_can_explain_it),
+            *_result_is_sound(rules),
+        ),
         change=answers.answer,
     )
 

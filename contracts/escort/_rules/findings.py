@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from operator import attrgetter
 
+from comity.contracts.escort._finding_kinds import FINDING_ROWS, Unit
 from comity.contracts.escort._rules.draft import MovementDraft, Violation
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
-from comity.contracts.escort.timeline import BREACH, FINDING, Breach, Finding, appended, shortened
+from comity.contracts.escort.timeline import BREACH, BY_RULE, CONFIRMED, FINDING, Breach, Finding, appended, shortened
 
 MAX_FINDINGS_KEPT = 200
 STATED_TARE = "tare_g"  # the subject of a finding about the tare itself
@@ -31,6 +32,8 @@ def open_finding(
     is found again by the next reading.
     """
     timeline = draft.timeline
+    if FINDING_ROWS[kind].unit is not Unit.GRAMS:  # every reader of a record takes an integer for grams
+        expected, seen = (None if each is None else str(each) for each in (expected, seen))
     new = Finding(
         number=timeline.finding_count + 1,
         kind=str(kind),
@@ -83,6 +86,20 @@ def open_reported_findings(draft: MovementDraft) -> None:
 def is_weighed(finding: Finding) -> bool:
     """Return whether a finding has the mass that a weighing showed."""
     return finding.kind in (FindingKind.MASS, FindingKind.EXCESS) and isinstance(finding.seen, int)
+
+
+def is_unknown_tare(finding: Finding) -> bool:
+    return finding.kind == FindingKind.TARE and finding.seen is None
+
+
+def dismissed_at_this_lane(draft: MovementDraft) -> list[Finding]:
+    """Return the sender's findings that an officer has answered, and not confirmed, since the truck last moved on."""
+    timeline = draft.timeline
+    # A truck is loaded and sealed in one place, and one may report its arrival while it waits at a barrier.
+    moves = (StepKind.STARTED, StepKind.OFFERED, StepKind.HANDED_OVER, StepKind.SENT_BACK, StepKind.PARTLY_UNLOADED)
+    since_ms = max((each.recorded_ms for each in timeline.steps if each.what in moves), default=0)
+    own = (each for each in timeline.findings if each.by == draft.by and each.recorded_ms >= since_ms)
+    return [each for each in own if each.verdict not in ("", CONFIRMED) and each.answered_by != BY_RULE]
 
 
 def record_breaches(draft: MovementDraft, found: list[Violation]) -> None:

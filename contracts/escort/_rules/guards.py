@@ -116,6 +116,14 @@ def nominee(ctx: Context) -> bool:
 # What a plan or an amendment names.
 
 
+@refuses(Outcome.GOODS_OR_EMPTY)
+def plan_is_loaded_or_empty(ctx: Context) -> Outcome | None:
+    """A plan either names declarations, or marks the vehicle as empty and names the partner."""
+    is_empty = ctx.payload.get("empty", False)
+    fits = is_empty != bool(ctx.payload["declarations"]) and is_empty == ("partner" in ctx.payload)
+    return None if fits else Outcome.GOODS_OR_EMPTY
+
+
 def _sides(ctx: Context) -> tuple[str, str]:
     if ctx.record is not None:
         return ctx.record.plan.departure, ctx.record.plan.destination

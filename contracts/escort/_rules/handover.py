@@ -34,6 +34,7 @@ from comity.contracts.escort._rules.readings import (
 from comity.contracts.escort._rules.versions import Rules
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.timeline import (
+    _OF_VEHICLE,
     BREACH,
     CONFIRMED,
     DISPUTED,
@@ -64,7 +65,7 @@ def offer(ctx: Context, draft: MovementDraft) -> None:
     else:
         open_findings_for(draft, as_findings(obstacles(draft, max(acceptance.happened_ms, draft.happened_ms))))
     if DISPUTED not in draft.timeline.flags:
-        draft.limit_s = draft.parameters.offer_lapse_s
+        draft.limit_s = draft.offer_limit_s
         draft.move(states.OFFERED, StepKind.OFFERED)
     if acceptance is not None:
         _complete_acceptance(draft, acceptance)
@@ -154,7 +155,8 @@ def _contradicts_receiving_side(draft: MovementDraft) -> bool:
     measure = timeline.measure(GRAMS)
     if measure is None or timeline.weighed_by == destination:
         return False
-    misread = {each.statement for each in timeline.findings if each.verdict == MISREAD and isinstance(each.seen, int)}
+    void = (each for each in timeline.findings if each.verdict in (MISREAD, _OF_VEHICLE))
+    misread = {each.statement for each in void if isinstance(each.seen, int)}
     for reading in reversed(timeline.readings):
         if reading.authority == destination and reading.goods_g is not None and reading.statement not in misread:
             return not agrees(draft, GRAMS, reading.goods_g, measure.latest, (reading.mass_g or 0) - reading.goods_g)
@@ -226,7 +228,7 @@ def _reopen_lapsed_offer(draft: MovementDraft) -> bool:
         return False
     offered_ms, happened_ms = offers[-1].happened_ms, _earliest_ms(draft, signed_ms)
     # The lapse is recorded with the first block after the limit, which can be much later.
-    lapsed_ms = min(lapse.happened_ms, offers[-1].recorded_ms + draft.parameters.offer_lapse_s * 1000)
+    lapsed_ms = min(lapse.happened_ms, offers[-1].recorded_ms + draft.offer_limit_s * 1000)
     if signed_ms < offered_ms - draft.parameters.iat_skew_soft_s * 1000 or happened_ms > lapsed_ms:
         return False
     _void_lapse(draft, lapse)
@@ -245,7 +247,7 @@ def _waiting_acceptance(draft: MovementDraft) -> Reading | None:
     if reading is None or reading.event != "accept":
         return None
     after_offer_ms = reading.happened_ms - draft.happened_ms
-    in_time = -parameters.iat_skew_soft_s * 1000 <= after_offer_ms <= parameters.offer_lapse_s * 1000
+    in_time = -parameters.iat_skew_soft_s * 1000 <= after_offer_ms <= draft.offer_limit_s * 1000
     amended = any(each.happened_ms > reading.happened_ms for each in timeline.amendments[-1:])
     unchanged = not amended and timeline.supplement.load_changed_ms < reading.recorded_ms
     return reading if in_time and unchanged else None

@@ -10,7 +10,7 @@ from enum import StrEnum, auto
 
 
 class FindingKind(StrEnum):
-    """What a finding or a breach is about. `timeline.FINDING_KINDS` says what each means."""
+    """What a finding or a breach is about. `escort._finding_kinds` has the row of each."""
 
     MASS = auto()
     QUANTITY = auto()
@@ -35,6 +35,7 @@ class FindingKind(StrEnum):
     INSPECTION = auto()
     LEFT = auto()
     UNDECLARED = auto()
+    SEAL_COUNT = auto()
 
 
 class StepKind(StrEnum):

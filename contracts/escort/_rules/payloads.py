@@ -39,6 +39,7 @@ from comity.contracts.escort._base.fields import (
     VEHICLE,
 )
 from comity.contracts.escort._rules.general_payloads import generalised
+from comity.contracts.escort._rules.lane_payloads import with_lanes, with_vehicle_mass
 from comity.contracts.escort._rules.versions import Rules, only_if
 from comity.contracts.escort.incidents import INCIDENTS_3
 from comity.contracts.escort.timeline import CONFIRMED, DELIVERED, DESTROYED, LOST, MISREAD, RETURNED, SEIZED, UNDER_WAY
@@ -202,6 +203,10 @@ def schemas(rules: Rules) -> Mapping[str, Schema]:
         found["free_documents"] = _payload(meaning, *_REASON)
     if rules.general_events_suffice:
         found = generalised(found)
+    if rules.clears_lanes:
+        found = with_lanes(found)
+    if rules.vehicle_has_own_mass:
+        found = with_vehicle_mass(found)
     if rules.plates_in_any_alphabet:
         found = {event: with_any_plate(schema) for event, schema in found.items()}
     return MappingProxyType(found)

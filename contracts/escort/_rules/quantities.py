@@ -18,6 +18,7 @@ from comity.contracts.escort._account import apportion
 from comity.contracts.escort._rules.bookings import available_g
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort.timeline import ABOARD, GRAMS, Lot, Measure
+from comity.contracts.kernel.machine import TERMINAL
 
 PACKAGES = "XPK"
 # Units that are measured rather than counted. A count has no tolerance.
@@ -42,6 +43,10 @@ def tare_of(draft: MovementDraft, mass_g: int) -> int:
         least_g, usual_g = (boxes_g * 3 // 4, boxes_g * 15 // 16) if extension.containers_g else (0, 0)
         guess_g = usual_g if over_g < least_g else min(over_g, boxes_g)
         timeline.assumed_tare_g = mass_g if extension.empty else guess_g
+        if draft.rules.vehicle_has_own_mass and draft.issuer is not None and TERMINAL in draft.issuer.roles:
+            # Only the mass of a whole consignment shows that the scale has left the vehicle out.
+            is_net = draft.passage.get("net") or agrees(draft, GRAMS, mass_g, mass_g - over_g)
+            draft.amend_additions(tare_unknown=int(not is_net and not timeline.assumed_tare_g))
     return timeline.assumed_tare_g
 
 

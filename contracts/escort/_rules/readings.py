@@ -6,8 +6,8 @@ The record follows a reading that agrees with it at once, and one that differs o
 ## Readings and findings
 
 No reading is rejected for what it saw, and `read` records one in any phase. A difference that no scale or camera shows
-goes in its field `found`. Each difference from the record is a finding, which blocks the handover and the clearance.
-The movement's `state` is then `held` or `disputed`.
+goes in its field `found`. Each difference from the record, except [a poor reading](#poor-readings), is a finding, which
+blocks the handover and the clearance. The movement's `state` is then `held` or `disputed`.
 
 An officer of the finding's `authority` answers it with `answer`; `resume` and `discharge` confirm it too. After a
 dispute, the receiving gate accepts again.
@@ -22,14 +22,18 @@ dispute, the receiving gate accepts again.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from comity.contracts.declaration.quantities import from_millionths, to_millionths
-from comity.contracts.escort import record as states
 from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort._rules.answers import close_unknown_tare
 from comity.contracts.escort._rules.crossing import uncovered_gain
-from comity.contracts.escort._rules.draft import MovementDraft, Terms
-from comity.contracts.escort._rules.findings import open_finding, open_findings_for, open_reported_findings
+from comity.contracts.escort._rules.draft import MovementDraft
+from comity.contracts.escort._rules.findings import (
+    dismissed_at_this_lane,
+    open_finding,
+    open_findings_for,
+    open_reported_findings,
+)
+from comity.contracts.escort._rules.identity import compare_identity, record_poor_reading
 from comity.contracts.escort._rules.invariants import excesses
 from comity.contracts.escort._rules.kinds import FindingKind
 from comity.contracts.escort._rules.mass import fix_the_estimate, take_amount
@@ -40,14 +44,14 @@ from comity.contracts.escort._rules.quantities import (
     divided,
 )
 from comity.contracts.escort._rules.scales import may_vote, outvote, outvote_plates
-from comity.contracts.escort._rules.seals import seals_in_force
 from comity.contracts.escort._rules.stale_readings import date_new_findings, keep_newer_findings, weighs_earlier_load
-from comity.contracts.escort._rules.tares import take_tare, tare_of_weighing
+from comity.contracts.escort._rules.tares import lacks_tare, take_tare, tare_of_weighing
 from comity.contracts.escort.timeline import (
     CLOSED,
     ENDED,
     GRAMS,
     MAX_READINGS_KEPT,
+    MISREAD,
     PLANNED,
     Reading,
     appended,
@@ -138,8 +142,15 @@ def compare(draft: MovementDraft, *, with_identity: bool = True, weighs_containe
     is_counted = (draft.before.count_is_final or draft.before.phase == ENDED) and draft.has_crossed
     if is_counted and rules.conserves_mass and "mass_g" in payload:
         fix_the_estimate(draft)
-    _take_particulars(draft)
-    if "mass_g" in payload and not (rules.late_readings_keep_their_time and weighs_earlier_load(draft)):
+    is_dismissed = _repeats_dismissed_weighing(draft)
+    if not is_dismissed:
+        _take_particulars(draft)
+    is_weighed_now = "mass_g" in payload and not is_dismissed
+    if "mass" in draft.passage.get("unread", ()):
+        _note_unread_mass(draft)
+    if is_weighed_now and lacks_tare(draft, payload["mass_g"]):
+        open_finding(draft, FindingKind.TARE)
+    elif is_weighed_now and not (rules.late_readings_keep_their_time and weighs_earlier_load(draft)):
         if draft.extension.empty and rules.weighs_empty_containers and weighs_containers:
             _weigh_empty_containers(draft, payload["mass_g"])
         goods_g = _compare_mass(draft, payload["mass_g"])
@@ -148,7 +159,8 @@ def compare(draft: MovementDraft, *, with_identity: bool = True, weighs_containe
     if is_counted and rules.crossed_mass_stands and not rules.conserves_mass:
         timeline.lots = max(timeline.lots, counted, key=lambda lots: sum(lot.mass_g for lot in lots))
     if with_identity:
-        _compare_identity(draft)
+        mass_agrees = goods_g is None or not timeline.findings or differs_from(draft, GRAMS, goods_g) is None
+        compare_identity(draft, is_weighed=goods_g is not None or is_dismissed, mass_agrees=mass_agrees)
     open_reported_findings(draft)
     return goods_g
 
@@ -157,6 +169,7 @@ def _take_particulars(draft: MovementDraft) -> None:
     payload = draft.payload
     if "tare_g" in payload:
         take_tare(draft, payload["tare_g"])
+        close_unknown_tare(draft)
     if "container_types" in payload:
         draft.amend_extension(containers_g=sum(map(typical_tare_g, payload["container_types"])))
     if "not_weighed" in payload:
@@ -174,32 +187,26 @@ def _weigh_empty_containers(draft: MovementDraft, mass_g: int) -> None:
             draft.amend_extension(containers_g=max(1, min(most_g, mass_g - extension.tare_g)))
 
 
-def _compare_identity(draft: MovementDraft) -> None:
-    """Compare seals, containers and plates. A part that the statement leaves out was not read."""
+def _repeats_dismissed_weighing(draft: MovementDraft) -> bool:
+    """Return whether a lane signs a weighing again that an officer has set aside while the truck stood on its scale."""
     payload = draft.payload
-    if "seals" in payload:
-        _compare_seals(draft, payload["seals"])
-    if "containers" in payload:
-        for container in sorted({*payload["containers"]} ^ {*draft.plan.containers}):
-            is_seen = container in payload["containers"]
-            open_finding(draft, FindingKind.CONTAINER_UNKNOWN if is_seen else FindingKind.CONTAINER_MISSING, container)
-    for name, expected in (("vehicle", draft.vehicle), ("trailer", draft.timeline.trailer)):
-        if name in payload and expected and payload[name] != expected:
-            open_finding(draft, FindingKind(name), expected=expected, seen=payload[name])
+    if "passage" not in payload or "mass_g" not in payload or not draft.timeline.findings:
+        return False
+    # After the verdict `vehicle`, a weighing without a tare of its own is compared with the changed vehicle.
+    dismissed = (each for each in dismissed_at_this_lane(draft) if each.verdict == MISREAD or "tare_g" in payload)
+    statements = {each.statement for each in dismissed if isinstance(each.seen, int)}
+    return any(
+        abs((each.mass_g or 0) - payload["mass_g"]) <= draft.parameters.mass_tolerance_g
+        for each in draft.timeline.readings
+        if each.statement in statements and each.tare_g == payload.get("tare_g")
+    )
 
 
-def _compare_seals(draft: MovementDraft, entries: Sequence[Terms]) -> None:
-    in_force = [seal.id for seal in seals_in_force(draft)]
-    for each in entries:
-        seal, state = each["id"], each["state"]
-        if seal not in in_force and state == states.INTACT:
-            open_finding(draft, FindingKind.SEAL_UNKNOWN, seal)
-        elif seal in in_force and state != states.INTACT:
-            open_finding(draft, FindingKind.SEAL_BROKEN if state == states.BROKEN else FindingKind.SEAL_MISSING, seal)
-    named = {each["id"] for each in entries}
-    for seal in in_force:
-        if seal not in named:
-            open_finding(draft, FindingKind.SEAL_MISSING, seal)
+def _note_unread_mass(draft: MovementDraft) -> None:
+    """A scale that shows nothing is never forgiven, because only the mass reveals a theft under intact seals."""
+    record_poor_reading(draft, "mass", "", "", forgiven=False)
+    if draft.event != "read":
+        open_finding(draft, FindingKind.UNWEIGHED)
 
 
 def _compare_mass(draft: MovementDraft, mass_g: int) -> int | None:

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from comity.contracts.escort import record as states
 from comity.contracts.escort._base import positions
 from comity.contracts.escort._base.positions import newest_position, record_fixes, record_position
+from comity.contracts.escort._lane_steps import WEIGH_OUT
 from comity.contracts.escort._rules.answers import release_what_left
 from comity.contracts.escort._rules.destination import record_discrepancy, recover
 from comity.contracts.escort._rules.draft import MovementDraft
@@ -30,6 +31,8 @@ _OF_A_DISCREPANCY = frozenset(("found", "by_line", "by_declaration"))
 
 def read(ctx: Context, draft: MovementDraft) -> None:
     """Record a reading, with what it says of where the vehicle is and of what differed at the unloading."""
+    if draft.passage.get("step") == WEIGH_OUT and "tare_g" in draft.payload:
+        _add_mass_on_arrival(draft)
     if draft.may_change_facts:
         record_reading(draft)
     else:
@@ -42,6 +45,15 @@ def read(ctx: Context, draft: MovementDraft) -> None:
         _check_found_at_home(ctx, draft)
     else:
         _record_sighting(ctx, draft, ctx.payload.get("containers_left", ()))
+
+
+def _add_mass_on_arrival(draft: MovementDraft) -> None:
+    """Complete the weighing of the emptied vehicle with its last gross mass on this side."""
+    own = (each for each in reversed(draft.timeline.readings) if each.authority == draft.authority and each.mass_g)
+    last = next(own, None)
+    # The entry gate's weighing would not do, because the vehicle has burnt fuel since.
+    if last is not None and last.event == "read":
+        draft.payload = {"mass_g": last.mass_g, **draft.payload}
 
 
 def seen(ctx: Context, draft: MovementDraft) -> None:

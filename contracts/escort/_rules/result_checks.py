@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort._finding_kinds import FINDING_ROWS
 from comity.contracts.escort._rules.bookings import final_booking
 from comity.contracts.escort._rules.crossing import obstacles
 from comity.contracts.escort._rules.draft import MovementDraft, Violation
@@ -14,9 +15,10 @@ from comity.contracts.escort._rules.invariants import OUTCOMES, violations
 from comity.contracts.escort._rules.items import shifted_item
 from comity.contracts.escort._rules.kinds import FindingKind
 from comity.contracts.escort._rules.mass import imbalance
-from comity.contracts.escort._rules.verdicts import VERDICTS, is_contradicted
+from comity.contracts.escort._rules.vehicle_mass import claimed_change_g
+from comity.contracts.escort._rules.verdicts import is_contradicted
 from comity.contracts.escort.required_documents import _REFUSALS
-from comity.contracts.escort.timeline import CONFIRMED, ENDED
+from comity.contracts.escort.timeline import _OF_VEHICLE, CONFIRMED, ENDED
 from comity.contracts.kernel.machine import Context
 from comity.contracts.kernel.outcome import Outcome
 
@@ -110,7 +112,27 @@ def record_follows_what_is_confirmed(ctx: Context, draft: MovementDraft) -> Outc
     """The record agrees with each finding that it confirms. Otherwise the rejection names the statement to send."""
     for each in draft.timeline.findings:
         if (each.verdict, each.answer_statement) == (CONFIRMED, draft.statement) and is_contradicted(draft, each):
-            ctx.detail = f"finding {each.number} ({each.kind}): first send {VERDICTS[FindingKind(each.kind)].needs}"
+            ctx.detail = f"finding {each.number} ({each.kind}): first send {FINDING_ROWS[each.kind].needs}"
+            return Outcome.OTHER_STATEMENT_NEEDED
+    return None
+
+
+@checks_result(Outcome.OTHER_STATEMENT_NEEDED)
+def vehicle_can_explain_it(ctx: Context, draft: MovementDraft) -> Outcome | None:
+    """The verdict `vehicle` answers only a difference of mass or tare, up to `vehicle_verdict_limit_g` in all."""
+    limit_g, mark = draft.parameters.vehicle_verdict_limit_g, (_OF_VEHICLE, draft.statement)
+    answered = [each for each in draft.timeline.findings if (each.verdict, each.answer_statement) == mark]
+    weighings = {each.statement for each in answered if each.kind == FindingKind.MASS}
+    for each in answered:
+        follows_from_mass = each.kind == FindingKind.EXCESS and each.statement in weighings
+        change_g = 0 if follows_from_mass else claimed_change_g(draft, each)
+        if change_g is None or abs(change_g) > limit_g:
+            why = (
+                "only a difference of mass or tare"
+                if change_g is None
+                else f"at most {limit_g} g, not {abs(change_g)} g"
+            )
+            ctx.detail = f"finding {each.number} ({each.kind}): the vehicle explains {why}; answer confirmed or misread"
             return Outcome.OTHER_STATEMENT_NEEDED
     return None
 

@@ -8,10 +8,12 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from comity.contracts.escort._lane_steps import WEIGH_OUT
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.findings import STATED_TARE, open_finding
 from comity.contracts.escort._rules.kinds import FindingKind
-from comity.contracts.escort._rules.quantities import tare_of
+from comity.contracts.escort._rules.quantities import agrees, tare_of
+from comity.contracts.escort._rules.vehicle_mass import explained_change_g, fuel_change_g
 from comity.contracts.escort.timeline import CONFIRMED, GRAMS, PLANNED, Finding
 
 # Fields of an amendment.
@@ -33,6 +35,8 @@ def take_tare(draft: MovementDraft, tare_g: int) -> None:
 
 
 def _is_same_tare(draft: MovementDraft, tare_g: int, known_g: int) -> bool:
+    if draft.event != "amend" and tare_g != known_g:
+        known_g += explained_change_g(draft, draft.authority, draft.time_ms)
     is_fuel = has_own_tare(draft) and abs(tare_g - known_g) <= draft.parameters.empty_tolerance_g
     return (is_fuel and draft.event != "amend") or draft.parameters.mass_within_tolerance(tare_g, known_g)
 
@@ -51,9 +55,32 @@ def tare_of_weighing(draft: MovementDraft, mass_g: int) -> int | None:
     """Return what to subtract from the statement's weighing, or None while its tare is in doubt."""
     known_g = tare_of(draft, mass_g)
     own_g: int = draft.payload.get("tare_g", known_g)
+    if draft.rules.vehicle_has_own_mass and draft.extension.tare_g is not None and not _is_measured(draft, known_g):
+        known_g += explained_change_g(draft, draft.authority, draft.time_ms)
+        return known_g if draft.extension.empty else known_g + fuel_change_g(draft, mass_g - known_g)
     if own_g == known_g or not has_own_tare(draft):
         return known_g
     return own_g if _is_same_tare(draft, own_g, known_g) else None
+
+
+def _is_measured(draft: MovementDraft, known_g: int) -> bool:
+    """Return whether a weighing has a tare of its own. At the border, a scale may only repeat the one on record."""
+    if "tare_g" not in draft.payload or draft.extension.empty:
+        return False
+    is_sealed_truck = draft.event in ("offer", "accept") or draft.passage.get("step", WEIGH_OUT) != WEIGH_OUT
+    return draft.payload["tare_g"] != known_g or not is_sealed_truck
+
+
+def lacks_tare(draft: MovementDraft, mass_g: int) -> bool:
+    """Return whether a lane has weighed the whole vehicle, and nothing says how much of that is goods."""
+    if not draft.passage or draft.passage.get("net") or draft.extension.tare_g is not None or draft.extension.empty:
+        return False
+    measure = draft.timeline.measure(GRAMS)
+    if measure is None:
+        return True
+    # The mass on record has no tare either. If this one is no heavier, that included the vehicle too.
+    goods_g = mass_g - (draft.timeline.assumed_tare_g or 0)
+    return goods_g > measure.latest and not agrees(draft, GRAMS, goods_g, measure.latest)
 
 
 class Weighing(NamedTuple):

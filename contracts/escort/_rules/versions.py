@@ -3,6 +3,8 @@
 A released version never changes. To change a rule, add a flag that is false by default, set it in the new version, and
 ask for it at the place of the rule. A flag names a behaviour, and no rule looks at the number of a version. A rule that
 only acts on a payload field needs no flag of its own, because `payloads` admits the field only under its flag.
+
+Every flag is true in the newest version. To read today's rules, skip the branches for a false flag.
 """
 
 from __future__ import annotations
@@ -79,6 +81,17 @@ class Rules:
     confirming_changes_record: bool = False
     # A second camera can outvote a misread plate (`scales`).
     second_camera_outvotes: bool = False
+
+    # Lanes.
+
+    # One poor reading of an identifier stops nobody, if everything else agrees (`identity`).
+    forgives_poor_readings: bool = False
+    # The record says which lane may open its barrier, and when an officer took a lane's place (`lanes`).
+    clears_lanes: bool = False
+    # An offer lasts for as long as a truck may wait between the gates.
+    offer_outlasts_queue: bool = False
+    # Fuel and an officer's verdict can explain a change of mass, and an unknown tare is not zero (`vehicle_mass`).
+    vehicle_has_own_mass: bool = False
 
     # Plans and amendments.
 
@@ -163,7 +176,15 @@ VERSION_6 = replace(
     ruling_states_account=True,
     general_events_suffice=True,
 )
-_NEWEST_FIRST = (VERSION_6, VERSION_5, VERSION_4)
+VERSION_7 = replace(
+    VERSION_6,
+    version=7,
+    forgives_poor_readings=True,
+    clears_lanes=True,
+    offer_outlasts_queue=True,
+    vehicle_has_own_mass=True,
+)
+_NEWEST_FIRST = (VERSION_7, VERSION_6, VERSION_5, VERSION_4)
 _Item = TypeVar("_Item")
 
 

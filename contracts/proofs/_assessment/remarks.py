@@ -13,7 +13,7 @@ from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort._account import account_of, balance_of
 from comity.contracts.escort._special_cases import specific_kind
 from comity.contracts.escort.record import Movement
-from comity.contracts.escort.timeline import BREACH, JOURNEY, MISREAD, Ruling, Timeline
+from comity.contracts.escort.timeline import _OF_VEHICLE, BREACH, JOURNEY, MISREAD, Ruling, Timeline
 from comity.contracts.kernel.notes import MAX_NOTES_KEPT, Note
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents import record as documents
@@ -73,7 +73,7 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
             "finding",
             each.kind,
             each.subject,
-            resolved=is_cured or each.verdict == MISREAD,
+            resolved=is_cured or each.verdict in (MISREAD, _OF_VEHICLE),
             expected=each.expected,
             seen=each.seen,
             answer=each.verdict or "open",
@@ -112,7 +112,7 @@ def _of_mass(record: Movement, timeline: Timeline) -> list[Remark]:
     basis = balance_of(record).basis
     if not timeline.lots or basis == "weighed":
         return []
-    return classified("mass", basis, seen=timeline.assumed_tare_g if basis == "assumed_tare" else None)
+    return classified("mass", basis, seen=timeline.assumed_tare_g or None if basis == "assumed_tare" else None)
 
 
 def _of_states(state: str, timeline: Timeline) -> Iterator[Remark]:

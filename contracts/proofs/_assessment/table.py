@@ -33,7 +33,7 @@ def _values(*rows: tuple[Severity | None, str]) -> dict[str, Severity | None]:
 
 
 # The rule for crossing is checked again at the handover. If one of these still applied then, there is a breach.
-_CONDITIONS = "unrecognised not_released document in_use liable out_of_place tare unweighed"
+_CONDITIONS = "unrecognised not_released document in_use liable out_of_place tare unweighed seal_count"
 _FINDINGS = _values(
     (CRITICAL, "mass quantity excess goods_missing container_missing inspection reported undeclared"),
     (MAJOR, "seal_broken seal_missing seal_unknown container_unknown vehicle trailer left"),
@@ -87,6 +87,7 @@ TOPICS: Mapping[str, Topic] = {
                 ORDINARY,
                 "goods_g shares tare_g manifest truck manned limit_s exit_post entry_post route carrier receiver",
             ),
+            (ORDINARY, "burns_fuel"),
         ),
     ),
     # An officer's reason for an amendment or a ruling can be the only trace of what was found.

@@ -105,7 +105,7 @@ const StandIn = ({ form, record }) =>
 const reading = (first = {}, last = {}) => ({
   opensAt: /** @type {const} */ ("typing"),
   initial: ({ record }) => ({ seals: intactSeals(record).map(({ id }) => ({ id })) }),
-  fields: { ...first, seals: SealReadings, mass_g: Weighing, ...last, photo_sha256: {}, note: {} },
+  fields: { ...first, seals: SealReadings, mass_g: Weighing, ...last, lane: {}, photo_sha256: {}, note: {} },
   omit: ["not_weighed"],
 });
 
@@ -124,6 +124,13 @@ function FindingsToAnswer(context) {
     hint: compared(each),
   }));
   return html`<${CheckboxesField} form=${context.form} name="findings" label=${t("timeline.findings")} options=${options} />`;
+}
+
+/** Only a difference in mass can be the vehicle's. */
+function AnswerVerdict(context) {
+  const isOfMass = answerable(context).some(({ kind }) => ["mass", "tare"].includes(kind));
+  const verdicts = context.schema.properties.verdict.enum.filter((each) => isOfMass || each !== "vehicle");
+  return html`<${Verdict} form=${context.form} verdicts=${verdicts} />`;
 }
 
 function DisputeDecision({ form, record, caller }) {
@@ -243,7 +250,7 @@ export const FORMS = {
   resolve_overdue: { fields: { decision: {}, limit_s: NewLimit, reason: {} } },
   answer: {
     initial: (context) => (answerable(context).length === 1 ? { findings: [answerable(context)[0].number] } : {}),
-    fields: { findings: FindingsToAnswer, verdict: Verdict, reason: {} },
+    fields: { findings: FindingsToAnswer, verdict: AnswerVerdict, reason: {} },
     review: ({ findings }, { record }) => ({
       findings: findings.map((number) => findingText(record.finding_details.find((each) => each.number === number))),
     }),

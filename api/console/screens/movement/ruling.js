@@ -149,10 +149,10 @@ async function withEmptyRemovals(payload, context) {
 }
 
 /** The verdict on findings, which an answer and a ruling both give. */
-export function Verdict({ form, optional = false }) {
-  const options = ["confirmed", "misread"].map((value) => ({
+export function Verdict({ form, optional = false, verdicts = ["confirmed", "misread"] }) {
+  const options = verdicts.map((value) => ({
     value,
-    label: t(`value.${value}`),
+    label: t(value === "vehicle" ? "value.verdict.vehicle" : `value.${value}`),
     hint: t(`verdict.${value}.about`),
   }));
   return html`<${RadioField} form=${form} name="verdict" label=${t("field.verdict")} options=${options} optional=${optional} hint=${optional && t("ruling.verdict.hint")} />`;

@@ -37,6 +37,7 @@ import { FirmField, KindsField, PostField, ROLES_OF_FIELD } from "./named-fields
 
 const MAX_RADIO_OPTIONS = 4;
 const LONG_TEXT_CHARS = 200;
+const SIGNED_BY_DEVICES = ["passage"];
 const USUALLY_FILLED = ["photo_sha256", "note", "mass_g"];
 const HEX_DIGEST = "^[0-9a-f]{64}$";
 
@@ -185,7 +186,7 @@ export function SchemaFields({
   const required = schema.required ?? [];
   const alternatives = (schema.oneOf ?? []).flatMap((each) => each.required ?? []);
   const names = Object.keys(schema.properties).filter(
-    (name) => !except.includes(name) && !schema.properties[name].deprecated,
+    (name) => ![...except, ...SIGNED_BY_DEVICES].includes(name) && !schema.properties[name].deprecated,
   );
   names.sort((one, other) => Number(other === "currency") - Number(one === "currency"));
   const isUsual = (name) => required.includes(name) || (!fold && [...alternatives, ...USUALLY_FILLED].includes(name));

@@ -3,7 +3,7 @@ import pytest
 from tests.contracts.escort.v4.post_support import Post
 
 
-@pytest.fixture(params=[4, 5, 6])
+@pytest.fixture(params=[4, 5, 6, 7])
 def escort(request):
     """Later versions keep the rules of version 4, except in tests that are marked for some versions only."""
     return request.param

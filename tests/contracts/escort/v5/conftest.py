@@ -3,8 +3,8 @@ import pytest
 from tests.contracts.escort.v5.border_support import Border
 
 
-@pytest.fixture(autouse=True, params=[5, 6])
+@pytest.fixture(autouse=True, params=[5, 6, 7])
 def escort(request, monkeypatch):
-    """Version 6 keeps the rules of version 5, except in tests that are marked `only_version_5`."""
+    """Later versions keep the rules of version 5, except in tests that are marked `only_version_5`."""
     monkeypatch.setattr(Border, "version", request.param)
     return request.param

@@ -3,12 +3,17 @@ import pytest
 from tests.contracts.escort.v5.border_support import Border
 
 
-@pytest.fixture
-def p():
-    return Border(6)
+@pytest.fixture(params=[6, 7])
+def escort(request):
+    return request.param
 
 
 @pytest.fixture
-def farm():
+def p(escort):
+    return Border(escort)
+
+
+@pytest.fixture
+def farm(escort):
     """A border at which all goods need a plant health certificate."""
-    return Border(6, phytosanitary="all")
+    return Border(escort, phytosanitary="all")

@@ -2,8 +2,9 @@
 
 import pytest
 
+from comity.contracts.escort._finding_kinds import FINDING_ROWS, Confirmation
+from comity.contracts.escort._rules.answers import _CONFIRMATIONS
 from comity.contracts.escort._rules.kinds import FindingKind
-from comity.contracts.escort._rules.verdicts import VERDICTS
 from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel._plates import CYRILLIC_LETTERS, parse_any_vehicle
 from comity.contracts.kernel.identifiers import IdentifierError
@@ -42,8 +43,8 @@ DIFFERENCES = [
 
 
 def test_the_table_has_every_kind_of_finding():
-    assert VERDICTS.keys() == {*FindingKind}
-    assert all(each.follows or each.needs for each in VERDICTS.values())
+    assert FINDING_ROWS.keys() == {*FindingKind}
+    assert {each.confirm for each in FINDING_ROWS.values()} == _CONFIRMATIONS.keys() == {*Confirmation}
 
 
 @pytest.mark.parametrize(("seen", "amendment"), DIFFERENCES)
