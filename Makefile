@@ -13,8 +13,8 @@ unexport PYTHONDONTWRITEBYTECODE
 # $(call installed,NAMES) are the prerequisites that install requirements/NAME.txt. All locks pin the same versions, so
 # they can be added to one environment in any order.
 installed = $(1:%=$(VENV)/.installed-%)
-# The demo and the practice network need more than their own lock only with the options --bridge and --connect.
-installed_for = $(call installed,demo $(patsubst --%,%,$(filter --bridge --connect,$(1))))
+# The demo and the practice network need more than their own lock only with --bridge, --connect and real lanes.
+installed_for = $(call installed,demo $(patsubst --%,%,$(filter --bridge --connect,$(1))) $(if $(findstring lanes,$(1)),bridge))
 
 # The whole development environment.
 setup: $(call installed,dev)

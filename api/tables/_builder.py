@@ -13,7 +13,7 @@ from typing import Any
 
 from comity.api.tables import _contents, _movement_rows, _rows
 from comity.api.tables._database import TablesDatabase
-from comity.api.tables._schema import ADDED_TABLES, LAYOUT, PREVIOUS_LAYOUT, TABLES, Row
+from comity.api.tables._schema import ADDED_TABLES, LAYOUT, PREVIOUS_LAYOUTS, TABLES, Row
 from comity.contracts._traced_execution import ChangedRecord, TracedExecution
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort.record import Movement
@@ -52,10 +52,10 @@ def update_tables(
     Raises Untrue if the log is not the one that the tables were built from, or not that of the checkpoint.
     """
     start = position = database.position
-    if database.setting("layout") == PREVIOUS_LAYOUT:
+    if database.setting("layout") in PREVIOUS_LAYOUTS:
         most = checkpoint.size if until is None else until - start.size
         read = _fill_added_tables(database, source, checkpoint, progress, most)
-        if database.setting("layout") == PREVIOUS_LAYOUT:
+        if database.setting("layout") in PREVIOUS_LAYOUTS:
             return read
     for blocks, reached in verified_blocks(source, checkpoint, start, until=until, bundles=_BUNDLES_A_BATCH):
         with database.transaction():

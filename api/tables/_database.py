@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from comity.api.tables._migration import migrate_rows
-from comity.api.tables._schema import LAYOUT, PREVIOUS_LAYOUT, TABLES, Kind, Row, Table
+from comity.api.tables._schema import LAYOUT, PREVIOUS_LAYOUTS, TABLES, Kind, Row, Table
 from comity.ledger.archive._verified_blocks import LogPosition
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.errors import Misuse
@@ -89,7 +89,7 @@ class TablesDatabase:
                 self.sql.execute(_CREATE_DELETIONS)
         if is_new or self.setting("layout") != LAYOUT:
             with self.transaction():
-                if is_new or self.setting("layout") not in (1, PREVIOUS_LAYOUT, LAYOUT):
+                if is_new or self.setting("layout") not in (1, *PREVIOUS_LAYOUTS, LAYOUT):
                     self._create()
                 elif self.setting("layout") != LAYOUT:
                     self._migrate()
@@ -105,7 +105,7 @@ class TablesDatabase:
         if self.setting("layout") == 1:
             migrate_rows(self)
             # A copy is filled again, with the new columns.
-            self.set(layout=PREVIOUS_LAYOUT, instance=secrets.token_hex(16))
+            self.set(layout=PREVIOUS_LAYOUTS[0], instance=secrets.token_hex(16))
 
     def _create(self) -> None:
         """Create empty tables. Those of another layout are dropped: everything can be rebuilt from the log."""

@@ -9,6 +9,7 @@
 - In `balances`, `loaded_g` and `gained_g` add up to the six other masses. `basis` is `weighed`, `assumed_tare` or
   `not_weighed`.
 - In `movements`, `exit_code` and `entry_code` are the posts without their positions.
+- `causes` has [the causes by lane](docs/reference/figures.md#crossings-that-needed-no-person), with `none` for no lane.
 - In `findings`, `authority` is the side that must answer.
 - In `rulings`, `happened_at` and `goods_g` are what the ruling states. `breach_kinds` are the movement's breaches just
   after it.
@@ -26,6 +27,7 @@ from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import BREACH, Finding, Reading, Ruling, Timeline
 from comity.contracts.queries._figures.crossings import crossing_of, route_of
+from comity.contracts.queries._figures.interventions import causes_of
 from comity.contracts.queries._figures.loads import returned_g
 from comity.contracts.queries._timeline_dwell import border_wait
 from comity.ledger.statement import Statement
@@ -66,6 +68,9 @@ def of_movement(record: Movement, source: Source) -> Rows:
         },
     )
     yield "balances", {"mrn": plan.mrn, **balance_of(record)._asdict(), "planned_at": planned_at, **source.columns()}
+    for (lane, cause), is_needed in causes_of(record).items():
+        row: Row = {"mrn": plan.mrn, "lane": lane or "none", "cause": cause, "needed_person": int(is_needed)}
+        yield "causes", {**row, "planned_at": planned_at, **source.columns()}
     accounts = _account_columns(record)
     for lot in timeline.lots:
         load: Row = {"mrn": plan.mrn, "ucr": lot.ucr, "mass_g": lot.mass_g, "counted": lot.booked, "place": lot.place}

@@ -16,10 +16,10 @@ from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 # Raise this when a table or its meaning changes: a file of a layout that is not migrated is rebuilt from the log.
-LAYOUT = 4
-# A file of this layout lacks only the rows of `ADDED_TABLES`, which the next update takes from the log.
-PREVIOUS_LAYOUT = 3
-ADDED_TABLES = ("rulings", "controls", "balances")
+LAYOUT = 5
+# A file of these layouts lacks at most the rows of `ADDED_TABLES`, which the next update takes from the log.
+PREVIOUS_LAYOUTS = (3, 4)
+ADDED_TABLES = ("rulings", "controls", "balances", "causes")
 # The columns of `loads` that have the account of the goods.
 ACCOUNT_COLUMNS = ("under_way_g", "crossed_g", "breach_g", "returned_g", "destroyed_g", "missing_g")
 
@@ -64,7 +64,9 @@ def time_text(time_ms: int) -> str:
     return time.isoformat(" ", "milliseconds")
 
 
-_COUNTS = frozenset(("entry", "version", "item", "items", "packages", "finding", "line", "exits", "incidents"))
+_COUNTS = frozenset(
+    ("entry", "version", "item", "items", "packages", "finding", "line", "exits", "incidents", "needed_person")
+)
 _AMOUNTS = frozenset(
     ("quantity", "used", "value_minor", "valid_keys", "open_findings", "breaches", "declarations", "recognised")
 )
@@ -153,6 +155,13 @@ TABLES = {
             "mrn",
             "planned_at",
             "loaded_g gained_g on_board_g crossed_g returned_g destroyed_g seized_g lost_g basis planned_at",
+        ),
+        _table(
+            "causes",
+            "why a movement needed a person, or nearly did",
+            "mrn lane cause",
+            "planned_at",
+            "needed_person planned_at",
         ),
         _table(
             "readings",

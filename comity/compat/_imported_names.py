@@ -388,6 +388,10 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "Malformed": "ledger.errors:Malformed",
         "parse_key_location": "ledger.keys.loader:parse_key_location",
     },
+    "nodes.docgen.tables": {
+        "VERDICTS": "compat._verdicts:VERDICTS",
+        "Verdict": "compat._verdicts:Verdict",
+    },
     "nodes.docgen.verify_tables": {
         "Course": "contracts.escort.timeline:Course",
     },

@@ -15,7 +15,7 @@ from comity.nodes.cli import require_extras
     "--scenario",
     type=click.Path(path_type=Path, dir_okay=False),
     help="Your own scenario file, or the name of an installed one: bakhty-baketu (the default), border-day, "
-    "farm-goods, middle-corridor, which has two ledgers, or everything, which uses every rule of registry, "
+    "farm-goods, lanes, middle-corridor, which has two ledgers, or everything, which uses every rule of registry, "
     "declaration and escort. docs/reference/demo.md explains how to write one.",
 )
 @click.option("--out", type=click.Path(path_type=Path, file_okay=False), help="Keep all files in this empty folder.")

@@ -90,6 +90,8 @@ def load_lane_config(path: str | Path) -> LaneConfig:
     broker = read_broker(table.subtable("mqtt")) if "mqtt" in table else None
     readings, topics = _readings(table, broker, listen is not None)
     weighbridge = table.subtable("weighbridge") if "weighbridge" in table else None
+    until_open = weighbridge is None or "until_open" not in weighbridge or weighbridge.flag("until_open")
+    scale = None if weighbridge is None else _weighbridge(weighbridge)
     config = LaneConfig(
         file,
         ledger,
@@ -97,26 +99,28 @@ def load_lane_config(path: str | Path) -> LaneConfig:
         data,
         participant,
         key,
-        _rules(table, weighbridge, readings),
+        replace(_rules(table, scale, readings), weighed_until_open=until_open),
         readings,
         _barrier(table.subtable("barrier"), broker),
         None if listen is None else (listen.host, listen.port),
         broker,
         topics,
-        None if weighbridge is None else _weighbridge(weighbridge),
+        scale,
     )
     table.end()
     return config
 
 
-def _rules(table: ConfigTable, weighbridge: ConfigTable | None, readings: tuple[ReaderConfig, ...]) -> LaneRules:
+def _rules(
+    table: ConfigTable, weighbridge: OpcUaSource | TcpLineSource | None, readings: tuple[ReaderConfig, ...]
+) -> LaneRules:
     rules = read_fields(
         LaneRules,
         table,
         {"not_weighed": lambda *_: _not_weighed(table, weighbridge)},
         without=("weighed_until_open",),
         devices=(*(each.kind for each in readings), *(() if weighbridge is None else ("weighbridge",))),
-        weighs_net=weighbridge is not None and "value" in weighbridge and weighbridge.text("value") == "Net",
+        weighs_net=weighbridge is not None and weighbridge.value == "Net",
         reads_trailers=any(each.of_trailer for each in readings),
     )
     if not rules.signs or list(rules.signs) != [event for event in LANE_STEPS if event in rules.signs]:
@@ -127,12 +131,10 @@ def _rules(table: ConfigTable, weighbridge: ConfigTable | None, readings: tuple[
         raise table.fault("signs", "weigh_in and weigh_out need a [weighbridge] that shows the gross mass")
     if len(rules.name) > MAX_NAME_CHARS:
         raise table.fault("lane", f"expected at most {MAX_NAME_CHARS} characters, got {len(rules.name)}")
-    if weighbridge is not None and "until_open" in weighbridge:
-        return replace(rules, weighed_until_open=weighbridge.flag("until_open"))
     return rules
 
 
-def _not_weighed(table: ConfigTable, weighbridge: ConfigTable | None) -> str:
+def _not_weighed(table: ConfigTable, weighbridge: OpcUaSource | TcpLineSource | None) -> str:
     if weighbridge is not None:
         raise table.fault("not_weighed", "expected it only in a lane without a [weighbridge] table")
     reason = table.text("not_weighed")

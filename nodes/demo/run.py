@@ -26,6 +26,7 @@ from rich.console import Console
 from comity.ledger._folders import is_vacant
 from comity.ledger.atomic_files import PRIVATE_FOLDER_MODE
 from comity.nodes.demo._farm_goods.run import FARM_GOODS, check_farm_goods, farm_goods_scenario, run_farm_goods
+from comity.nodes.demo._lanes.run import LANES, check_lanes, lanes_scenario, run_lanes
 from comity.nodes.demo._middle_corridor.run import (
     MIDDLE_CORRIDOR,
     check_middle_corridor,
@@ -90,6 +91,7 @@ class _Program(NamedTuple):
 
 _PROGRAMS: Final = {
     FARM_GOODS: _Program(farm_goods_scenario, run_farm_goods, check_farm_goods),
+    LANES: _Program(lanes_scenario, run_lanes, check_lanes),
     MIDDLE_CORRIDOR: _Program(middle_corridor_scenario, run_middle_corridor, check_middle_corridor),
 }
 

@@ -56,7 +56,7 @@ from comity.nodes.execution.log_index import IndexIncomplete
 from comity.nodes.execution.record_index import RecordIndex
 
 # Increase this when `contracts.queries.lists` or the keys above change: all lists are then rebuilt.
-VERSION = 11
+VERSION = 12
 PREFIX = b"listed/"
 AT = PREFIX + b"at"
 ROW = PREFIX + b"r/"

@@ -18,6 +18,8 @@ SUCCESSORS = {
     "LineAdmission": "nodes.intake._backlog:LinkAdmission",
     "LodgedDeclaration": "api.formats._already_lodged:Candidate",
     "ReportWords": "compat._removed:ReportWords",
+    "VERDICTS": "compat._verdicts:VERDICTS",
+    "Verdict": "compat._verdicts:Verdict",
     "course_sections": "api.certificates._timeline_sections:timeline_sections",
     "course_view": "contracts.escort._timeline_views:timeline_view",
     "introduces_courses": "contracts.queries._timelines:introduces_timelines",

@@ -35,6 +35,12 @@ def latest(tmp_path_factory):
         yield call
 
 
+@pytest.fixture(scope="module")
+def release_5(tmp_path_factory):
+    with released_reader(sources("90a06966", tmp_path_factory.mktemp("program"), "comity", "tests")) as call:
+        yield call
+
+
 def waiting_for(event, began=5):
     ledger = c.at(LANES[event][0], began)
     return ledger.under("escort", 5).under("declaration", 4).under("document", 2)
@@ -124,6 +130,17 @@ def test_a_lane_opens_on_a_record_with_all_that_escort_6_stores(request, release
     if event == "accept":
         ledger.must("escort.offer", GATE, c.MRN, {"seals": c.readings(*ledger.movement(c.MRN).seals_in_force())})
     assert openings(request.getfixturevalue(release), tmp_path, ledger, event, c.MASS - T) == 1
+
+
+@pytest.mark.parametrize("release", ["released", "latest", "release_5"])
+@pytest.mark.parametrize("removed", [[], [{"ucr": c.UCR, "mass_g": 1, "fate": "seized"}]])
+def test_a_lane_opens_on_a_record_with_the_additions_of_escort_7(request, release, tmp_path, removed):
+    ledger = waiting_for("offer").under("escort", 7).under("document", 3)
+    ledger.must("escort.amend", KZ, c.MRN, {"burns_fuel": True, **({"removed": removed} if removed else {}), **WHY})
+    reading = {"seals": c.readings(c.SEAL), "mass_g": c.MASS, "passage": {"step": "offer", "ticket": 1}}
+    ledger.must("escort.offer", GATE, c.MRN, reading)
+    assert ledger.movement(c.MRN).timeline.supplement.additions.poor_readings
+    assert openings(request.getfixturevalue(release), tmp_path, ledger, "accept") == 1
 
 
 def test_certificates_of_escort_6_say_the_same_or_are_refused(latest):

@@ -455,9 +455,8 @@ class Lane:
             self._presence.opening = False
         self._save_passage()
         took_s = (passage.opened_ms - passage.began_ms) / 1000
-        self._log(
-            f"{passage.recorded_vehicle or passage.seen.vehicle}: opened after {took_s:.1f} s; movement {passage.movement}"
-        )
+        vehicle = passage.recorded_vehicle or passage.seen.vehicle
+        self._log(f"{vehicle}: opened after {took_s:.1f} s; movement {passage.movement}")
         self._barrier_fault = ""
         await self._alerter.only_for(None)
         return None

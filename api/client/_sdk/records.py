@@ -1274,13 +1274,26 @@ class PostTraffic(Record):
     entry_post: str
 
 
+class LaneCause(Record):
+    """- `lane`: The participant that reported it; empty if there is none."""
+
+    lane: str
+    cause: str
+    crossings: int
+    needed_person: int
+
+
 class TrafficDocument(Record):
-    """- `days`: For averages: the days of the period from the first crossing ever until today."""
+    """- `unaided`: The crossings that needed no person; null if the validator is too old.
+    - `days`: For averages: the days of the period from the first crossing ever until today.
+    """
 
     figures: list[TrafficFigure]
     by_post: list[PostTraffic]
     trucks: int
     mass_g: int
+    unaided: int | None
+    causes: list[LaneCause]
     days: int
 
 

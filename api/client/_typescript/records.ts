@@ -1125,11 +1125,22 @@ export interface PostTraffic {
   entry_post: string;
 }
 
+export interface LaneCause {
+  /** The participant that reported it; empty if there is none. */
+  lane: string;
+  cause: string;
+  crossings: number;
+  needed_person: number;
+}
+
 export interface TrafficDocument {
   figures: Array<TrafficFigure>;
   by_post: Array<PostTraffic>;
   trucks: number;
   mass_g: number;
+  /** The crossings that needed no person; null if the validator is too old. */
+  unaided: number | null;
+  causes: Array<LaneCause>;
   /** For averages: the days of the period from the first crossing ever until today. */
   days: number;
 }

@@ -130,10 +130,11 @@ def _read_exactly(draft: MovementDraft) -> set[tuple[str, str]]:
 def _judged(draft: MovementDraft, found: Sequence[Difference], *, is_supported: bool) -> list[Difference]:
     """Record the poor readings of a lane, and return the differences that become findings."""
     dismissed = {(each.kind, each.subject, each.expected, each.seen) for each in dismissed_at_this_lane(draft)}
+    excused = _PLATES if is_vouched_for(draft) else ()
     found = [
         each._replace(is_poor=each.is_poor and not _is_corroborated(draft, each))
         for each in _paired(found)
-        if not dismissed.issuperset(each.findings()) and not (each.part in _PLATES and is_vouched_for(draft))
+        if not dismissed.issuperset(each.findings()) and not (each.is_poor and each.part in excused)
     ]
     is_forgiven = is_supported and len(found) == 1 and found[0].is_poor and _may_forgive(draft, found[0])
     for each in found:

@@ -8,7 +8,7 @@ the same plates passes no lane. For a step that somebody else has signed, the la
 the movement's last change.
 
 An officer who signs a lane's step or a `read` can name the `lane` at which the truck stands. That lane then finds the
-movement without reading a plate, and for ten minutes its plates are not compared. Seals, containers and mass still are.
+movement without reading a plate, and for ten minutes no poor reading of a plate stops it. All else is still compared.
 This also replaces the last clearance, for a truck that must pass again.
 
 A lane seals a load only if it reads the plan's `seal_count` of closed seals, or else its own usual number. Any other

@@ -84,7 +84,8 @@ def _last_weighing(draft: MovementDraft) -> Reading | None:
     tares_ms = [each.answered_ms or 0 for each in timeline.findings if each.subject == STATED_TARE]
     tares_ms += [each.recorded_ms for each in timeline.amendments for name, _, _ in each.changes if name == "tare_g"]
     for each in reversed(timeline.readings):
-        if each.goods_g is not None and agrees_with_record(draft, each):
+        had_vehicle = each.event != "read" or each.authority == draft.custodian
+        if had_vehicle and each.goods_g is not None and agrees_with_record(draft, each):
             return each if each.recorded_ms >= max(tares_ms, default=0) else None
     return None
 

@@ -15,7 +15,7 @@ from comity.contracts.declaration.record import declaration_key
 from comity.contracts.escort.record import Movement
 from comity.contracts.queries._archive_index import rows as table
 from comity.contracts.queries._archive_index.rows import LAST, NUMBER_BYTES, number, split_texts, texts
-from comity.contracts.queries._figures.crossings import Route, Traffic, traffic_of
+from comity.contracts.queries._figures.crossings import Route, Traffic, traffic_of, traffic_row
 from comity.contracts.queries._figures.loads import arrived_trucks
 from comity.contracts.queries._figures.posts import carried_through, posts_of
 from comity.contracts.queries._figures.trade import BILATERAL, TRANSIT
@@ -47,7 +47,8 @@ class Figures:
     def traffic(self, from_ms: int, until_ms: int) -> Iterator[Traffic]:
         """Yield the crossings of a period by minute: every local day begins with one."""
         for key, sums in table.rows(self._store, table.CROSSINGS, number(from_ms), number(until_ms)):
-            yield Traffic(Route(*split_texts(key[NUMBER_BYTES:])), int.from_bytes(key[:NUMBER_BYTES], "big"), *sums)
+            names = split_texts(key[NUMBER_BYTES:])
+            yield traffic_row(Route(*names[:-2]), int.from_bytes(key[:NUMBER_BYTES], "big"), sums, names[-2:])
 
     def trade(self, first_month: str, last_month: str, flow: str, post: str) -> list[TradeTotal]:
         return [TradeTotal(*row) for row in self._by_month(table.TRADE, first_month, last_month, flow, post)]
@@ -154,5 +155,6 @@ def _movement_share(record: Movement) -> _Share:
     share |= {table.POSTS + post.encode(): (1,) for post in posts_of(record)}
     for each in traffic_of([record]):
         minute_ms = each.time_ms // MINUTE_MS * MINUTE_MS
-        share[table.CROSSINGS + number(minute_ms) + texts(*each.route)] = each.trucks, each.mass_g
+        key = table.CROSSINGS + number(minute_ms) + texts(*each.route, each.lane, each.cause)
+        share[key] = each.trucks, each.mass_g, each.needed_person
     return share

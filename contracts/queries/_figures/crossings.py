@@ -17,7 +17,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import Any, NamedTuple
 
@@ -26,6 +26,7 @@ from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import Timeline
 from comity.contracts.kernel._plates import parse_any_vehicle
+from comity.contracts.queries._figures.interventions import causes_of
 from comity.contracts.queries._figures.steps import departing_rulings
 from comity.contracts.queries.dwell import date_text, day_of, post_code
 
@@ -53,12 +54,15 @@ class Crossing(NamedTuple):
 
 
 class Traffic(NamedTuple):
-    """The crossings of one route at or shortly after a time."""
+    """The crossings of one route at or shortly after a time: all of them, or only those with one cause at one lane."""
 
     route: Route
     time_ms: int
     trucks: int
     mass_g: int
+    needed_person: int = 0
+    lane: str = ""
+    cause: str = ""
 
 
 class VehicleEntry(NamedTuple):
@@ -93,8 +97,16 @@ def crossing_of(record: Movement) -> Crossing | None:
 
 
 def traffic_of(records: Iterable[Movement]) -> Iterator[Traffic]:
-    for crossing in filter(None, map(crossing_of, records)):
-        yield Traffic(crossing.route, crossing.crossed_ms, 1, crossing.mass_g)
+    for record in records:
+        if (crossing := crossing_of(record)) is not None:
+            causes, when = causes_of(record), (crossing.route, crossing.crossed_ms)
+            yield Traffic(*when, 1, crossing.mass_g, int(any(causes.values())))
+            yield from (Traffic(*when, 1, 0, int(needed), *cause) for cause, needed in causes.items())
+
+
+def traffic_row(route: Route, time_ms: int, sums: Sequence[int], cause: Sequence[str]) -> Traffic:
+    """Rebuild a row from an index, which keeps its three sums under its route, time, lane and cause."""
+    return Traffic._make((route, time_ms, *sums, *cause))
 
 
 def traffic_report(
@@ -102,9 +114,15 @@ def traffic_report(
 ) -> dict[str, Any]:
     """Add up the crossings of these days at a post: by day and side of departure, by day and route, and in all."""
     trucks, mass_g = Counter[tuple[int, Route]](), Counter[tuple[int, Route]]()
+    affected, needed = Counter[tuple[str, str]](), Counter[tuple[str, str]]()
     for each in traffic:
         day = day_of(each.time_ms, utc_offset_min)
-        if first_day <= day <= last_day and each.route.passes(post):
+        if not first_day <= day <= last_day or not each.route.passes(post):
+            continue
+        needed[each.lane, each.cause] += each.needed_person
+        if each.cause:
+            affected[each.lane, each.cause] += each.trucks
+        else:
             trucks[day, each.route] += each.trucks
             mass_g[day, each.route] += each.mass_g
     by_side: dict[tuple[int, str], dict[str, Any]] = {}
@@ -120,6 +138,11 @@ def traffic_report(
         "by_post": by_route,
         "trucks": trucks.total(),
         "mass_g": mass_g.total(),
+        "unaided": trucks.total() - needed["", ""],
+        "causes": [
+            {"lane": key[0], "cause": key[1], "crossings": affected[key], "needed_person": needed[key]}
+            for key in sorted(affected, key=lambda key: (-needed[key], -affected[key], key))
+        ],
     }
 
 

@@ -6,6 +6,7 @@ A record adds amounts to groups. A group is a tuple of texts, whose first names 
     kind        rest of the group                                         amounts
     routes      exit post, entry post, departure                          movements
     traffic     exit post, entry post, departure, quarter of an hour      trucks, grams
+    causes      the same, then lane and cause, or empty for all           the same, and trucks that needed a person
     vehicles    the fields of a `VehicleEntry`                            1
     carried     UCR, post                                                 movements
     trade       post (empty for all), flow, month, heading, home, partner `TradeSums`
@@ -17,11 +18,12 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from comity.contracts.escort.record import Movement
-from comity.contracts.queries._figures.crossings import VehicleEntry, crossing_of, route_of, vehicle_entries
+from comity.contracts.queries._figures.crossings import VehicleEntry, route_of, traffic_of, vehicle_entries
 from comity.contracts.queries._figures.posts import carried_through
 from comity.contracts.queries._figures.trade import trade_lines
 
 ROUTES, TRAFFIC, VEHICLES, CARRIED, TRADE = "routes", "traffic", "vehicles", "carried", "trade"
+CAUSES = "causes"
 # The days of every time zone in use begin at a multiple of this.
 TRAFFIC_STEP_MS = 15 * 60_000
 
@@ -54,9 +56,12 @@ def _of_movement(record: Movement) -> Iterator[Total]:
     yield Total((ROUTES, *route_of(record)), (1,))
     for ucr, post in carried_through(record):
         yield Total((CARRIED, ucr, post), (1,))
-    if (crossing := crossing_of(record)) is None:
+    if not (traffic := [*traffic_of([record])]):
         return
-    step_ms = crossing.crossed_ms - crossing.crossed_ms % TRAFFIC_STEP_MS
-    yield Total((TRAFFIC, *crossing.route, time_key(step_ms)), (1, crossing.mass_g))
+    for each in traffic:
+        step = time_key(each.time_ms - each.time_ms % TRAFFIC_STEP_MS)
+        if not each.cause:  # gateways of release 0.5.0 read these
+            yield Total((TRAFFIC, *each.route, step), (each.trucks, each.mass_g))
+        yield Total((CAUSES, *each.route, step, each.lane, each.cause), (each.trucks, each.mass_g, each.needed_person))
     for vehicle, since_ms, *rest in vehicle_entries(record):
         yield Total((VEHICLES, vehicle, time_key(since_ms), *map(str, rest)), (1,))

@@ -50,6 +50,8 @@ def traffic_command(
 ) -> None:
     """Show the trucks admitted and the tonnes that crossed, by day and post, from an archive alone.
 
+    It also gives the share of crossings that needed no person, and the causes by lane.
+
     Every entry that the index lacks is compared with the checkpoint that both authorities cosigned, and re-executed.
     `comity audit` checks the rest. docs/reference/figures.md defines the figures.
 
@@ -87,3 +89,9 @@ def _print(shown: dict[str, Any]) -> None:
     for each in (*shown["by_post"], {**shown, "day": "all", "exit_post": "", "entry_post": ""}):
         head = f"{each['day']:<11}{each['exit_post']:<21}{each['entry_post']:<21}"
         click.echo(f"{head}{each['trucks']:>7}{tonnes(each['mass_g']):>16}")
+    share = 1000 * shown["unaided"] // shown["trucks"] / 10  # rounded down, so that 100 % means all of them
+    click.echo(f"\n{shown['unaided']} of {shown['trucks']} crossings needed no person ({share:.1f} %)")
+    if shown["causes"]:
+        click.echo(f"{'lane':<32}{'cause':<19}{'crossings':>9}{'needed a person':>16}")
+    for each in shown["causes"]:
+        click.echo(f"{each['lane'] or '-':<31} {each['cause']:<19}{each['crossings']:>9}{each['needed_person']:>16}")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from typing import Final
 
@@ -36,13 +37,21 @@ def farm_goods_scenario() -> Scenario:
 
 
 async def run_farm_goods(run: DemoRun) -> Network:
+    return await play_program(run, _tell)
+
+
+async def _tell(run: DemoRun, running: RunningNetwork) -> None:
+    async with contextlib.aclosing(Corridor(run, running)) as corridor:
+        await tell(corridor)
+
+
+async def play_program(run: DemoRun, play: Callable[[DemoRun, RunningNetwork], Awaitable[None]]) -> Network:
     """Start the network, play the scenario, export the archive and stop all processes."""
     network = make_network(run)
     run.places.logs.mkdir()
     async with RunningNetwork(network, run.places.logs, run.board, run.display.refresh) as running:
         await start_nodes(run, running)
-        async with contextlib.aclosing(Corridor(run, running)) as corridor:
-            await tell(corridor)
+        await play(run, running)
         await export_archive(run, network, running)
         stop_nodes(run, running)
     return network

@@ -36,6 +36,7 @@ RELEASES = {
     ),
     3: ("215a4bf7", "comity.api.attachments.kinds", "comity.api.gateway.config", "comity.api.gateway.files.store"),
     4: ("d7419673", "comity.api.attachments.kinds", "comity.api.gateway.config", "comity.api.gateway.files.store"),
+    5: ("90a06966", "comity.api.attachments.kinds", "comity.api.gateway.config", "comity.api.gateway.files.store"),
 }
 WRITE = """
 import hashlib, importlib, pathlib, pickle, sys

@@ -4,9 +4,11 @@ import subprocess
 import sys
 from contextlib import closing
 
+import pytest
+
 from comity.api.tables._builder import update_tables
 from comity.api.tables._database import TablesDatabase
-from comity.api.tables._schema import ADDED_TABLES, LAYOUT, PREVIOUS_LAYOUT
+from comity.api.tables._schema import ADDED_TABLES, LAYOUT
 from tests.api.tables.log_support import archive, built, everything
 from tests.contracts.timelines_support import eventful_day
 from tests.nodes.network import sources_in
@@ -26,15 +28,16 @@ database.close()
 """
 
 
-def test_the_tables_of_release_0_4_0_get_rulings_and_controls(tmp_path):
+@pytest.mark.parametrize(("commit", "layout"), [("d7419673", 3), ("90a06966", 4)])
+def test_the_tables_of_an_earlier_release_get_the_added_ones(tmp_path, commit, layout):
     chain, path = eventful_day()[0].book.chain, tmp_path / "old.sqlite"
     entries = list(chain.entries(0, chain.size))
     source, checkpoint = archive(tmp_path / "log", entries)
     arguments = path, tmp_path / "log", checkpoint.origin, str(checkpoint.size), checkpoint.root.hex()
-    program = sources("d7419673", tmp_path / "program", "comity")
+    program = sources(commit, tmp_path / "program", "comity")
     subprocess.run([sys.executable, "-c", WRITE, *arguments], check=True, **sources_in(program))
     with built(tmp_path, entries) as new, closing(TablesDatabase(path)) as database:
-        assert database.setting("layout") == PREVIOUS_LAYOUT
+        assert database.setting("layout") == layout
         update_tables(database, source, checkpoint)
         new.sql.execute("UPDATE versions SET consignee = 'opened'")  # a rebuild would have lost this
         tables = everything(database)

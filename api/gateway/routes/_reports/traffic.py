@@ -40,11 +40,20 @@ class PostTraffic(TrafficFigure):
     entry_post: str
 
 
+class LaneCause(Model):
+    lane: str = Field(description="The participant that reported it; empty if there is none.")
+    cause: str
+    crossings: int
+    needed_person: int
+
+
 class TrafficDocument(Model):
     figures: list[TrafficFigure]
     by_post: list[PostTraffic]
     trucks: int
     mass_g: int
+    unaided: int | None = Field(description="The crossings that needed no person; null if the validator is too old.")
+    causes: list[LaneCause]
     days: int = Field(description="For averages: the days of the period from the first crossing ever until today.")
 
 
@@ -84,6 +93,7 @@ class PostList(Model):
 _POSTS = {"exit_post": "KZ/BAKHTY", "entry_post": "CNBKT"}
 _SUMS = {"trucks": 412, "mass_g": 13_596_000_000}
 _DAY = {"day": "2026-11-22", "departure": "kz-kgd", **_SUMS}
+_CAUSE = {"lane": "cn/baketu/lane-2", "cause": "seal_missing", "crossings": 11, "needed_person": 9}
 _TRUCK = {"mrn": EXAMPLE_MRN, **_POSTS, "vehicle": "KZ/777ABC18"}
 _CROSSING = {**_TRUCK, "departure": "kz-kgd", "crossed_ms": 1_795_312_800_123, "mass_g": 27_800_000}
 _VEHICLE = {**_TRUCK, "since_ms": 1_795_312_800_123, "host": "cn-gacc", "carrier": "kz/zhetysu-trans"}
@@ -113,27 +123,37 @@ async def get_posts(gateway: GatewayDep) -> Response:
     ),
     response_model=TrafficDocument,
     responses={
-        200: example({"figures": [_DAY], "by_post": [_DAY | _POSTS], **_SUMS, "days": 1}),
+        200: example(
+            {"figures": [_DAY], "by_post": [_DAY | _POSTS], **_SUMS, "unaided": 403, "causes": [_CAUSE], "days": 1}
+        ),
         **problems(*PROBLEMS),
     },
 )
 async def get_traffic(gateway: GatewayDep, days: DaysDep, post: PostDep) -> Response:
     routes = [each for each in await known_routes(gateway) if each.passes(post)]
     offset_min = days.utc_offset_min
-    report = crossings.traffic_report(await _traffic(gateway, routes, days), days.first, days.last, post, offset_min)
+    traffic, has_causes = await _traffic(gateway, routes, days)
+    report = crossings.traffic_report(traffic, days.first, days.last, post, offset_min)
+    report |= {} if has_causes else {"unaided": None, "causes": []}
     firsts_ms = [await first_crossing_ms(gateway, route) for route in routes]
     began = min((dwell.day_of(each, offset_min) for each in firsts_ms if each is not None), default=None)
     report["days"] = crossings.days_in_service(began, days.first, min(days.last, today(offset_min)))
     return json_response(report, 200, NO_STORE)
 
 
-async def _traffic(gateway: Gateway, routes: list[Route], days: Days) -> list[Traffic]:
+async def _traffic(gateway: Gateway, routes: list[Route], days: Days) -> tuple[list[Traffic], bool]:
+    """Return the crossings of these days, and whether the validator knows which of them needed a person."""
     step_ms, offset_min = totals.TRAFFIC_STEP_MS, days.utc_offset_min
     first, last = (totals.time_key(each - each % step_ms) for each in (days.from_ms, days.until_ms - 1))
     traffic: list[Traffic] = []
+    has_causes = True
     for route in routes:
-        found, _ = await read_totals(gateway, (totals.TRAFFIC, *route, first), (totals.TRAFFIC, *route, last))
-        traffic += (Traffic(route, int(each.group[-1]), *each.amounts) for each in found)
+        found, _ = await read_totals(gateway, (totals.CAUSES, *route, first), (totals.CAUSES, *route, last))
+        traffic += (crossings.traffic_row(route, int(each.group[-3]), each.amounts, each.group[-2:]) for each in found)
+        if not found:  # a validator of release 0.5.0 counts no causes
+            found, _ = await read_totals(gateway, (totals.TRAFFIC, *route, first), (totals.TRAFFIC, *route, last))
+            traffic += (Traffic(route, int(each.group[-1]), each.amounts[0], each.amounts[1]) for each in found)
+            has_causes = has_causes and not found
     # At an offset that no time zone has, midnight divides a total. Its crossings are then counted one by one.
     divided = {
         each.time_ms
@@ -144,7 +164,7 @@ async def _traffic(gateway: Gateway, routes: list[Route], days: Days) -> list[Tr
     for time_ms in divided:
         async for listed in records_within(gateway, CROSSINGS, ((),), Period(time_ms, time_ms + step_ms)):
             traffic += crossings.traffic_of([decode_movement(listed.value)])
-    return traffic
+    return traffic, has_causes
 
 
 @router.get(

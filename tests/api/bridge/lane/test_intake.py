@@ -37,7 +37,7 @@ async def test_the_response_reports_the_result_of_a_reading(path: str, body: byt
     ("kind", "texts", "seen"),
     [
         ("seals", ["E28011606000020D5A8B1234", "HS00000001"], {"seals": {"HS00000001": "intact"}}),
-        ("containers", ["MSKU9070323", "MSKU9070328"], {"containers": ("MSKU9070323",)}),
+        ("containers", ["MSKU9070323", "MSKU9070328"], {"containers": ("MSKU9070323",), "garbled": ("MSKU9070328",)}),
     ],
 )
 async def test_a_pallet_tag_does_not_hide_seal_readings(kind: str, texts: list[str], seen: dict[str, object]) -> None:

@@ -29,6 +29,11 @@ before_version_6 = pytest.mark.parametrize("escort", [4, 5])
 only_version_5 = pytest.mark.parametrize("escort", [5])
 
 
+def before_version_7(first):
+    """Mark a test of a rule that applies from this version, and that version 7 replaces."""
+    return pytest.mark.parametrize("escort", range(first, 7))
+
+
 def grams(tonnes):
     return round(tonnes * T)
 

@@ -21,6 +21,7 @@ from tests.contracts.escort.v4.post_support import (
     WHY,
     Post,
     T,
+    before_version_7,
     bolt,
     box,
     grams,
@@ -144,6 +145,7 @@ def test_what_was_seen_leaving_after_the_handover_is_free(p):
     assert p.say("plan", KZ, *p.plan(u, [box(1)])) == "container_in_other_movement"
 
 
+@before_version_7(4)
 def test_a_convoy_of_forty_crosses_and_leaves_nothing_reserved(p):
     u = p.declare(1200)
     convoy = [p.trip(u, "offered") for _ in range(40)]

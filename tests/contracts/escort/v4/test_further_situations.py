@@ -2,7 +2,20 @@
 
 from __future__ import annotations
 
-from tests.contracts.escort.v4.post_support import CN, DAY, FAR, GATE, KZ, STEPPE, WHY, T, bolt, grams, intact
+from tests.contracts.escort.v4.post_support import (
+    CN,
+    DAY,
+    FAR,
+    GATE,
+    KZ,
+    STEPPE,
+    WHY,
+    T,
+    before_version_7,
+    bolt,
+    grams,
+    intact,
+)
 
 
 def test_half_of_a_load_moves_to_a_second_truck(p):
@@ -89,6 +102,7 @@ def test_ice_on_the_truck_at_one_scale_has_melted_at_the_next(p):
     assert (p.deliver(m, 45), p.exported(u)) == ("discharged", 30)
 
 
+@before_version_7(4)
 def test_the_second_trailer_of_a_road_train_is_only_a_note_but_its_seal_is_checked(p):
     m = p.trip(p.declare(), "at_border", trailer="KZ/12ABC16", seals=[bolt("FRONT"), bolt("REAR")])
     p.do("note", KZ, m, {"kind": "remark", "note": "second trailer KZ/13ABC16"})

@@ -17,6 +17,7 @@ from tests.contracts.escort.v4.post_support import (
     T1,
     WHY,
     T,
+    before_version_7,
     bolt,
     box,
     grams,
@@ -135,6 +136,7 @@ def test_a_party_or_a_request_that_does_not_exist_is_refused(p):
 # Times.
 
 
+@before_version_7(5)
 def test_a_late_statement_still_follows_the_milestones_since_a_lapse(p):
     m = p.trip(p.declare(), "offered")
     p.wait(2 * HOUR)
@@ -315,6 +317,7 @@ def test_a_timely_acceptance_is_recorded_only_if_a_decision_has_overtaken_its_of
     assert p.say("accept", FAR, m, p.weighed(m, 45), age_s=30) == "movement_transition_not_allowed"
 
 
+@before_version_7(5)
 def test_an_acceptance_does_not_answer_an_offer_that_was_made_later(p):
     m = p.trip(p.declare(), "at_border")
     p.wait(HOUR)

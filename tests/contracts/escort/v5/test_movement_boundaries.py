@@ -22,6 +22,7 @@ from tests.contracts.escort.v4.post_support import (
     T1,
     WHY,
     T,
+    before_version_7,
     bolt,
     box,
     grams,
@@ -278,6 +279,7 @@ def test_a_timely_offer_after_a_lapse_happens_when_it_is_recorded(p):
     assert step(p, m, "offered").happened_ms == step(p, m, "offered").recorded_ms
 
 
+@before_version_7(5)
 def test_a_lapse_that_was_taken_back_lets_nothing_happen_before_the_handover(p):
     m = p.trip(p.declare(), "offered")
     p.wait(2 * HOUR)

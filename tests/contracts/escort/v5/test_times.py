@@ -12,6 +12,7 @@ from tests.contracts.escort.v4.post_support import (
     MINUTE,
     WHY,
     T,
+    before_version_7,
 )
 from tests.contracts.escort.v5.border_support import (
     AGV,
@@ -36,6 +37,7 @@ def test_a_late_acceptance_predates_a_withdrawal_unless_the_other_gate_has_read_
     assert p.say("accept", FAR, m, p.weighed(m, 45), age_s=15 * MINUTE) == state
 
 
+@before_version_7(5)
 def test_an_acceptance_that_was_signed_after_the_offer_lapsed_waits_for_a_ruling_at_its_time(p):
     u = p.declare()
     m = p.trip(u, "offered")
@@ -46,6 +48,7 @@ def test_an_acceptance_that_was_signed_after_the_offer_lapsed_waits_for_a_ruling
     assert p.try_to_rule(m, "handed_over", happened_ms=signed_ms) == "handed_over"
 
 
+@before_version_7(5)
 def test_an_acceptance_is_not_completed_by_an_offer_of_another_time_or_with_another_mass(p):
     for offer_age_s, tonnes in ((0, 45), (3 * HOUR, 45), (HOUR + 30, 40)):
         m = p.trip(p.declare(), "at_border")

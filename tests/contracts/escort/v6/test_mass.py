@@ -11,6 +11,7 @@ from tests.contracts.escort.v4.post_support import (
     KZ,
     WHY,
     T,
+    before_version_7,
     box,
     grams,
 )
@@ -61,6 +62,7 @@ def test_a_declaration_allows_nothing_for_the_vehicle(p, tonnes, state):
 
 
 @pytest.mark.parametrize("tare", [5, 25])
+@before_version_7(6)
 def test_the_tolerance_is_of_the_goods_whatever_the_truck_weighs(p, tare):
     truck = p.trip(p.declare(30), "started", mass=30 + tare, tare=tare)
     states = [p.say("read", GATE, truck, {"mass_g": grams(tare + each)}) for each in (29.9, 30.15, 29.85, 29.84)]

@@ -1,7 +1,7 @@
 """What happens to one declaration, finding or removal of a movement leaves the others as they are."""
 
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, STEPPE, WHY, T, box
+from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, STEPPE, WHY, T, before_version_7, box
 from tests.contracts.escort.v5.border_support import ROADS, UNWEIGHED, WHEAT, Border, shares
 from tests.contracts.escort.v6.yard_support import CLOTHES, balance, cites, entry, gone, of_item, remove
 
@@ -95,6 +95,7 @@ def test_a_ruling_that_calls_the_findings_misread_closes_one_about_the_plate(p):
     assert (p.rule(truck, "handed_over", verdict="misread"), p.open(truck)) == ("handed_over", [])
 
 
+@before_version_7(6)
 def test_a_light_load_may_differ_by_the_tolerance_in_grams(p):
     p.govern("mass_tolerance_g", 100_000)
     truck = p.trip(p.declare(1), "at_border", mass=16)

@@ -17,6 +17,7 @@ from tests.contracts.escort.v4.post_support import (
     KZ,
     MINUTE,
     WHY,
+    before_version_7,
     bolt,
     box,
     intact,
@@ -48,6 +49,7 @@ def test_the_table_has_every_kind_of_finding():
 
 
 @pytest.mark.parametrize(("seen", "amendment"), DIFFERENCES)
+@before_version_7(6)
 def test_other_equipment_is_confirmed_by_an_amendment(p, seen, amendment):
     truck = p.trip(p.declare(), "at_border", **EQUIPMENT)
     p.do("offer", GATE, truck, p.weighed(truck, 45) | seen)

@@ -1,0 +1,1 @@
+"""The scenario `lanes`: trucks pass real lane bridges, whose simulated devices sometimes err."""

@@ -1,0 +1,80 @@
+"""The trucks of the scenario, with their declarations and plans."""
+
+from __future__ import annotations
+
+import asyncio
+import datetime
+from dataclasses import dataclass
+from typing import Any, Final
+
+from comity.contracts.kernel.identifiers import iso6346_check_digit
+from comity.ledger.algorithms import EDDSA, PrivateKey
+from comity.nodes.demo._participants import Participants
+from comity.nodes.demo.authoring.custom_stories import recognition_of
+from comity.nodes.demo.authoring.scenario import Scenario
+from comity.nodes.provisioning.rehearsal_network import document_statements
+
+KZ, CN = "kz-kgd", "cn-gacc"
+KZ_SYSTEM, CN_SYSTEM, TRADER, CARRIER = f"{KZ}/system", f"{CN}/system", "kz/astyk-agro", "kz/zhetysu-trans"
+YARD, EXIT, ENTRY = "kz/bakhty/yard", "kz/bakhty/lane-1", "cn/baketu/lane-1"
+SIGNS: Final = {YARD: ("load", "seal"), EXIT: ("reach_border", "offer"), ENTRY: ("accept",)}
+TARE_KG, GOODS_KG = 17_000, 24_000
+_ROLES: Final = {
+    **dict.fromkeys((KZ_SYSTEM, CN_SYSTEM), "customs.system"),
+    **dict.fromkeys(SIGNS, "terminal"),
+    TRADER: "declarant",
+    CARRIER: "carrier",
+}
+
+
+def with_check_digit(stem: str) -> str:
+    return f"{stem}{iso6346_check_digit(stem)}"
+
+
+@dataclass(frozen=True, slots=True)
+class Truck:
+    """`marks` is what each reader of a lane should see."""
+
+    mrn: str
+    marks: dict[str, Any]
+
+
+async def enrol(cast: Participants) -> int:
+    statements = list(document_statements(cast.running.network))
+    for name, role in _ROLES.items():
+        key = cast.keys.setdefault(name, PrivateKey.generate(EDDSA))
+        statements.append((cast.side_of(name), "registry.enrol", name, {"roles": [role], "key": key.public.cose_key}))
+    await asyncio.gather(
+        *(cast.say(f"{side}/registrar", kind, name, fields) for side, kind, name, fields in statements)
+    )
+    return len(_ROLES)
+
+
+async def plan_truck(cast: Participants, scenario: Scenario, number: int) -> Truck:
+    """Declare one container of flour, have both sides agree to it, and plan its truck."""
+    today, container = datetime.datetime.now(datetime.UTC), with_check_digit(f"KZTU{number:06}")
+    ucr, mrn = f"KZ{today:%y}-FLOUR-{number:04}", with_check_digit(f"{today:%y}KZBKT{number:09}J")
+    plate, trailer = f"KZ/{100 + 11 * number}ABC18", f"KZ/{100 + 11 * number}KLM18"
+    content = {
+        "consignor": TRADER,
+        "consignee": "Tacheng Foods Co",
+        "origin": "KZ",
+        "destination": "CN",
+        "gross_mass_g": GOODS_KG * 1000,
+        "goods": [{"hs": "110100", "description": "Wheat flour", "mass_g": GOODS_KG * 1000}],
+        "containers": [container],
+        "documents": [],
+    }
+    await cast.say(TRADER, "declaration.lodge", ucr, {"home": KZ, "partner": CN, "content": content})
+    await cast.say(KZ_SYSTEM, "declaration.register", ucr)
+    await cast.say(KZ_SYSTEM, "declaration.accept", ucr, {"number": f"51804/{today:%d%m%y}/{number:07}"})
+    await cast.say(KZ_SYSTEM, "declaration.release", ucr, {"version": 1})
+    recognition = {**recognition_of(scenario, 1, f"Released by {KZ}"), "number": f"9405{today.year}1{number:09}"}
+    await cast.say(CN_SYSTEM, "declaration.recognise", ucr, recognition)
+    places = [post.place for post in scenario.posts.values()]
+    vehicle = {"vehicle": plate, "trailer": trailer, "manned": True, "tare_g": TARE_KG * 1000}
+    load = {"declarations": [ucr], "containers": [container], "carrier": CARRIER, "receiver": CARRIER}
+    way = {"exit_post": places[0], "entry_post": places[1], "route": places, "corridor_m": 150}
+    limits = {"limit_to_border_s": 5_400, "limit_to_destination_s": 5_400}
+    await cast.say(KZ_SYSTEM, "escort.plan", mrn, {**vehicle, **load, **way, **limits})
+    return Truck(mrn, {"plate": plate, "trailer": trailer, "containers": [container], "seals": [f"HS{number:08}"]})

@@ -1,0 +1,160 @@
+"""Real lanes on the real contracts, with the gateway's own rules for look-up and access."""
+
+import json
+from collections import defaultdict
+from types import SimpleNamespace
+
+from comity.api.bridge._lane.lane import Lane, LaneRules
+from comity.api.bridge._lane.readings import ReaderConfig, read
+from comity.api.client.exchange import RejectedStatement, Unreachable, error_of
+from comity.api.gateway._access.access import named_by_movement, principal_of
+from comity.contracts.catalogue import newest_versions
+from comity.contracts.escort.record import decode_movement
+from comity.contracts.escort.views import movement_view
+from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.payloads import validate_payload
+from comity.contracts.queries.governed_settings import contracts_view
+from comity.contracts.queries.mentions import mentions
+from tests.api.bridge.lane.lane_support import JPEG, Barrier
+from tests.contracts.escort.v5.border_support import Border
+from tests.contracts.proving import POLICY, Proven
+
+YARD, EXIT, ENTRY = ("load", "seal"), ("reach_border", "offer"), ("accept",)
+READERS = {
+    "plate": ReaderConfig("front", "vehicle", "value.0"),
+    "trailer": ReaderConfig("rear", "vehicle", "value.0", of_trailer=True),
+    "containers": ReaderConfig("containers", "containers", "value"),
+    "seals": ReaderConfig("seals", "seals", "value"),
+}
+
+
+class Ledger(Border):
+    """The contracts, with the index of identifiers that validators keep."""
+
+    def __init__(self, escort=None):
+        super().__init__(escort or newest_versions()["escort"])
+        self.index, self.is_down, self._decoded = defaultdict(dict), False, {}
+
+    def send(self, kind, who, subject, payload, **more):
+        now_ms, outcome = self.now_ms, super().send(kind, who, subject, payload, **more)
+        self.now_ms = now_ms + 10
+        if outcome is Outcome.ACCEPTED and kind.startswith("escort."):
+            for each in mentions(kind, subject, payload):
+                self.index[each][subject] = None
+        return outcome
+
+    def movement(self, mrn):
+        raw = self.state.get(f"escort/{mrn}")
+        if self._decoded.get(mrn, (None,))[0] != raw:
+            self._decoded[mrn] = raw, decode_movement(raw)
+        return self._decoded[mrn][1]
+
+
+class Link:
+    """One terminal's gateway and outbox."""
+
+    def __init__(self, ledger, participant):
+        self._ledger, self.participant, self.queue, self.said = ledger, participant, [], []
+        self._principal = principal_of(ledger.participant(participant), b"")
+
+    @property
+    def ledger(self):
+        if self._ledger.is_down:
+            raise Unreachable("no answer")
+        return self._ledger
+
+    @property
+    def waiting(self):
+        return len(self.queue)
+
+    def sign(self, kind, subject, payload, **_):
+        validate_payload(kind, payload)
+        self.queue.append(SimpleNamespace(kind=kind, sub=subject, payload=payload, signed_ms=self._ledger.now_ms))
+
+    def waits(self, kind, subject):
+        return any((each.kind, each.sub) == (kind, subject) for each in self.queue)
+
+    async def send_async(self, _):
+        ledger, refusals, who = self.ledger, [], self.participant
+        while self.queue:
+            each = self.queue.pop(0)
+            age_s = (ledger.now_ms - each.signed_ms) // 1000
+            outcome = ledger.send(each.kind, who, each.sub, each.payload, age_s=age_s, key=ledger._keys.get(who))
+            self.said.append(each.kind.removeprefix("escort."))
+            if outcome is not Outcome.ACCEPTED:
+                error = RejectedStatement(outcome.fact, {"outcome": outcome.fact, "outcome_code": int(outcome)})
+                refusals.append(SimpleNamespace(statement=each, error=error))
+        return SimpleNamespace(refusals=refusals, last_error=None)
+
+    def trying_once(self):
+        return self
+
+    async def put_attachment(self, *_):
+        return True
+
+    def _sees(self, mrn):
+        return named_by_movement(self.ledger.movement(mrn)).include(self._principal)
+
+    async def movement(self, mrn):
+        if not self._sees(mrn):
+            raise error_of({"type": "urn:comity:problem:not-found", "status": 404})
+        return {"record": movement_view(self.ledger.movement(mrn))}
+
+    async def governance(self):
+        return {"contracts": contracts_view(self.ledger.state.records)}
+
+    async def status_proof(self, _, mrn):
+        key = f"escort/{mrn}"
+        return Proven({key: self.ledger.state.get(key)}).status(key).encode()
+
+    async def find(self, text, *, kind):
+        for mrn in filter(self._sees, reversed(self.ledger.index[kind, text])):
+            yield {"contract": "escort", "subject": mrn, "state": self.ledger.movement(mrn).state}
+
+
+class Gate:
+    """A lane with all four readers, a camera, a scale and a barrier."""
+
+    def __init__(self, ledger, folder, signs, name="", **rules):
+        self.ledger, self.barrier, self.alert, self._opened_before = ledger, Barrier(), None, 0
+        name, side = name or signs[-1], "cn" if signs[0] in ("accept", "arrive", "weigh_out") else "kz"
+        self.who = ledger.enrol(f"{side}/lane/{name}", "terminal")
+        self.link, self.folder = Link(ledger, self.who), folder / name
+        self.folder.mkdir()
+        usual = {"reads_trailers": True, "devices": ("containers", "seals", "weighbridge")}
+        self.rules = LaneRules("1", signs, **{**usual, **rules})
+        self.start()
+
+    def start(self):
+        parts = self.link, self.link, self.barrier, self.folder, POLICY
+        self.lane = Lane(self.rules, *parts, lambda _: None, self._tell, lambda: self.ledger.now_ms)
+
+    async def _tell(self, lane, alert):
+        if lane == self.rules.name:
+            self.alert = alert
+
+    def see(self, **marks):
+        for name, value in marks.items():
+            if value:
+                self.lane.take(read(READERS[name], json.dumps({"value": value}).encode()))
+
+    def enter(self, mass_g, tare_g=None, **marks):
+        self.see(**marks)
+        self.lane.take(read(ReaderConfig("camera", "photo"), JPEG))
+        if mass_g:
+            self.lane.weighed(mass_g, tare_g)
+
+    async def work(self):
+        """Let the lane do all that it can at this instant. Return whether it has opened for the truck in it."""
+        for _ in range(6):
+            await self.lane.step()
+            if not self.link.waiting:
+                break
+        return self.barrier.opened > self._opened_before
+
+    def leave(self):
+        self.lane.weighed(0)
+        self._opened_before, self.alert = self.barrier.opened, None
+
+    def why(self):
+        return self.alert and " ".join(filter(None, (self.alert.why, self.alert.detail, *self.alert.missing)))
