@@ -56,7 +56,7 @@ async def run_lanes(run: DemoRun) -> Network:
 async def _tell(run: DemoRun, running: RunningNetwork) -> None:
     async with aclosing(Participants(running, run.keys, run.places.work)) as cast, AsyncExitStack() as stack:
         with run.steps.step("lanes", "Three lane bridges run, with simulated devices") as step:
-            step.detail = f"{await enrol(cast)} participants, and no officer"
+            step.detail = f"{await enrol(cast)} participants"
             lanes = {}
             for who, signs in SIGNS.items():
                 lanes[who] = await stack.enter_async_context(

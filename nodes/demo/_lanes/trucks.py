@@ -22,6 +22,7 @@ TARE_KG, GOODS_KG = 17_000, 24_000
 _ROLES: Final = {
     **dict.fromkeys((KZ_SYSTEM, CN_SYSTEM), "customs.system"),
     **dict.fromkeys(SIGNS, "terminal"),
+    f"{KZ}/officer": "customs.officer",  # only exports the archive
     TRADER: "declarant",
     CARRIER: "carrier",
 }

@@ -31,7 +31,11 @@ function Gate({ gate }) {
   const readings = (label, texts) =>
     texts.length > 0 && html`<span>${pair(t(label), texts.map(readingText).join("; "))}</span>`;
   // An officer who signs in a lane's place needs its whole id.
-  const place = [device ? terminal.split("/").pop() : terminal, lane !== "fleet" && t("gate.lane", { lane }), age(since_ms)];
+  const place = [
+    device ? terminal.split("/").pop() : terminal,
+    lane !== "fleet" && t("gate.lane", { lane }),
+    age(since_ms),
+  ];
   return html`
     <li class="queue-item tone-${device ? "warning" : "danger"}">
       <span class="queue-icon"><${Icon} name=${device ? "radio-tower" : "scan-line"} /></span>
