@@ -11,7 +11,6 @@ from typing import Any, Final
 from comity.nodes.demo._farm_goods.run import farm_goods_scenario, play_program
 from comity.nodes.demo._lanes.devices import LaneDevices, running_lane
 from comity.nodes.demo._lanes.trucks import (
-    CARRIER,
     CN,
     CN_SYSTEM,
     ENTRY,
@@ -71,7 +70,9 @@ async def _tell(run: DemoRun, running: RunningNetwork) -> None:
             step.detail = await _swap(cast, lanes, trucks[-1])
         run.places.papers.mkdir(exist_ok=True)
         for truck in trucks:
-            (run.places.papers / f"{truck.mrn}.crossing").write_bytes(await cast.client(CARRIER).certificate(truck.mrn))
+            (run.places.papers / f"{truck.mrn}.crossing").write_bytes(
+                await cast.client(CN_SYSTEM).certificate(truck.mrn)
+            )
         run.report["scenario"] = {"name": run.scenario.name, "title": run.scenario.title, "trucks": len(trucks)}
 
 
