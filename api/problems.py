@@ -274,6 +274,7 @@ class Problem(Exception):
     outcome: str | None = None
     statement_id: str | None = None
     field: str | None = None
+    too_early: bool = False
 
     def __str__(self) -> str:
         return f"{self.code}: {self.detail}" if self.detail else self.code
@@ -305,6 +306,8 @@ class Problem(Exception):
             document["id"] = self.statement_id
         if self.field is not None:
             document["field"] = self.field
+        if self.too_early:
+            document["too_early"] = True
         if self.missing_authorities:
             document["missing_authorities"] = list(self.missing_authorities)
         if self.retry_after_ms:

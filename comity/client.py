@@ -18,6 +18,7 @@ from comity.api.client._sdk.blocking_connection import Connection, MovementHandl
 from comity.api.client._sdk.connection import AsyncConnection, AsyncMovementHandle, connect_async
 from comity.api.client._sdk.results import Certificate, Result
 from comity.api.client._sdk.signing import broken, intact
+from comity.api.client._sender.queue import Refusal
 from comity.api.client.async_http import AsyncClient
 from comity.api.client.errors import (
     ClientError,
@@ -39,6 +40,7 @@ from comity.api.client.errors import (
 from comity.api.client.exchange import Retry
 from comity.api.client.http import Client
 from comity.api.client.onboard import OnboardDevice
+from comity.api.client.outbox import OutboxDamaged, OutboxLocked
 from comity.api.client.request_driver import TokenSigner
 from comity.api.client.responses import Event, Receipt, StatementRecord
 from comity.contracts.kernel.schema import PayloadError
@@ -72,12 +74,15 @@ __all__ = [
     "NotFinal",
     "NotFound",
     "OnboardDevice",
+    "OutboxDamaged",
+    "OutboxLocked",
     "Overloaded",
     "PayloadError",
     "PrivateKey",
     "ProblemError",
     "PublicKey",
     "Receipt",
+    "Refusal",
     "RejectedStatement",
     "Result",
     "Retry",

@@ -10,6 +10,7 @@ import httpx
 from comity.api.attachments.documents import Document
 from comity.api.client import exchange
 from comity.api.client._ledger_discovery import STATUS_REQUEST, discovery_error
+from comity.api.client._sender.runtime import check_deadline
 from comity.api.client.errors import _ClientClosed
 from comity.api.client.exchange import (
     ClientError,
@@ -47,6 +48,17 @@ class AsyncOperations:
     async def _send(self, request: Request) -> Reply | NoReply:
         if (failure := await self._discover_ledger(request)) is not None:
             return failure
+        reply = await self._send_once(request)
+        if (
+            isinstance(reply, Reply)
+            and reply.status == 401
+            and self._driver._corrects_clock(exchange.problem_of(reply))
+        ):
+            return await self._send_once(request)
+        return reply
+
+    async def _send_once(self, request: Request) -> Reply | NoReply:
+        check_deadline()
         content = request.content or None
         try:
             async with self._http.stream(
@@ -402,8 +414,10 @@ class AsyncOperations:
         content is read from its signed bytes. Verify its `proof` to know that it is final; nothing proves that no event
         was omitted.
         """
-        resume_at, failures = first, 0
+        resume_at, failures, is_corrected = first, 0, False
         while True:
+            if self._http.is_closed:
+                raise _ClientClosed("the client has been closed")
             parser = EventParser(resume_at, subject)
             request = exchange.events_request(resume_at, subject, kinds)
             error: ClientError = Unreachable("the event stream ended")
@@ -418,19 +432,25 @@ class AsyncOperations:
                 ) as response:
                     if response.status_code != 200:
                         raise exchange.problem_of(await _read(response))
+                    if (media_type := exchange._media_type(response.headers)) != "text/event-stream":
+                        raise Unreachable(f"expected an event stream, got {media_type!r:.80} (from a proxy?)")
                     async for chunk in response.aiter_bytes():
+                        check_deadline()
                         for event in parser.feed(chunk):
                             if until is None or event.index < until:
                                 yield event
                         if until is not None and parser.resume_at >= until:
                             return
-                        failures = 0
+                        failures, is_corrected = 0, False
             except httpx.HTTPError as cause:
                 no_reply_of(cause)
                 error = Unreachable(f"the event stream broke: {cause}")
             except ClientError as problem:
                 error = problem
             resume_at = parser.resume_at
+            if not is_corrected and isinstance(error, ProblemError) and self._driver._corrects_clock(error):
+                is_corrected = True
+                continue
             failures += 1
             await self._sleep(self._driver.pause_s(error, failures))
 
@@ -438,6 +458,7 @@ class AsyncOperations:
 async def _read(response: httpx.Response) -> Reply:
     body = bytearray()
     async for chunk in response.aiter_bytes():
+        check_deadline()
         body += chunk
         if len(body) > exchange.ANSWER_MAX_BYTES:
             raise too_large()

@@ -6,12 +6,12 @@ All of these are in `comity.client`. If an error has a `receipt`, the statement 
 
 | exception | do |
 | --- | --- |
-| `Unreachable`, `Unavailable`, `GatewayDown`, `Overloaded` | Repeat the call, or send the same bytes later. |
+| `Unreachable`, `Unavailable`, `GatewayDown`, `Overloaded` | The statement stays queued. Repeat a read. |
 | `PayloadError` | Correct the field that it names. Nothing was signed. |
 | `Misuse`, `Malformed` | Correct the argument or the file that it names. Nothing was sent. |
 | `RejectedStatement` | Read its message, and the advice for its [outcome](docs/reference/outcomes.md). |
 | `MalformedStatement`, `UntrueStatement` | Fix the program that signs. |
-| `NotAuthenticated` | Check the clock, the id, the enrolment, and that the trust file is of this gateway's authority. |
+| `NotAuthenticated` | Check the id, the enrolment, and that the trust file is of this gateway's authority. |
 | `NotFound` | It does not exist, or you may not see it. |
 | `NotFinal`, `NotCopied` | Try again shortly. |
 | another `ProblemError` | Look up its [`code`](docs/reference/http.md#problems). |
@@ -38,6 +38,14 @@ class ClientError(Exception):
 
     receipt: Receipt | None = None
 
+    def __reduce__(self) -> tuple[Any, ...]:
+        # By default a process pool would call the constructor with only the message.
+        return _restored, (type(self), self.args), self.__dict__
+
+
+def _restored(cls: type[ClientError], args: tuple[Any, ...]) -> ClientError:
+    return cls.__new__(cls, *args)
+
 
 class Unreachable(ClientError):
     """The gateway did not respond. `__cause__` is the last connection failure, if there was one."""
@@ -49,6 +57,10 @@ class _ClientClosed(Unreachable, RuntimeError):
 
 class UnexpectedAnswer(ClientError):
     """The response is malformed: it does not follow the gateway's API."""
+
+
+class _WebPage(UnexpectedAnswer):
+    """A captive portal or another server has answered in the place of the gateway."""
 
 
 class UntrueAnswer(UnexpectedAnswer):
@@ -64,6 +76,8 @@ class ProblemError(ClientError):
     `code` is the last part of the problem type in snake case, `status` the HTTP status, `detail` the explanation and
     `document` the whole problem. `retry_after_s` is the delay that the gateway requested, or None.
     """
+
+    _gateway_time_s: float | None = None  # the `Date` of the response
 
     def __init__(self, code: str, document: Mapping[str, Any], retry_after_s: float | None = None) -> None:
         self.code = code

@@ -12,8 +12,10 @@ from __future__ import annotations
 
 import json
 import random
+import time
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from email.utils import mktime_tz, parsedate_tz
 from typing import Any, TypeAlias, TypeVar
 from urllib.parse import quote, urlencode
 
@@ -33,6 +35,7 @@ from comity.api.client.errors import (
     Unreachable,
     UntrueAnswer,
     UntrueStatement,
+    _WebPage,
     error_of,
 )
 from comity.api.client.responses import (
@@ -166,6 +169,8 @@ def exchange(request: Request, retry: Retry, rng: random.Random) -> Conversation
         failure: ClientError
         if isinstance(reply, Reply):
             if 200 <= reply.status < 300:
+                if _media_type(reply.headers) == "text/html" and "content-disposition" not in reply.headers:
+                    raise _WebPage("answer is not json or a file, but a web page: is this the address of a gateway?")
                 return reply
             error = problem_of(reply)
             # A short body that timed out was delayed in transit; a long one would time out again.
@@ -189,8 +194,18 @@ def exchange(request: Request, retry: Retry, rng: random.Random) -> Conversation
 
 def problem_of(reply: Reply) -> ProblemError:
     """Return the exception for an error response, including one from a proxy that has no problem document."""
+    error = _problem_in(reply)
+    error._gateway_time_s = _time_s(reply.headers.get("date", ""))
+    return error
+
+
+def _media_type(headers: Mapping[str, str]) -> str:
+    return headers.get("content-type", "").partition(";")[0].strip().lower()
+
+
+def _problem_in(reply: Reply) -> ProblemError:
     retry_after_s = _retry_after_s(reply.headers)
-    if reply.headers.get("content-type", "").partition(";")[0] == CONTENT_TYPE:
+    if _media_type(reply.headers) == CONTENT_TYPE:
         try:
             document = json.loads(reply.content)
         except (ValueError, RecursionError):
@@ -209,7 +224,18 @@ def problem_of(reply: Reply) -> ProblemError:
 
 def _retry_after_s(headers: Mapping[str, str]) -> float | None:
     text = headers.get("retry-after", "")
-    return float(text) if text.isascii() and text.isdigit() and len(text) < 8 else None
+    if text.isascii() and text.isdigit():
+        return float(text) if len(text) < 8 else None
+    # A date is by the server's clock, which may differ from ours.
+    until_s = _time_s(text)
+    return None if until_s is None else max(0.0, until_s - (_time_s(headers.get("date", "")) or time.time()))
+
+
+def _time_s(http_date: str) -> float | None:
+    try:
+        return float(mktime_tz(parsed)) if (parsed := parsedate_tz(http_date)) else None
+    except (ValueError, OverflowError):
+        return None
 
 
 def json_of(reply: Reply) -> dict[str, Any]:
@@ -306,7 +332,9 @@ def _sequence(
     for raw, document in zip(raws, documents, strict=True):
         if not isinstance(document, dict):
             raise UnexpectedAnswer("a result is not a json object")
-        results.append(_result(document, raw))
+        results.append(result := _result(document, raw))
+        if isinstance(result, ProblemError):
+            result._gateway_time_s = _time_s(reply.headers.get("date", ""))
     return results
 
 
@@ -560,6 +588,7 @@ class EventParser:
         self.resume_at = resume_at
         self._subject = subject
         self._buffer = b""
+        self._after_cr = False
         self._kind = ""
         self._data: list[str] = []
         self._data_chars = 0
@@ -567,12 +596,14 @@ class EventParser:
 
     def feed(self, data: bytes) -> Iterator[Event]:
         """Yield the events that these bytes complete. Raise a problem that the gateway sends in the event stream."""
-        self._buffer += data
+        if data:  # a line ends with CR, LF or both, and the two may come in different chunks
+            data, self._after_cr = data.removeprefix(b"\n" * self._after_cr), data.endswith(b"\r")
+        self._buffer += data.replace(b"\r\n", b"\n").replace(b"\r", b"\n")
         if len(self._buffer) > self.LINE_MAX_BYTES and b"\n" not in self._buffer:
             raise UnexpectedAnswer("a line of the event stream is too long")
         *lines, self._buffer = self._buffer.split(b"\n")
         for line in lines:
-            event = self._line(line.removesuffix(b"\r"))
+            event = self._line(line)
             if event is not None:
                 yield event
 

@@ -1,8 +1,4 @@
-"""Stores a device's signed statements on disk until they are final.
-
-Guarantees: a statement is on disk before it is sent, so a device that loses power resends the same bytes instead of
-signing a second statement. If the disk is full, nothing is stored and the signer gets an error. Only one process at a
-time can open an outbox. It needs only the light install.
+"""The outbox format of releases up to 0.5.0. Comity only reads it, to migrate it (`api.client._outbox_migration`).
 
 There are two append-only files: `<name>.signed` contains the statements, each with a four-byte length prefix, and
 `<name>.final` the ids of those that need no more sending. On opening, a tail that a power cut left partial or zeroed is
@@ -15,10 +11,12 @@ from __future__ import annotations
 import os
 from collections import OrderedDict
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import closing, suppress
 from pathlib import Path
 from typing import Final
 
+from comity.api.client._sender.database import OutboxDamaged as OutboxDamaged
+from comity.api.client._sender.queue import SUFFIX, Queue
 from comity.ledger.atomic_files import lock_exclusively, sync
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_statement
@@ -28,10 +26,6 @@ COMPACT_BYTES: Final = 8 * 1024 * 1024
 ID_BYTES: Final = 32
 # The tail of a file that was extended just before a power cut. No signature or hash ends like this.
 UNWRITTEN: Final = bytes(8)
-
-
-class OutboxDamaged(Exception):
-    """The outbox files are corrupt, so nothing may be sent from them."""
 
 
 class OutboxLocked(Exception):
@@ -194,14 +188,25 @@ class Outbox:
             self._final_file.add(statement_id, sync=False)
         self._remove(statement_id)
 
-    def close(self) -> None:
+    def _close_files(self) -> None:
         self._signed_file.close()
         self._final_file.close()
+
+    def close(self) -> None:
+        self._close_files()
         self._lock.close()
 
 
 def read_signed_statements(path: Path) -> Iterator[Statement]:
-    """Yield every statement in a `.signed` file, final or not, without locking it. Raises Malformed."""
+    """Yield every statement in a `.signed` file, final or not, without locking it. Raises Malformed.
+
+    If the present format has taken the file's place, yield the statements that this still has.
+    """
+    if not path.exists() and path.with_suffix(SUFFIX).exists():
+        with closing(Queue(path.with_suffix(SUFFIX))) as queue:
+            entries = queue.signed()
+        yield from (parse_statement(each.raw) for each in entries)
+        return
     data = path.read_bytes()
     start = 0
     while start + LENGTH_BYTES <= len(data):

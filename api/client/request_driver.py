@@ -66,22 +66,25 @@ class TokenSigner:
         self.genesis_sha256 = genesis_sha256
         self._bound_to: bytes | None = None
         self._key = key
+        self._present_key: Callable[[], PrivateKey] | None = None  # for a key that may be replaced
         self._participant = participant
         self._origin = origin
         self._authority = authority
         self._clock = wall_clock
+        self._gateway_ahead_s = 0.0
         self._token = ""
         self._expires_s = 0.0
 
     def token(self, genesis_sha256: bytes | None = None) -> str:
         """Return a valid token. It is bound to the signer's own ledger or, if it has none, to `genesis_sha256`."""
-        now_s = self._clock()
+        now_s = self._clock() + self._gateway_ahead_s
         ledger = self.genesis_sha256 or genesis_sha256
         # If the clock was set back, the cached token may not be valid yet.
         is_fresh = self._expires_s - TOKEN_LIFETIME_S <= now_s < self._expires_s - TOKEN_RENEWAL_MARGIN_S
-        if not is_fresh or ledger != self._bound_to:
+        key = self._key if self._present_key is None else self._present_key()
+        if not is_fresh or ledger != self._bound_to or key is not self._key:
             self._token = sign_token(
-                self._key,
+                key,
                 issuer=self._participant,
                 origin=self._origin,
                 now_s=int(now_s),
@@ -89,7 +92,7 @@ class TokenSigner:
                 authority=self._authority,
                 genesis_sha256=ledger,
             )
-            self._bound_to = ledger
+            self._key, self._bound_to = key, ledger
             self._expires_s = int(now_s) + TOKEN_LIFETIME_S
         return self._token
 
@@ -132,6 +135,14 @@ class RequestDriver:
         if request.authenticated and self._signer is not None:
             headers["authorization"] = f"Bearer {token_for(self._signer, self.discovery.genesis_sha256)}"
         return headers
+
+    def _corrects_clock(self, error: ProblemError) -> bool:
+        """Date tokens by the gateway's clock if it has refused one for its date. Return whether to try again."""
+        signer = self._signer
+        if error.code != "token_expired" or error._gateway_time_s is None or type(signer) is not TokenSigner:
+            return False
+        signer._gateway_ahead_s, signer._expires_s = error._gateway_time_s - signer._clock(), 0.0
+        return True
 
     # The conversations, with this client's retry settings and randomness.
 

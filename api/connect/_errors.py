@@ -12,7 +12,16 @@ import traceback
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from comity.api.client.errors import ClientError, NotAuthenticated, Overloaded, ProblemError, Unavailable, Unreachable
+from comity.api.client._sender.verdicts import is_from_gateway
+from comity.api.client.errors import (
+    ClientError,
+    NotAuthenticated,
+    Overloaded,
+    ProblemError,
+    Unavailable,
+    Unreachable,
+    _WebPage,
+)
 from comity.api.formats.errors import MissingExtraError
 from comity.api.runtime._backoff import Backoff
 from comity.ledger.errors import Untrue
@@ -86,9 +95,11 @@ def for_one_message(name: str) -> Iterator[None]:
         yield
     except (BadMessageError, NotYetError, ObsoleteError, *_OF_ALL_MESSAGES):
         raise
-    except Unavailable as error:
+    except (Unavailable, _WebPage) as error:
         raise NotTakenError(f"the gateway failed: {error}") from error
     except ProblemError as error:
+        if not is_from_gateway(error):
+            raise NotTakenError(f"a proxy answered: {error}") from error
         raise NotYetError(f"the gateway refused: {error}") from error
     except (ClientError, Untrue) as error:
         raise NotYetError(f"the gateway's answer does not verify: {error}") from error

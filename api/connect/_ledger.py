@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable
 from functools import partial
 from typing import Any, TypeVar
 
-from comity.api.client.errors import NotFound
+from comity.api.client._sender.runtime import run_blocking
+from comity.api.client._sender.trust import FollowedTrust
+from comity.api.client.errors import UntrueAnswer
 from comity.api.client.http import Client, Retry, TokenSigner
 from comity.contracts.catalogue import read_record
 from comity.contracts.registry.record import Participant
 from comity.ledger.algorithms import PrivateKey
-from comity.ledger.archive.trust import update_trust
 from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.errors import Untrue
 from comity.ledger.state.status_proof import StatusProof, parse_status_proof, verify_status_proof
@@ -24,7 +24,6 @@ from comity.ledger.tlog.trust import trust_policy
 
 # The records that have status proofs, and their collections at the gateway.
 PROVABLE = {"declaration": "declarations", "escort": "movements", "registry": "participants"}
-_TRUST_REFRESH_S = 600.0
 # Each thread has its own backoff, and must notice a shutdown soon.
 _RETRY = Retry(attempts=2, total_pause_s=2.0)
 
@@ -36,10 +35,9 @@ class Ledger:
 
     def __init__(self, client: Client, trust: bytes) -> None:
         self.client = client
-        self.trust = trust
+        self._trust = FollowedTrust(trust)
         self.genesis = trust_policy(trust).genesis
         self.genesis_sha256 = genesis_sha256_of(self.genesis.encode())
-        self._refreshed_s = -_TRUST_REFRESH_S + time.monotonic()
         self._newest: tuple[bytes, Checkpoint] | None = None
 
     @classmethod
@@ -60,40 +58,29 @@ class Ledger:
     def policy(self) -> Policy:
         return trust_policy(self.trust)
 
-    def _refresh_trust(self) -> None:
-        try:
-            self.trust = update_trust(trust_policy(self.trust).trust, self.client).trust.encode()
-        except NotFound:
-            pass  # a gateway of an earlier release
-        except Untrue as error:
-            if error.code not in ("trust_rollback", "steps_withheld"):
-                raise
-        self._refreshed_s = time.monotonic()
+    @property
+    def trust(self) -> bytes:
+        return self._trust.data
 
     def verified(self, check: Callable[[], T]) -> T:
         """Run a check. If it fails, look for signed changes of keys, and run it once more."""
-        if time.monotonic() - self._refreshed_s >= _TRUST_REFRESH_S:
-            self._refresh_trust()
         try:
-            return check()
-        except Untrue:
-            self._refresh_trust()
-            return check()
-
-    @property
-    def _needs_further(self) -> bool:
-        return trust_policy(self.trust).trust.further
+            return run_blocking(self._trust.verified(self.client, check))
+        except UntrueAnswer as error:
+            if isinstance(error.__cause__, Untrue):
+                raise error.__cause__ from None
+            raise
 
     def checkpoint(self) -> Checkpoint:
         """Return the gateway's newest checkpoint."""
-        note, newest = self.client.checkpoint(further=self._needs_further), self._newest
+        note, newest = self.client.checkpoint(further=self._trust.needs_further), self._newest
         if newest is None or newest[0] != note:
             newest = self._newest = note, self.verified(lambda: verify_checkpoint(note, self.policy.present()))
         return newest[1]
 
     def prove(self, statement: Statement, index: int) -> None:
         """Raise Untrue unless the statement is final at this index."""
-        proof = parse_proof(self.client.proof(statement.id_hex, further=self._needs_further))
+        proof = parse_proof(self.client.proof(statement.id_hex, further=self._trust.needs_further))
         self.verified(lambda: verify_proof(proof, statement.id, self.policy.present()))
         if proof.index != index:
             raise Untrue("bad_index", f"statement {statement.id_hex}: expected entry {index}, got {proof.index}")

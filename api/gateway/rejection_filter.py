@@ -5,7 +5,8 @@ an enrolled key could probe for a UCR or MRN by signing a statement about it. Th
 both cases, after the same look-ups. A signer who may see the record gets the real reason. It cannot hide from a
 declarant that the UCR of a new declaration is taken.
 
-A signer who may see the record is also told its state, and what it could send, if a transition is not allowed.
+A signer who may see the record is also told its state, and what it could send, if a transition is not allowed. Any
+signer whom the contract lets send the statement is told whether it is only too early.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from comity.api._early import is_early
 from comity.api.gateway._access.access import AccessControl
 from comity.api.gateway._queries import fetch_skew_hard_s
 from comity.api.gateway.upstream.channel import Callback
@@ -34,6 +36,7 @@ from comity.ledger.statement import Statement, parse_statement
 _UNKNOWN = {name: contract.unknown for name in CONTRACT_NAMES if (contract := contract_of(name)) is not None}
 _REVEALING_OUTCOMES = frozenset((int(Outcome.SIDE_NOT_ALLOWED), *map(int, _UNKNOWN.values())))
 _NOT_ALLOWED = frozenset(int(each.not_allowed) for contract in CONTRACTS.values() for each in contract.machines)
+_OUT_OF_TURN = _NOT_ALLOWED | {Outcome.DECLARATION_NOT_ACCEPTED, Outcome.DECLARATION_VERSION_DIFFERS}
 _CREATING = frozenset(
     f"{contract.name}.{event}"
     for contract in CONTRACTS.values()
@@ -60,10 +63,10 @@ class RejectionFilter:
         self._pool.streams.submit(statement_id, raw, partial(self._answered, raw, callback))
 
     def _answered(self, raw: bytes, callback: Callback, answer: Answer) -> None:
-        if not isinstance(answer, Rejected) or not (answer.code in _REVEALING_OUTCOMES or answer.code in _NOT_ALLOWED):
+        if not isinstance(answer, Rejected) or not (answer.code in _REVEALING_OUTCOMES or answer.code in _OUT_OF_TURN):
             callback(answer)
             return
-        revise = self._explain if answer.code in _NOT_ALLOWED else self._mask
+        revise = self._explain if answer.code in _OUT_OF_TURN else self._mask
         task = asyncio.create_task(revise(parse_statement(raw), callback, answer))
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
@@ -83,11 +86,31 @@ class RejectionFilter:
 
     async def _explain(self, statement: Statement, callback: Callback, answer: Rejected) -> None:
         try:
+            answer = replace(answer, too_early=await self._is_early(statement, Outcome(answer.code)))
             with suppress(Problem):  # the rejection stands without its explanation
-                if await self._may_see(statement) and (advice := await self._next_steps(statement)):
+                may_see = answer.code in _NOT_ALLOWED and await self._may_see(statement)
+                if may_see and (advice := await self._next_steps(statement)):
                     answer = replace(answer, detail=f"{answer.detail or answer.name.replace('_', ' ')}: {advice}")
         finally:
             callback(answer)
+
+    async def _is_early(self, statement: Statement, outcome: Outcome) -> bool:
+        name, event = kind_parts(statement.kind)
+        key = f"{name}/{statement.sub}"
+        try:
+            raw = (await self._pool.records([key])).get(key)
+        except Problem:
+            return True  # the sender then asks again, instead of giving up a statement that may be good
+        record, contract = None if raw is None else read_record(name, raw)[1], contract_of(name)
+        payload: Any = statement.payload
+        if is_early(statement.kind, payload, record, outcome):
+            return True
+        # The awaited step may have come since the rejection. For a movement, `is_early` has allowed for that.
+        machines = contract.machines if contract and record and name != "escort" else ()
+        return any(
+            outcome is each.not_allowed and (each.state_of(record, payload), event) in each.transitions
+            for each in machines
+        )
 
     async def _next_steps(self, statement: Statement) -> str:
         """Say in which state the record is, and what the signer could send about it. Empty if that is not known."""

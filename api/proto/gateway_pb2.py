@@ -24,33 +24,33 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1e\x63omity/api/proto/gateway.proto\x12\x11\x63omity.gateway.v1\"J\n\rSubmitRequest\x12\x12\n\nstatements\x18\x01 \x03(\x0c\x12%\n\x04wait\x18\x02 \x01(\x0e\x32\x17.comity.gateway.v1.Wait\"C\n\x0bSubmitReply\x12\x34\n\x08statuses\x18\x01 \x03(\x0b\x32\".comity.gateway.v1.StatementStatus\"\x8c\x02\n\x0fStatementStatus\x12\n\n\x02id\x18\x01 \x01(\x0c\x12\'\n\x05state\x18\x02 \x01(\x0e\x32\x18.comity.gateway.v1.State\x12\r\n\x05index\x18\x03 \x01(\x04\x12\x0e\n\x06height\x18\x04 \x01(\x04\x12\x15\n\rblock_time_ms\x18\x05 \x01(\x04\x12\x11\n\tduplicate\x18\x06 \x01(\x08\x12\x14\n\x0coutcome_code\x18\x07 \x01(\r\x12\x0f\n\x07outcome\x18\x08 \x01(\t\x12\x0f\n\x07problem\x18\t \x01(\t\x12\x0e\n\x06\x64\x65tail\x18\n \x01(\t\x12\x16\n\x0eretry_after_ms\x18\x0b \x01(\x04\x12\x1b\n\x13missing_authorities\x18\x0c \x03(\t\"\x1b\n\rStatusRequest\x12\n\n\x02id\x18\x01 \x01(\x0c\"\x0f\n\rLedgerRequest\" \n\x06Ledger\x12\x16\n\x0egenesis_sha256\x18\x01 \x01(\x0c\"/\n\rEventsRequest\x12\r\n\x05\x66irst\x18\x01 \x01(\x04\x12\x0f\n\x07subject\x18\x02 \x01(\t\"\\\n\x05\x45vent\x12\r\n\x05index\x18\x01 \x01(\x04\x12\n\n\x02id\x18\x02 \x01(\x0c\x12\x11\n\tstatement\x18\x03 \x01(\x0c\x12\x0e\n\x06height\x18\x04 \x01(\x04\x12\x15\n\rblock_time_ms\x18\x05 \x01(\x04*@\n\x04Wait\x12\x14\n\x10WAIT_UNSPECIFIED\x10\x00\x12\x12\n\x0eWAIT_COMMITTED\x10\x01\x12\x0e\n\nWAIT_FINAL\x10\x02*\x95\x01\n\x05State\x12\x15\n\x11STATE_UNSPECIFIED\x10\x00\x12\x11\n\rSTATE_UNKNOWN\x10\x01\x12\x13\n\x0fSTATE_COMMITTED\x10\x02\x12\x0f\n\x0bSTATE_FINAL\x10\x03\x12\x12\n\x0eSTATE_REJECTED\x10\x04\x12\x11\n\rSTATE_REFUSED\x10\x05\x12\x15\n\x11STATE_UNAVAILABLE\x10\x06\x32\xbe\x02\n\x07Gateway\x12N\n\x06Submit\x12 .comity.gateway.v1.SubmitRequest\x1a\x1e.comity.gateway.v1.SubmitReply(\x01\x30\x01\x12Q\n\tGetStatus\x12 .comity.gateway.v1.StatusRequest\x1a\".comity.gateway.v1.StatementStatus\x12\x46\n\x06\x45vents\x12 .comity.gateway.v1.EventsRequest\x1a\x18.comity.gateway.v1.Event0\x01\x12H\n\tGetLedger\x12 .comity.gateway.v1.LedgerRequest\x1a\x19.comity.gateway.v1.Ledgerb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1e\x63omity/api/proto/gateway.proto\x12\x11\x63omity.gateway.v1\"J\n\rSubmitRequest\x12\x12\n\nstatements\x18\x01 \x03(\x0c\x12%\n\x04wait\x18\x02 \x01(\x0e\x32\x17.comity.gateway.v1.Wait\"C\n\x0bSubmitReply\x12\x34\n\x08statuses\x18\x01 \x03(\x0b\x32\".comity.gateway.v1.StatementStatus\"\x9f\x02\n\x0fStatementStatus\x12\n\n\x02id\x18\x01 \x01(\x0c\x12\'\n\x05state\x18\x02 \x01(\x0e\x32\x18.comity.gateway.v1.State\x12\r\n\x05index\x18\x03 \x01(\x04\x12\x0e\n\x06height\x18\x04 \x01(\x04\x12\x15\n\rblock_time_ms\x18\x05 \x01(\x04\x12\x11\n\tduplicate\x18\x06 \x01(\x08\x12\x14\n\x0coutcome_code\x18\x07 \x01(\r\x12\x0f\n\x07outcome\x18\x08 \x01(\t\x12\x0f\n\x07problem\x18\t \x01(\t\x12\x0e\n\x06\x64\x65tail\x18\n \x01(\t\x12\x16\n\x0eretry_after_ms\x18\x0b \x01(\x04\x12\x1b\n\x13missing_authorities\x18\x0c \x03(\t\x12\x11\n\ttoo_early\x18\r \x01(\x08\"\x1b\n\rStatusRequest\x12\n\n\x02id\x18\x01 \x01(\x0c\"\x0f\n\rLedgerRequest\" \n\x06Ledger\x12\x16\n\x0egenesis_sha256\x18\x01 \x01(\x0c\"/\n\rEventsRequest\x12\r\n\x05\x66irst\x18\x01 \x01(\x04\x12\x0f\n\x07subject\x18\x02 \x01(\t\"\\\n\x05\x45vent\x12\r\n\x05index\x18\x01 \x01(\x04\x12\n\n\x02id\x18\x02 \x01(\x0c\x12\x11\n\tstatement\x18\x03 \x01(\x0c\x12\x0e\n\x06height\x18\x04 \x01(\x04\x12\x15\n\rblock_time_ms\x18\x05 \x01(\x04*@\n\x04Wait\x12\x14\n\x10WAIT_UNSPECIFIED\x10\x00\x12\x12\n\x0eWAIT_COMMITTED\x10\x01\x12\x0e\n\nWAIT_FINAL\x10\x02*\x95\x01\n\x05State\x12\x15\n\x11STATE_UNSPECIFIED\x10\x00\x12\x11\n\rSTATE_UNKNOWN\x10\x01\x12\x13\n\x0fSTATE_COMMITTED\x10\x02\x12\x0f\n\x0bSTATE_FINAL\x10\x03\x12\x12\n\x0eSTATE_REJECTED\x10\x04\x12\x11\n\rSTATE_REFUSED\x10\x05\x12\x15\n\x11STATE_UNAVAILABLE\x10\x06\x32\xbe\x02\n\x07Gateway\x12N\n\x06Submit\x12 .comity.gateway.v1.SubmitRequest\x1a\x1e.comity.gateway.v1.SubmitReply(\x01\x30\x01\x12Q\n\tGetStatus\x12 .comity.gateway.v1.StatusRequest\x1a\".comity.gateway.v1.StatementStatus\x12\x46\n\x06\x45vents\x12 .comity.gateway.v1.EventsRequest\x1a\x18.comity.gateway.v1.Event0\x01\x12H\n\tGetLedger\x12 .comity.gateway.v1.LedgerRequest\x1a\x19.comity.gateway.v1.Ledgerb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'comity.api.proto.gateway_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_WAIT']._serialized_start=692
-  _globals['_WAIT']._serialized_end=756
-  _globals['_STATE']._serialized_start=759
-  _globals['_STATE']._serialized_end=908
+  _globals['_WAIT']._serialized_start=711
+  _globals['_WAIT']._serialized_end=775
+  _globals['_STATE']._serialized_start=778
+  _globals['_STATE']._serialized_end=927
   _globals['_SUBMITREQUEST']._serialized_start=53
   _globals['_SUBMITREQUEST']._serialized_end=127
   _globals['_SUBMITREPLY']._serialized_start=129
   _globals['_SUBMITREPLY']._serialized_end=196
   _globals['_STATEMENTSTATUS']._serialized_start=199
-  _globals['_STATEMENTSTATUS']._serialized_end=467
-  _globals['_STATUSREQUEST']._serialized_start=469
-  _globals['_STATUSREQUEST']._serialized_end=496
-  _globals['_LEDGERREQUEST']._serialized_start=498
-  _globals['_LEDGERREQUEST']._serialized_end=513
-  _globals['_LEDGER']._serialized_start=515
-  _globals['_LEDGER']._serialized_end=547
-  _globals['_EVENTSREQUEST']._serialized_start=549
-  _globals['_EVENTSREQUEST']._serialized_end=596
-  _globals['_EVENT']._serialized_start=598
-  _globals['_EVENT']._serialized_end=690
-  _globals['_GATEWAY']._serialized_start=911
-  _globals['_GATEWAY']._serialized_end=1229
+  _globals['_STATEMENTSTATUS']._serialized_end=486
+  _globals['_STATUSREQUEST']._serialized_start=488
+  _globals['_STATUSREQUEST']._serialized_end=515
+  _globals['_LEDGERREQUEST']._serialized_start=517
+  _globals['_LEDGERREQUEST']._serialized_end=532
+  _globals['_LEDGER']._serialized_start=534
+  _globals['_LEDGER']._serialized_end=566
+  _globals['_EVENTSREQUEST']._serialized_start=568
+  _globals['_EVENTSREQUEST']._serialized_end=615
+  _globals['_EVENT']._serialized_start=617
+  _globals['_EVENT']._serialized_end=709
+  _globals['_GATEWAY']._serialized_start=930
+  _globals['_GATEWAY']._serialized_end=1248
 # @@protoc_insertion_point(module_scope)

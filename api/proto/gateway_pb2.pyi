@@ -48,7 +48,7 @@ class SubmitReply(_message.Message):
     def __init__(self, statuses: _Optional[_Iterable[_Union[StatementStatus, _Mapping]]] = ...) -> None: ...
 
 class StatementStatus(_message.Message):
-    __slots__ = ("id", "state", "index", "height", "block_time_ms", "duplicate", "outcome_code", "outcome", "problem", "detail", "retry_after_ms", "missing_authorities")
+    __slots__ = ("id", "state", "index", "height", "block_time_ms", "duplicate", "outcome_code", "outcome", "problem", "detail", "retry_after_ms", "missing_authorities", "too_early")
     ID_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     INDEX_FIELD_NUMBER: _ClassVar[int]
@@ -61,6 +61,7 @@ class StatementStatus(_message.Message):
     DETAIL_FIELD_NUMBER: _ClassVar[int]
     RETRY_AFTER_MS_FIELD_NUMBER: _ClassVar[int]
     MISSING_AUTHORITIES_FIELD_NUMBER: _ClassVar[int]
+    TOO_EARLY_FIELD_NUMBER: _ClassVar[int]
     id: bytes
     state: State
     index: int
@@ -73,7 +74,8 @@ class StatementStatus(_message.Message):
     detail: str
     retry_after_ms: int
     missing_authorities: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, id: _Optional[bytes] = ..., state: _Optional[_Union[State, str]] = ..., index: _Optional[int] = ..., height: _Optional[int] = ..., block_time_ms: _Optional[int] = ..., duplicate: _Optional[bool] = ..., outcome_code: _Optional[int] = ..., outcome: _Optional[str] = ..., problem: _Optional[str] = ..., detail: _Optional[str] = ..., retry_after_ms: _Optional[int] = ..., missing_authorities: _Optional[_Iterable[str]] = ...) -> None: ...
+    too_early: bool
+    def __init__(self, id: _Optional[bytes] = ..., state: _Optional[_Union[State, str]] = ..., index: _Optional[int] = ..., height: _Optional[int] = ..., block_time_ms: _Optional[int] = ..., duplicate: _Optional[bool] = ..., outcome_code: _Optional[int] = ..., outcome: _Optional[str] = ..., problem: _Optional[str] = ..., detail: _Optional[str] = ..., retry_after_ms: _Optional[int] = ..., missing_authorities: _Optional[_Iterable[str]] = ..., too_early: _Optional[bool] = ...) -> None: ...
 
 class StatusRequest(_message.Message):
     __slots__ = ("id",)

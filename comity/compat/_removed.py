@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import signal
+from collections.abc import Callable, Generator
 from typing import Any
 
 STOP_SIGNALS = (signal.SIGTERM, signal.SIGINT)
 LARGE_BLOCK_RECORDS = 8
 RECENT_READ_BLOCKS = 1000
+LinkCall = Callable[[Any], Any]
+LinkCalls = Generator[LinkCall, Any, bool]
 LATER: set[tuple[str, int]] = set()
 
 _EXAMPLE_EVENTS = {

@@ -577,8 +577,10 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "api.client.onboard": {
         "AsyncLink": "AsyncGatewayLink",
-        "Errand": "LinkCall",
-        "Errands": "LinkCalls",
+        "Errand": "compat._removed:LinkCall",
+        "Errands": "compat._removed:LinkCalls",
+        "LinkCall": "compat._removed:LinkCall",
+        "LinkCalls": "compat._removed:LinkCalls",
         "Link": "GatewayLink",
         "NOBODY_THERE": "ROUND_ENDING_ERRORS",
         "Sent": "SendResult",

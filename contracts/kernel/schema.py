@@ -49,6 +49,10 @@ class PayloadError(ValueError):
         self.outcome = outcome
         self.path = path
 
+    def __reduce__(self) -> tuple[type[PayloadError], tuple[Outcome, str, str]]:
+        # By default a process pool would call the constructor with only the message.
+        return type(self), (self.outcome, self.path, self.args[0].removeprefix(f"{self.path}: "))
+
 
 def _unknown_fit(value: object) -> bool:
     return False

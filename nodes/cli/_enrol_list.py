@@ -14,6 +14,7 @@ import click
 
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import CTI_BYTES, sign_statement
+from comity.nodes.cli._sending import send_all
 from comity.nodes.cli.connection import command_ledger, open_client, rejection_advice
 from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.offline import stop
@@ -133,7 +134,7 @@ def _send(
         for each in batch
     ]
     results: dict[int, dict[str, Any]] = {}
-    for each, answer in zip(batch, client.submit_many(statements, wait="final"), strict=True):
+    for each, answer in zip(batch, send_all(client, statements), strict=True):
         if isinstance(answer, ProblemError):
             state = "unavailable" if isinstance(answer, Unavailable | Overloaded) else "failed"
             results[each.row] = {"state": state, "detail": str(answer), **rejection_advice(answer)}

@@ -9,9 +9,9 @@ REQUEST_TOO_LARGE = 413
 
 def is_proxy_error(error: Any) -> bool:
     """Return whether a proxy, not the gateway, sent the error. Status 413 (too large) counts as a real refusal."""
-    from comity.api.client.errors import NON_GATEWAY_PROBLEM_TYPE
+    from comity.api.client._sender.verdicts import is_from_gateway
 
-    return bool(error.code == NON_GATEWAY_PROBLEM_TYPE and error.status != REQUEST_TOO_LARGE)
+    return bool(not is_from_gateway(error) and error.status != REQUEST_TOO_LARGE)
 
 
 def is_retryable(error: Exception) -> bool:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -21,6 +20,7 @@ from comity.nodes.cli import _enrol_list
 from comity.nodes.cli._corridor import corridor_in_force, place_of_post
 from comity.nodes.cli._enrol_request import requested_key
 from comity.nodes.cli._ledger import ledger_option
+from comity.nodes.cli._sending import send_all, send_one
 from comity.nodes.cli.connection import (
     gateway_option,
     open_client,
@@ -158,7 +158,7 @@ def enrol(
     payload.update(given.items())
     statement = signed_statement(private_key(key), "registry.enrol", registrar, participant, payload)
     with open_client(gateway) as client:
-        show_receipt(client.submit(statement.raw, wait="final"), as_json)
+        show_receipt(send_one(client, statement.raw), as_json)
 
 
 @click.command()
@@ -173,24 +173,19 @@ def submit(files: tuple[Path, ...], gateway: str, wait: str, as_json: bool) -> N
     Resending a statement is safe: the response is the same and nothing is executed twice. Exit status: 0 all are on the
     log, 1 some were refused or rejected, 3 the gateway or an authority cannot be reached: send them again.
     """
-    from comity.api.client.exchange import SEQUENCE_MAX_BYTES, SEQUENCE_MAX_STATEMENTS
+    from comity.api.client.exchange import SEQUENCE_MAX_STATEMENTS
     from comity.api.client.http import Overloaded, ProblemError, Unavailable
 
     statements: list[bytes] = []
     for file in files:
         statements += _statements(file)
-    results: list[Any] = []
+
+    def progress(done: int) -> None:
+        if len(statements) > SEQUENCE_MAX_STATEMENTS and sys.stderr.isatty():
+            click.echo(f"\r{done} of {len(statements)}", file=unfiltered(sys.stderr), nl=False)
+
     with open_client(gateway) as client:
-        if len(statements) == 1:
-            try:
-                results = [client.submit(statements[0], wait=wait)]
-            except ProblemError as error:
-                results = [error]
-        else:
-            for batch in _batches(statements, SEQUENCE_MAX_STATEMENTS, SEQUENCE_MAX_BYTES):
-                results += client.submit_many(batch, wait=wait)
-                if len(statements) > SEQUENCE_MAX_STATEMENTS and sys.stderr.isatty():
-                    click.echo(f"\r{len(results)} of {len(statements)}", file=unfiltered(sys.stderr), nl=False)
+        results = send_all(client, statements, wait=wait, progress=progress)
     shown = [_result(result, raw) for result, raw in zip(results, statements, strict=True)]
     if as_json:
         click.echo(json.dumps({"results": shown}, indent=2))
@@ -225,19 +220,6 @@ def _statements(file: Path) -> list[bytes]:
         except LedgerError as error:
             stop(f"{file}: statement {number}: {error}", EXIT_USAGE)
     return statements
-
-
-def _batches(statements: list[bytes], most: int, most_bytes: int) -> Iterator[list[bytes]]:
-    batch: list[bytes] = []
-    size = 0
-    for raw in statements:
-        if batch and (len(batch) == most or size + len(raw) > most_bytes):
-            yield batch
-            batch, size = [], 0
-        batch.append(raw)
-        size += len(raw)
-    if batch:
-        yield batch
 
 
 def _result(result: Any, raw: bytes) -> dict[str, Any]:

@@ -10,15 +10,12 @@ import asyncio
 from collections.abc import Callable
 from typing import Final
 
+from comity.api.client._sender.verdicts import Verdict, classify
 from comity.api.client.grpc import DeviceClient
 from comity.api.client.http import (
     AsyncClient,
     ClientError,
-    Overloaded,
-    ProblemError,
     RejectedStatement,
-    Unavailable,
-    Unreachable,
 )
 from comity.ledger.statement import Statement
 from comity.nodes.demo.delivery import PermanentFailure, Receipt, TemporaryFailure
@@ -69,10 +66,7 @@ def _meaning_of(error: ClientError) -> TemporaryFailure | PermanentFailure | Cli
     """Classify a client error as a temporary or permanent failure. Unexpected errors are left unchanged."""
     if isinstance(error, RejectedStatement):
         return PermanentFailure(error.outcome, error.detail)
-    if isinstance(error, Unavailable):
-        return TemporaryFailure(str(error), error.retry_after_s or RETRY_AFTER_S, error.missing_authorities)
-    if isinstance(error, Overloaded) or (isinstance(error, ProblemError) and error.status >= 500):
-        return TemporaryFailure(str(error), error.retry_after_s or RETRY_AFTER_S)
-    if isinstance(error, Unreachable):
-        return TemporaryFailure(str(error), RETRY_AFTER_S)
+    if classify(error) is Verdict.TRY_AGAIN:
+        after_s = getattr(error, "retry_after_s", None) or RETRY_AFTER_S
+        return TemporaryFailure(str(error), after_s, getattr(error, "missing_authorities", ()))
     return error

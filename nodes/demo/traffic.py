@@ -18,6 +18,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Final
 
+from comity.api.client._sender.commands import send_through_outages
 from comity.api.client.http import AsyncClient, ClientError, Overloaded, RejectedStatement, Unavailable, Unreachable
 from comity.contracts.kernel.identifiers import iso6346_check_digit
 from comity.ledger.algorithms import PrivateKey
@@ -220,12 +221,8 @@ class TrafficGenerator:
     async def say(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
         """Sign a statement, resend it until it is final, and return its id. Raises RejectedStatement."""
         statement = self.sign(who, kind, subject, payload)
-        while True:
-            try:
-                await self._clients[ground].submit(statement.raw, wait="final")
-                return statement.id_hex
-            except (Unavailable, Overloaded, Unreachable):
-                await asyncio.sleep(RETRY_S)
+        await send_through_outages(self._clients[ground], statement.raw)
+        return statement.id_hex
 
     async def record(self, ground: str, collection: str, subject: str) -> dict[str, Any]:
         """Fetch a record from an authority's own gateway."""

@@ -44,9 +44,9 @@ class Reader:
             if language in ("python", "ts"):
                 names.append(f"program_{len(names)}{suffix}" if names else f"declare{suffix}")
                 (self.folder / names[-1]).write_text(text)
-                # The installed environment has only the extra `client`, and so lacks gRPC.
-                python = shlex.quote(sys.executable) if "DeviceClient" in text else "python"
-                text = runner.format(python=python, name=Path(names[-1]).stem)
+                text = runner.format(name=Path(names[-1]).stem)
+            elif "comity enrol" in text:
+                self.terminals.run(text)
             if shown:
                 assert self.run(text) == shown
         return names
@@ -71,9 +71,14 @@ def test_the_page_shows_the_whole_crossing_in_30_lines(page, name):
     assert max(map(len, program.splitlines())) <= 120
 
 
+def test_the_page_shows_a_trucks_program_in_20_lines():
+    (program,) = (text for _, text, _ in blocks("python.md") if "outbox=" in text)
+    assert len(program.splitlines()) <= 20
+
+
 @pytest.mark.processes
 def test_the_python_page_runs_and_passes_the_type_checker(reader):
-    names = reader.follow("python.md", ".py", "{python} {name}.py")
+    names = reader.follow("python.md", ".py", "python {name}.py")
     crossing = (reader.folder / "examples/crossing.py").read_text()
     misspelt = crossing.replace("tare_g", "tara_g").replace('"class"', '"klass"').replace(".open_findings", ".open")
     (reader.folder / "misspelt.py").write_text(misspelt)

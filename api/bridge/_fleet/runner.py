@@ -18,6 +18,7 @@ from typing import Any, Final, cast
 from comity.api.bridge._fleet.fleet import Fleet, InboxSigner
 from comity.api.bridge._fleet.truck import Journey
 from comity.api.bridge.counters import BridgeCounters
+from comity.api.client._sender.verdicts import Verdict, classify
 from comity.api.client.exchange import ClientError
 from comity.api.client.http import AsyncClient
 from comity.api.client.onboard import ROUND_ENDING_ERRORS, OnboardDevice
@@ -59,6 +60,8 @@ class OutboxSender:
         self._backoffs: dict[str, Backoff] = defaultdict(lambda: Backoff(PAUSE_FIRST_S, PAUSE_MAX_S, rng))
         self._next_s: dict[str, float] = {}
         self._all_wait_until_s = 0.0
+        # Trucks that pause only for a statement that is too early. That must not delay their next one.
+        self._early: set[str] = set()
         # Trucks that have something to send. Cached, because asking a device reads its folder.
         self._with_work = {name for name, device in devices.items() if device.waiting}
 
@@ -70,6 +73,7 @@ class OutboxSender:
     def begin(self, signed: Collection[str] = ()) -> None:
         """Start send tasks for trucks with work, up to the limit. `signed` has the trucks with new statements."""
         self._with_work.update(signed)
+        self._next_s.update(dict.fromkeys(self._early.intersection(signed), 0.0))
         now_s = time.monotonic()
         if now_s < self._all_wait_until_s:
             return
@@ -92,6 +96,9 @@ class OutboxSender:
             if self._devices[name].waiting:
                 self._with_work.add(name)
         now_s = time.monotonic()
+        self._early.discard(name)
+        if sent is not None and sent.last_error is not None and classify(sent.last_error) is Verdict.TOO_EARLY:
+            self._early.add(name)
         if sent is None or sent.last_error is not None:
             self._next_s[name] = now_s + self._backoffs[name].next_s()
             if sent is not None and isinstance(sent.last_error, ROUND_ENDING_ERRORS):

@@ -1,42 +1,55 @@
-"""Stores the photos of a lane's camera on disk, and uploads those that a statement refers to.
-
-A referenced photo is kept, also across a power cut, until the gateway has it or has permanently deleted an identical
-one. Of the other photos, the newest `PICTURES_MAX` are kept.
-"""
+"""Stores the newest `PICTURES_MAX` photos of a lane's camera, until a statement takes one into the outbox."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 from comity.api.attachments.kinds import PHOTO
-from comity.api.client.exchange import ClientError, ProblemError
+from comity.api.client._sender.files import File, with_files
+from comity.api.client._sender.queue import SUFFIX, Queue, Refusal
+from comity.api.client._sender.rounds import Round
+from comity.api.client._sender.sender import Sender
 from comity.api.client.http import AsyncClient
-from comity.api.client.onboard import ROUND_ENDING_ERRORS
-from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file, sync
+from comity.api.client.onboard import ROUND_ENDING_ERRORS, OnboardDevice
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity.ledger.keys.token import KeyUnavailable
 
 # After a misread plate, an older photo may be needed.
 PICTURES_MAX: Final = 50
 RETRY_DELAY_MS: Final = 10_000
-# File suffixes: for a received photo, and for one that must be uploaded.
+# File suffixes: for a received photo, and for one that a release up to 0.5.0 had yet to upload.
 _SEEN, _REFERENCED = ".seen", ".jpg"
 # The gateway has permanently deleted this photo. A frozen camera sends the same photo for many vehicles.
 _DELETED = "attachment_deleted"
 
 
 class PhotoStore:
-    """The photo store and upload queue of a lane. `say` logs why uploads fail."""
+    """`device` is the lane's signer, which has no outbox in a dry run. `say` logs why uploads fail."""
 
-    def __init__(self, folder: Path, say: Callable[[str], None], clock_ms: Callable[[], int]) -> None:
+    def __init__(
+        self, folder: Path, say: Callable[[str], None], clock_ms: Callable[[], int], device: Any = None
+    ) -> None:
         folder.mkdir(exist_ok=True)
         self._folder = folder
         self._log = say
         self._clock_ms = clock_ms
+        self._device = device
         self._after_ms = 0
         self._last_error = ""
+        if isinstance(device, OnboardDevice):
+            device._sends_files = False
+            self._sender = device._sender
+        else:
+            self._sender = Sender(Queue(folder.with_suffix(SUFFIX)))
+        for path in sorted(folder.glob(f"*{_REFERENCED}")):
+            self._enqueue(path)
+
+    def _enqueue(self, path: Path) -> None:
+        self._sender.queue.add_file(File(PHOTO.media_type, path.read_bytes()))
+        path.unlink()
 
     def keep(self, sha256: bytes, photo: bytes) -> None:
         """Store a photo, and delete the oldest unreferenced ones beyond the limit. Raises OSError."""
@@ -46,29 +59,37 @@ class PhotoStore:
         for old in others[:-PICTURES_MAX]:
             old.unlink(missing_ok=True)
 
+    def sign(self, kind: str, subject: str, payload: Mapping[str, Any]) -> None:
+        """Sign a statement, and queue it with the photo that it names. Raises what the device's `sign` does."""
+        path = self._folder / f"{payload.get('photo_sha256', b'').hex()}{_SEEN}"
+        if isinstance(self._device, OnboardDevice) and path.exists():
+            self._device.keep(with_files(self._device.make(kind, subject, payload), [path.read_bytes()]))
+            path.unlink()
+        else:  # it has no photo, or an earlier statement has queued it
+            self._device.sign(kind, subject, payload)
+
     def name(self, sha256: bytes) -> None:
-        """Mark a photo for upload, because a statement is about to refer to it. Raises OSError."""
-        path = self._folder / f"{sha256.hex()}{_SEEN}"
+        """Queue a photo by itself, for a statement that is signed elsewhere. Raises OSError."""
         with suppress(FileNotFoundError):
-            path.replace(path.with_suffix(_REFERENCED))
-            sync(self._folder)
+            self._enqueue(self._folder / f"{sha256.hex()}{_SEEN}")
 
     async def send(self, link: AsyncClient) -> None:
-        """Upload the marked photos. After a failure, wait `RETRY_DELAY_MS` before the next attempt."""
+        """Upload the queued photos. After a failure, wait `RETRY_DELAY_MS` before the next attempt."""
         if 0 < self._after_ms - self._clock_ms() <= RETRY_DELAY_MS:
             return
-        for path in sorted(self._folder.glob(f"*{_REFERENCED}")):
-            try:
-                await link.trying_once().put_attachment(PHOTO.media_type, path.read_bytes())
-                path.unlink(missing_ok=True)
-            except ProblemError as error:
-                if error.code != _DELETED:
-                    self._back_off(error)
-                    return
-                path.unlink(missing_ok=True)
-            except (ClientError, OSError, KeyUnavailable) as error:
-                self._back_off(error)
-                return
+        attempt = Round(self._sender, link, self._take_refusal)
+        try:
+            await attempt.upload()
+            if attempt.result.last_error is not None and self._sender.queue.count_files(of_refused=True):
+                self._back_off(attempt.result.last_error)
+        except (OSError, KeyUnavailable) as error:
+            self._back_off(error)
+
+    def _take_refusal(self, refusal: Refusal) -> None:
+        if refusal.error.code == _DELETED:
+            self._sender.queue.discard(refusal)
+        else:
+            self._log(f"a photo was refused, and is kept in the outbox: {refusal.error}")
 
     def _back_off(self, error: Exception) -> None:
         self._after_ms = self._clock_ms() + RETRY_DELAY_MS

@@ -6,18 +6,26 @@ A connection has a handle for each record: `movement(mrn)`, `declaration(ucr)`, 
 `trip(reference)` and `proposal(id)`. `submit(kind, subject, payload)` takes any kind of statement by name. Fields are
 signed in the open, whereas `comity import` encrypts prices.
 
-Nothing is submitted before the gateway has accepted the token. The connection also tries the trust file on a proof
-first, unless the gateway has none yet.
+Give it the addresses of one authority's gateways. It stays with one that works, and tries the next after a failure.
+A `grpcs://` or `grpc://` address is used only for sending, so name an HTTP address too. For a private CA, gRPC reads
+the file that `GRPC_DEFAULT_SSL_ROOTS_FILE_PATH` names. If a gateway refuses a token for its date, tokens follow that
+gateway's clock. Statements never do. Threads may share a blocking connection, and over HTTP it also works after `fork`.
 
-A call signs at most once, and sends the same bytes again after a temporary failure. Each of its eight attempts waits
-`timeout_s` plus two seconds. If there is still no verdict, the statement stays in `unconfirmed`, and the same call
-sends it again. That list is in memory: to survive a restart, sign first and save the bytes, or use an outbox.
+A call ends within `timeout_s`, all its requests together. If its statement has no verdict by then, it stays queued.
+To wait again, repeat the call with its `idempotency_key`. Without a key, every call is a new event, with one exception.
+A connection without a folder takes an equal call for a repetition if it is the next about its subject, comes within ten
+minutes, and the first one failed without a receipt.
+
+`events` waits out any outage, and so does a list after its first page. With `retry`, they give up as it says.
 
 ### What is verified
 
 Crossing certificates, and all records except trips and proposals, are verified against the trust file. They are never
-older than a statement that this connection has seen to be final. Of a result or an event, the statement and its index
-are verified.
+older than anything that this connection, or its outbox, has verified before. A record's `proven_at_ms` and
+`proof_age_s` say how old its proof is. Of a result or an event, the statement and its index are verified.
+
+The connection follows signed changes of the authorities' keys: every ten minutes, and whenever a proof fails. It saves
+them in the outbox's folder, and leaves your trust file as it is.
 
 The gateway reports the rest without proof: lists, figures, the completeness of a stream of events, a result's `state`
 and `later`, and an event's `state`, `states`, `version`, `height` and `block_time_ms`. For a proven state, call `get()`
@@ -28,43 +36,42 @@ from __future__ import annotations
 
 import datetime
 import hashlib
+import math
+import os
 import re
 from collections.abc import AsyncIterator, Callable, Coroutine, Mapping, Sequence
-from functools import partial
-from typing import Any, Generic, Literal, Self, TypeVar
+from pathlib import Path
+from typing import Any, Generic, Literal, Self, TypeVar, cast
 
-import httpx
-
-from comity.api.attachments.kinds import PHOTO
 from comity.api.client._sdk import records, statements
 from comity.api.client._sdk.arguments import check_filters, check_positive, check_subject, is_selected
+from comity.api.client._sdk.delivery import Attempts, Delivery, Settings
 from comity.api.client._sdk.results import (
     PROVABLE,
     Certificate,
     Result,
-    add_advice,
     after_recording,
-    proven_index,
     record_in,
     verified,
 )
-from comity.api.client._sdk.signing import Identity, KeySource, Payload, TrustSource, Unconfirmed, payload_of
+from comity.api.client._sdk.signing import IDEMPOTENCY_KEY, Identity, KeySource, Payload, TrustSource
+from comity.api.client._sender.files import key_of, with_files
+from comity.api.client._sender.queue import Refusal
+from comity.api.client._sender.runtime import AsyncRuntime
+from comity.api.client._sender.sender import PATIENCE_S, is_signed_by
+from comity.api.client._sender.verdicts import is_from_gateway
 from comity.api.client.async_http import AsyncClient
 from comity.api.client.errors import (
     ClientError,
-    MalformedStatement,
-    NotAuthenticated,
     NotFinal,
     NotFound,
-    RejectedStatement,
-    Unavailable,
+    ProblemError,
     UntrueAnswer,
-    UntrueStatement,
 )
-from comity.api.client.exchange import Retry, is_temporary_error
-from comity.api.client.httpx_transport import CONNECT_TIMEOUT_S, REQUEST_TIMEOUT_S
+from comity.api.client.exchange import Paginator, Retry
 from comity.api.client.responses import Event, Receipt
 from comity.contracts.proofs.certificate import parse_certificate
+from comity.contracts.proofs.verifier_types import Verification
 from comity.ledger.errors import Misuse
 from comity.ledger.statement import Statement, parse_statement
 from comity.ledger.tlog.checkpoint import parse_checkpoint
@@ -72,76 +79,107 @@ from comity.ledger.tlog.note import parse_note
 
 T = TypeVar("T")
 Day = datetime.date | str | None
-_POLL_S = 0.2
-# An answer may come this much later than the gateway was asked to wait.
-_TRANSIT_S = 2.0
-_TOKEN_ADVICE = (
-    "nothing was sent: check that the trust file is of this gateway's authority, that the participant is enrolled "
-    "with this key, and the clock"
-)
+_GRPC = ("grpc://", "grpcs://")
 
 
 def connect_async(
-    url: str,
+    url: str | Sequence[str],
     *,
     participant: str,
     key: KeySource,
     trust: TrustSource,
+    outbox: str | os.PathLike[str] | None = None,
     authority: str | None = None,
     timeout_s: float = 60.0,
+    patience_s: float = PATIENCE_S,
     retry: Retry | None = None,
     verify: Any = True,
     transport: Any = None,
 ) -> AsyncConnection:
-    """Return an asyncio connection to the gateway at `url`. Nothing is sent yet, so this also works offline.
+    """Return an asyncio connection to the gateway at `url`, or to any of several. This also works offline.
 
     - `participant`: the id under which the key is enrolled.
     - `key`: a key file, a PKCS #11 URI or a `PrivateKey`.
     - `trust`: the trust file that your authority gave you, or its bytes.
+    - `outbox`: a folder that keeps statements and photos until they are final. What it holds is sent now.
     - `authority`: whose gateway it is, if not the trust file's authority.
-    - `timeout_s`: how long to wait for finality, for a gateway that is behind, and (2 s more) for each answer.
-    - `retry`, `verify`, `transport`: as for `Client`.
+    - `timeout_s`: how long a call may take.
+    - `patience_s`: how long a statement that is too early may wait.
+    - `retry`: makes a call give up before its deadline.
+    - `verify`, `transport`: as for `Client`.
 
-    Raises `OSError` if a file cannot be read, and `LedgerError` if it or an argument is invalid.
+    Raises `OSError` if a file cannot be read, and `LedgerError` if it or an argument is invalid. Raises
+    `OutboxDamaged`, and `OutboxLocked` while a program of an earlier release uses the folder.
     """
     check_positive("timeout_s", timeout_s)
     if retry is not None:
         check_positive("retry.attempts", retry.attempts)
-    identity = Identity(participant, key, trust, authority)
-    url = re.sub(r"(?<=[^/])/console(/.*)?$", "", url)  # people copy the address from the console
-    client = AsyncClient(url, signer=identity.tokens, retry=retry, verify=verify, transport=transport)
-    request_s = min(timeout_s + _TRANSIT_S, REQUEST_TIMEOUT_S)
-    client._http.timeout = httpx.Timeout(request_s, connect=min(request_s, CONNECT_TIMEOUT_S))
-    return AsyncConnection(client, identity, timeout_s)
+    check_positive("patience_s", patience_s)
+    urls = [url] if isinstance(url, str) else list(url)
+    if not all(isinstance(each, str) for each in urls) or all(each.startswith(_GRPC) for each in urls):
+        raise Misuse(f"url: expected at least one address that begins with https:// or http://, got {url!r:.160}")
+    if outbox == "":
+        raise Misuse("outbox: expected a folder, got an empty name")
+    settings = Settings(None if outbox is None else Path(outbox).absolute(), timeout_s, patience_s, retry)
+    identity = Identity(participant, key, trust, authority, settings.folder)
+
+    def link_to(address: str) -> Any:
+        if address.startswith(_GRPC):
+            from comity.api.client._sender.grpc_link import AsyncGrpcLink, target_of  # needs the extra `device`
+
+            return AsyncGrpcLink(*target_of(address))
+        address = re.sub(r"(?<=[^/])/console(/.*)?$", "", address)  # people copy the address from the console
+        return AsyncClient(address, signer=identity.tokens, retry=retry, verify=verify, transport=transport)
+
+    return AsyncConnection(lambda: list(map(link_to, urls)), identity, timeout_s, settings)
 
 
 class AsyncConnection:
-    """A gateway, a participant and a trust file. `connect_async` makes one.
+    """Gateways, a participant, a trust file and an outbox. `connect_async` makes one.
 
     Attributes:
         participant: Who signs and reads.
-        client: The HTTP client, for all other operations.
     """
 
-    def __init__(self, client: AsyncClient, identity: Identity, timeout_s: float) -> None:
-        self.client = client
+    def __init__(
+        self,
+        client: AsyncClient | Callable[[], list[Any]],
+        identity: Identity,
+        timeout_s: float,
+        settings: Settings | None = None,
+    ) -> None:
         self.participant = identity.participant
         self._identity = identity
-        self._timeout_s = timeout_s
-        self._unconfirmed = Unconfirmed()
-        self._receipts: dict[bytes, Receipt] = {}
-        self._last_index = -1
-        self._is_checked = False
+        self._links = client if callable(client) else lambda: [client]
+        self._settings = settings or Settings(None, timeout_s, PATIENCE_S, None)
+        self._by_process = {os.getpid(): Delivery(self._links(), identity, self._settings, AsyncRuntime())}
+
+    @property
+    def _delivery(self) -> Delivery:
+        pid = os.getpid()
+        if pid not in self._by_process:
+            self._by_process.setdefault(pid, Delivery(self._links(), self._identity, self._settings, AsyncRuntime()))
+        return self._by_process[pid]
+
+    @property
+    def client(self) -> AsyncClient:
+        """The HTTP client of the gateway in use, for all other operations."""
+        client: AsyncClient = self._delivery.clients[self._delivery.position]
+        return client
+
+    async def _ask(self, request: Callable[[AsyncClient], Any], deadline_s: float | None = None) -> Any:
+        return await AsyncRuntime.run(self._delivery.read(request, deadline_s))
 
     async def __aenter__(self) -> Self:
+        self._delivery.resume()
         return self
 
     async def __aexit__(self, *_: object) -> None:
         await self.close()
 
     async def close(self) -> None:
-        """Close the network connections."""
-        await self.client.close()
+        """Stop sending. Without an outbox folder, first wait up to `timeout_s` for what `queue` has accepted."""
+        await AsyncRuntime.run(self._delivery.close())
 
     def movement(self, mrn: str) -> AsyncMovementHandle:
         """Return the handle of a movement, which need not be planned yet."""
@@ -169,114 +207,124 @@ class AsyncConnection:
 
     @property
     def unconfirmed(self) -> tuple[Statement, ...]:
-        """The statements whose calls failed without a verdict. Before the program ends, save them for `send`."""
-        return self._unconfirmed.all()
+        """The statements that are neither proven final nor refused yet, oldest first."""
+        queue = self._delivery.queue
+        return tuple(map(queue.statement, queue.pending()))
 
-    async def submit(self, kind: str, subject: str, payload: Payload | None = None) -> Result[Any]:
+    @property
+    def waiting(self) -> int:
+        """The number of statements and files that the outbox has yet to deliver."""
+        return self._delivery.queue.count_statements() + self._delivery.queue.count_files(of_refused=False)
+
+    @property
+    def last_error(self) -> Exception | None:
+        """The latest reason why something is `waiting`."""
+        return None if self._delivery.queue.is_empty() else self._delivery.dispatcher.last_error
+
+    @property
+    def refused(self) -> tuple[Refusal, ...]:
+        """What the gateway has refused. Each stays until you `discard` it, or `send` its statement again."""
+        return tuple(self._delivery.queue.refusals())
+
+    def discard(self, refusal: Refusal) -> None:
+        """Delete a refused statement and its files from the outbox."""
+        self._delivery.queue.discard(refusal)
+
+    async def flush(self, timeout_s: float | None = None) -> bool:
+        """Wait until nothing is `waiting`, by default for as long as a call. Return False if the time is up first."""
+        if timeout_s not in (None, 0, math.inf):
+            check_positive("timeout_s", timeout_s)
+        return await AsyncRuntime.run(
+            self._delivery.flush(self._settings.timeout_s if timeout_s is None else timeout_s)
+        )
+
+    def enqueue(
+        self, kind: str, subject: str, payload: Payload | None = None, *, idempotency_key: str | None = None
+    ) -> Statement:
+        """Sign a statement of any kind, store it, and return it without waiting. A handle's `queue` does this.
+
+        Raises `OSError` if it cannot be stored.
+        """
+        statement = self._identity.sign(kind, subject, {IDEMPOTENCY_KEY: idempotency_key, **(payload or {})})
+        seq, queue = self._delivery.enqueue(statement, is_own=True), self._delivery.queue
+        entry = queue.entry(seq) if key_of(statement) else None
+        return statement if entry is None else queue.statement(entry)
+
+    async def submit(
+        self, kind: str, subject: str, payload: Payload | None = None, *, idempotency_key: str | None = None
+    ) -> Result[Any]:
         """Sign and send a statement of any kind. The methods of the handles do this, with typed arguments."""
-        arguments = payload or {}
-        statement = self._unconfirmed.find(kind, subject, payload_of(kind, subject, arguments))
-        return await self.send(statement or self._identity.sign(kind, subject, arguments), photo=arguments.get("photo"))
+        statement = self._identity.sign(kind, subject, {IDEMPOTENCY_KEY: idempotency_key, **(payload or {})})
+        return await self._send(self._delivery.repeated(statement), is_own=True)
 
     async def send(self, statement: Statement | bytes, *, photo: bytes | None = None) -> Result[Any]:
         """Send a signed statement and the photo that it names, wait until it is final, and verify its proof.
 
-        Sending it again is safe. Raises `RejectedStatement` if a contract rejects it, and `NotFinal` after `timeout_s`.
-        An error has a `receipt` if the statement was recorded.
+        A statement from a handle's `sign` carries its photo, but its `raw` bytes do not. Sending it again is safe.
+        Raises `RejectedStatement` if a contract rejects it. An error has a `receipt` if the statement was recorded.
         """
         if not isinstance(statement, Statement | bytes):
             raise Misuse(f"send: expected a signed statement or its bytes, got {type(statement).__name__}")
         signed = parse_statement(statement) if isinstance(statement, bytes) else statement
         if photo is not None and hashlib.sha256(photo).digest() != signed.payload.get("photo_sha256"):
             raise Misuse("photo: expected the file that the statement names, got another one")
-        is_sent = False
-        try:
-            await self._check()
-            if photo is not None:
-                await self.client.put_attachment(PHOTO.media_type, photo)
-            is_sent = True
-            result = await self._confirm(signed)
-        except BaseException as error:  # also an interruption: the gateway may have the statement by now
-            receipt = self._receipts.get(signed.id)
-            if receipt is None and isinstance(error, RejectedStatement | MalformedStatement | UntrueStatement):
-                self._unconfirmed.discard(signed)
-            elif is_sent or (isinstance(error, ClientError) and is_temporary_error(error)):
-                self._unconfirmed.add(signed)
-            if isinstance(error, RejectedStatement):
-                add_advice(error)
-            if receipt is not None and isinstance(error, Exception):
-                raise after_recording(error, receipt)  # noqa: B904 (it keeps the cause)
-            raise
-        self._unconfirmed.discard(signed)
-        self._receipts.pop(signed.id, None)
-        return result
+        return await self._send(with_files(signed, [photo]), is_own=is_signed_by(self._identity, signed))
 
-    async def _check(self) -> None:
-        """Do once what confirming a statement will need: use a token, and verify a proof. Submitting needs neither."""
-        if self._is_checked:
-            return
-        try:
-            verified(await self.client.status_proof("participants", self.participant), self._identity.trust)
-        except NotAuthenticated as error:
-            error.args = (f"{error}; {_TOKEN_ADVICE}",)
-            raise
-        except (NotFound, Unavailable) as error:
-            # Only a caller whose token was accepted is told that there is no proof, as before a ledger's first block.
-            if error.code not in ("not_found", "state_not_final"):
-                raise
-        self._is_checked = True
+    async def _send(self, signed: Statement, *, is_own: bool) -> Result[Any]:
+        deadline_s = self._delivery.deadline_s()
+        entry, proof = await AsyncRuntime.run(self._delivery.deliver(signed, deadline_s, is_own=is_own))
+        statement, receipt = parse_statement(entry.raw), cast(Receipt, entry.receipt)
+        contract, index = statement.kind.partition(".")[0], receipt.index
 
-    async def _confirm(self, statement: Statement) -> Result[Any]:
-        wait_ms = max(1, min(int(self._timeout_s * 1000), 10_000))
-        receipt = await self.client.submit(statement.raw, wait="final", timeout_ms=wait_ms)
-        self._receipts[statement.id] = receipt
-        proof = await self.client.proof(receipt.id, wait_s=self._timeout_s - wait_ms / 1000)
-        index = proven_index(proof, statement.id, self._identity.policy)
-        self._last_index = max(self._last_index, index)
-        contract = statement.kind.partition(".")[0]
+        async def since(client: AsyncClient) -> list[Event]:
+            stream = client.events(first=index, subject=statement.sub, kinds=[f"{contract}.*"], until=size)
+            return [each async for each in stream]
+
         try:
-            record, size = await self._read(contract, statement.sub)
-        except NotFound:  # some may report on a record without being allowed to read it
-            return Result(statement, index, proof, None, (), None, receipt)
-        # The ledger keeps only the latest record, so find out whether anything has come between.
-        stream = self.client.events(first=index, subject=statement.sub, kinds=[f"{contract}.*"], until=size)
-        events = [each async for each in stream]
+            record, size = await self._read(contract, statement.sub, deadline_s)
+            # The ledger keeps only the latest record, so find out whether anything has come between.
+            events = await self._ask(since, deadline_s)
+        except Exception as error:
+            if isinstance(error, NotFound) and is_from_gateway(error):  # some may report on what they may not read
+                return Result(statement, index, proof, None, (), None, receipt)
+            raise after_recording(error, receipt)  # noqa: B904 (it keeps the cause)
         state = next((each.state for each in events if each.index == index), None)
         later = tuple(each for each in events if each.index > index)
         return Result(statement, index, proof, state, later, record, receipt)
 
-    async def _fresh(self, fetch: Callable[[], Any]) -> tuple[Any, int]:
-        """Fetch a value and the size of the log that it is of, until that log has what this connection has seen."""
-        needed = self._last_index + 1
-        for _ in range(int(self._timeout_s / _POLL_S) + 1):
-            value, size = await fetch()
-            if size >= needed:
-                return value, size
-            await self.client._sleep(_POLL_S)
-        raise NotFinal("not_final", {"detail": f"the gateway is behind: expected {needed} entries, got {size}"})
+    async def _verified(self, client: AsyncClient, file: bytes) -> Verification:
+        trust = self._identity.trust
+        return await AsyncRuntime.run(trust.verified(client, lambda: verified(file, trust.data)))
 
-    async def _read(self, contract: str, subject: str) -> tuple[Any, int]:
-        async def fetch() -> tuple[Any, int]:
+    async def _read(self, contract: str, subject: str, deadline_s: float | None = None) -> tuple[Any, int]:
+        queue = self._delivery.queue
+        needed = queue.seen_size()
+
+        async def fetch(client: AsyncClient) -> tuple[Any, int]:
             if contract not in PROVABLE:
-                answer = await self.client.record(contract, subject)
-                return answer["record"], answer["size"]
-            proof = await self.client.status_proof(PROVABLE[contract].collection, subject)
-            found = verified(proof, self._identity.trust)
-            return record_in(found, contract), found.facts["tree_size"]
+                answer = await client.record(contract, subject)
+                return answer["record"], _at_least(needed, answer["size"])
+            found = await self._verified(client, await client.status_proof(PROVABLE[contract].collection, subject))
+            queue.saw(size := _at_least(needed, found.facts["tree_size"]))
+            return record_in(found, contract), size
 
-        record, size = await self._fresh(fetch)
+        record, size = await self._ask(fetch, deadline_s)
         if record is None:
             raise NotFound("not_found", {"status": 404, "detail": f"the ledger has no record {contract}/{subject}"})
         return record, size
 
     async def _certificate(self, mrn: str) -> Certificate:
-        async def fetch() -> tuple[Certificate, int]:
-            raw = await self.client.certificate(mrn)
-            found = verified(raw, self._identity.trust)
-            checkpoint = parse_checkpoint(parse_note(parse_certificate(raw).checkpoint_note).text)
-            return Certificate(raw, found.assessment, found.summary), checkpoint.size
+        queue = self._delivery.queue
+        needed = queue.seen_size()
 
-        certificate: Certificate = (await self._fresh(fetch))[0]
+        async def fetch(client: AsyncClient) -> Certificate:
+            raw = await client.certificate(mrn)
+            found = await self._verified(client, raw)
+            checkpoint = parse_checkpoint(parse_note(parse_certificate(raw).checkpoint_note).text)
+            queue.saw(_at_least(needed, checkpoint.size))
+            return Certificate(raw, found.assessment, found.summary)
+
+        certificate: Certificate = await self._ask(fetch)
         return certificate
 
     async def events(
@@ -299,22 +347,43 @@ class AsyncConnection:
             raise Misuse(f"kinds: expected a list, such as [{kinds!r}], got text")
         kinds = None if kinds is None else list(kinds)
         check_filters({"subject": subject, "kinds": kinds})
-        async for event in self.client.events(first=first, subject=subject or "", kinds=kinds or (), until=until):
-            if kinds and not is_selected(event.kind, kinds):
-                raise UntrueAnswer(f"event {event.id}: expected a kind among {', '.join(kinds)}, got {event.kind}")
-            proof = await self.client.proof(event.id, wait_s=self._timeout_s)
-            index = proven_index(proof, bytes.fromhex(event.id), self._identity.policy)
-            if index != event.index:
-                raise UntrueAnswer(f"event {event.id}: expected the index {index} of its proof, got {event.index}")
-            self._last_index = max(self._last_index, index)
-            yield event
+        attempts = Attempts(self._delivery, math.inf)
+        while until is None or first < until:
+            client = attempts.link
+            try:
+                async for event in client.events(first=first, subject=subject or "", kinds=kinds or (), until=until):
+                    if kinds and not is_selected(event.kind, kinds):
+                        raise UntrueAnswer(
+                            f"event {event.id}: expected a kind among {', '.join(kinds)}, got {event.kind}"
+                        )
+                    _, index = await AsyncRuntime.run(self._delivery.sender.proof(client, bytes.fromhex(event.id)))
+                    if index != event.index:
+                        raise UntrueAnswer(
+                            f"event {event.id}: expected the index {index} of its proof, got {event.index}"
+                        )
+                    first = index + 1
+                    attempts.succeeded()
+                    yield event
+                return
+            except ClientError as error:
+                await AsyncRuntime.run(attempts.failed(error))
 
     async def _list(
         self, path: str, name: str, typed: Callable[[dict[str, Any]], T], **filters: object
     ) -> AsyncIterator[T]:
         check_filters(filters)
-        async for each in self.client._pages(partial(self.client._driver.listed, path, name, filters)):
-            yield typed(each)
+        pages, deadline_s = Paginator(Retry().attempts), self._delivery.deadline_s()
+        while not pages.is_over:
+            try:
+                page = await self._ask(
+                    lambda client: client._run(client._driver.listed(path, name, filters, pages.cursor)), deadline_s
+                )
+            except ProblemError as error:
+                pages.begin_anew(error)
+                continue
+            deadline_s = math.inf
+            for each in pages.take(page):
+                yield typed(each)
 
     def movements(
         self,
@@ -366,7 +435,9 @@ class AsyncConnection:
     async def _figures(self, name: str, first: Day, last: Day, **filters: object) -> dict[str, Any]:
         check_filters({"first": first, "last": last, **filters})
         query = {"from": first, "to": last, **filters}
-        return await self.client._run(self.client._driver.queried(f"/v1/statistics/{name}", query))
+        return dict(
+            await self._ask(lambda client: client._run(client._driver.queried(f"/v1/statistics/{name}", query)))
+        )
 
     async def traffic(
         self, *, first: Day = None, last: Day = None, post: str | None = None, utc_offset_min: int = 0
@@ -394,6 +465,13 @@ class AsyncConnection:
         return records.MirrorDocument(await self._figures("mirror", first, last, post=post, transit=transit))
 
 
+def _at_least(needed: int, size: int) -> int:
+    """Return the size of the log that an answer is of. Raises NotFinal if the connection has seen a longer one."""
+    if size < needed:
+        raise NotFinal("not_final", {"detail": f"the gateway is behind: expected {needed} entries, got {size}"})
+    return size
+
+
 def _document_in(listed: Mapping[str, Any]) -> records.OfficialDocument:
     return records.OfficialDocument(listed["record"])
 
@@ -406,6 +484,7 @@ class AsyncHandle(Generic[T, S]):
 
     Attributes:
         subject: The record's MRN, UCR or id.
+        queue: The same methods without waiting. They return the `Statement` once it is in the outbox.
         sign: The same methods without a network. They return the signed `Statement`, for the connection's `send`.
     """
 
@@ -413,6 +492,7 @@ class AsyncHandle(Generic[T, S]):
         check_subject(subject)
         self.subject = subject
         self.sign = offline(subject, connection._identity.sign)
+        self.queue = offline(subject, connection.enqueue)
         self._act: Any = connection.submit
         self._connection = connection
         self._contract = contract

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping
 from functools import cache
 from types import NoneType, UnionType
@@ -14,8 +15,18 @@ class Record:
     An optional member that is absent is None. A name that is a keyword ends in an underscore, as in `class_`.
     """
 
-    def __init__(self, json: Mapping[str, Any]) -> None:
-        self.__dict__["_json"] = json
+    def __init__(self, json: Mapping[str, Any], proven_at_ms: int | None = None) -> None:
+        self.__dict__.update(_json=json, _proven_at_ms=proven_at_ms)
+
+    @property
+    def proven_at_ms(self) -> int | None:
+        """The time of the block as of which a proof shows this record, or None if it came without a proof."""
+        return self.__dict__.get("_proven_at_ms")
+
+    @property
+    def proof_age_s(self) -> float | None:
+        """How long ago that was, by this machine's clock. The record may have changed since."""
+        return None if self.proven_at_ms is None else time.time() - self.proven_at_ms / 1000
 
     @property
     def json(self) -> Mapping[str, Any]:

@@ -16,14 +16,11 @@ from comity.contracts.proofs._assessment.result import Assessment, InOrder
 from comity.contracts.proofs.file_verifier import verify_file
 from comity.contracts.proofs.verifier_types import Context, Verification
 from comity.contracts.reference.advice import ADVICE
-from comity.ledger.errors import LedgerError
 from comity.ledger.statement import Statement
-from comity.ledger.tlog.policy import Policy
-from comity.ledger.tlog.proof import parse_proof, verify_proof
 from comity.ledger.tlog.proof_check import Verdict
 
 T = TypeVar("T", covariant=True)
-_ADVICE = "if keys were replaced, update the trust file with `comity trust update`; otherwise distrust this gateway"
+_ADVICE = "no signed change of keys explains that, so distrust this gateway"
 
 
 class Provable(NamedTuple):
@@ -121,16 +118,6 @@ def add_advice(error: RejectedStatement) -> None:
             error.args = (f"{error}. {advice.means} {advice.do}",)
 
 
-def proven_index(proof: bytes, statement_id: bytes, policy: Policy) -> int:
-    """Return the position at which a proof shows the statement in the log. Raises UntrueAnswer."""
-    try:
-        parsed = parse_proof(proof)
-        verify_proof(parsed, statement_id, policy)
-    except LedgerError as error:
-        raise UntrueAnswer(f"the proof of statement {statement_id.hex()} is invalid: {error}; {_ADVICE}") from error
-    return parsed.index
-
-
 def verified(file: bytes, trust: bytes) -> Verification:
     """Verify a file that a gateway has just sent. Raises UntrueAnswer."""
     found = verify_file(file, "", Context(trust, at_s=int(time.time()), present=True))
@@ -143,4 +130,4 @@ def verified(file: bytes, trust: bytes) -> Verification:
 def record_in(found: Verification, contract: str) -> Any:
     """Return the record of a verified status proof, or None if it proves that there is none."""
     view = found.facts["record"]
-    return None if view is None else PROVABLE[contract].type(view)
+    return None if view is None else PROVABLE[contract].type(view, found.facts["block_time_ms"])

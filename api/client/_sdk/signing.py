@@ -1,4 +1,4 @@
-"""Who a connection signs as, whom it trusts, and what it has signed without learning the result. No network is used."""
+"""Who a connection signs as, and whom it trusts. No network is used."""
 
 from __future__ import annotations
 
@@ -8,25 +8,29 @@ import inspect
 import os
 import time
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, Generic, TypeVar
 
 from comity.api.attachments.kinds import PHOTO
 from comity.api.client._sdk.payloads import SealReading
+from comity.api.client._sender.files import with_files
+from comity.api.client._sender.trust import FollowedTrust
 from comity.api.client.request_driver import TokenSigner
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import validate_signable
-from comity.ledger import cbor
+from comity.contracts.telemetry import Fix
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of
-from comity.ledger.errors import Malformed, Misuse
+from comity.ledger.errors import LedgerError, Malformed, Misuse
 from comity.ledger.keys.loader import private_key
 from comity.ledger.statement import CTI_BYTES, Statement, is_participant_id, sign_statement
 from comity.ledger.tlog.policy import is_trust_file, parse_policy
 from comity.ledger.tlog.trust import parse_trust_file
 
 R = TypeVar("R")
+IDEMPOTENCY_KEY = "idempotency_key"
 Payload = Mapping[str, Any]
 KeySource = PrivateKey | str | os.PathLike[str]
 TrustSource = bytes | str | os.PathLike[str]
@@ -81,7 +85,9 @@ def broken(seal: str) -> SealReading:
 
 def payload_of(kind: str, subject: str, arguments: Payload) -> Payload:
     """Return the payload, with the hash of a `photo` in its place. Raises PayloadError if no contract would take it."""
-    payload = dict(arguments)
+    payload = {name: value for name, value in arguments.items() if name != IDEMPOTENCY_KEY}
+    if isinstance(fix := payload.get("fix"), Fix):
+        payload["fix"] = {name: value for name, value in fix._asdict().items() if value is not None}
     if (photo := payload.pop("photo", None)) is not None:
         if "photo_sha256" in payload:
             raise PayloadError(Outcome.PAYLOAD_FIELD_UNKNOWN, "photo", "expected it or photo_sha256, got both")
@@ -103,57 +109,61 @@ def _photo_sha256(photo: object) -> bytes:
 class Identity:
     """A participant with its key, on the ledger that a trust file names."""
 
-    def __init__(self, participant: str, key: KeySource, trust: TrustSource, authority: str | None) -> None:
+    def __init__(
+        self, participant: str, key: KeySource, trust: TrustSource, authority: str | None, folder: Path | None = None
+    ) -> None:
         if not is_participant_id(participant):
             raise Misuse(f"participant: expected an id such as kz/truck/t-001, got {participant!r:.80}")
         self.participant = participant
-        self.trust = trust if isinstance(trust, bytes) else Path(trust).read_bytes()
-        self.policy = parse_policy(self.trust).present()
-        if not is_trust_file(self.trust):
+        data = trust if isinstance(trust, bytes) else Path(trust).read_bytes()
+        parse_policy(data)
+        if not is_trust_file(data):
             raise Misuse("trust: expected a trust file, such as kz-kgd.trust, got a policy, which names no ledger")
-        file = parse_trust_file(self.trust)
-        self._ledger = genesis_sha256_of(file.genesis.encode())
+        file = parse_trust_file(data)
+        self.genesis_sha256 = genesis_sha256_of(file.genesis.encode())
+        self.trust = FollowedTrust(data, folder)
+        self._key_file = Path(key).absolute() if isinstance(key, str | os.PathLike) and os.path.isfile(key) else None
+        self._key_version = self._version()
         self._key = private_key(os.fspath(key)) if isinstance(key, str | os.PathLike) else key
         self.tokens = TokenSigner(
             self._key,
             participant=participant,
             origin=file.genesis.origin,
             authority=authority or file.authority,
-            genesis_sha256=self._ledger,
+            genesis_sha256=self.genesis_sha256,
         )
+        self.tokens._present_key = lambda: self.key
+
+    def _version(self) -> tuple[int, int, int] | None:
+        found = self._key_file and self._key_file.stat()
+        return (found.st_ino, found.st_size, found.st_mtime_ns) if found else None
+
+    @property
+    def key(self) -> PrivateKey:
+        """The present key. A key file is read again when it changes."""
+        with suppress(OSError, LedgerError):  # while it is being replaced, the old key stays in use
+            if (version := self._version()) != self._key_version:
+                self._key, self._key_version = private_key(str(self._key_file)), version
+        return self._key
 
     def sign(self, kind: str, subject: str, arguments: Payload) -> Statement:
-        return sign_statement(
-            self._key,
+        """Return the signed statement, which carries its photo and its idempotency key."""
+        statement = sign_statement(
+            self.key,
             kind=kind,
             iss=self.participant,
             sub=subject,
             iat_s=int(time.time()),
-            cti=os.urandom(CTI_BYTES),
+            cti=_seed_of(arguments.get(IDEMPOTENCY_KEY)),
             payload=payload_of(kind, subject, arguments),
-            genesis_sha256=self._ledger,
+            genesis_sha256=self.genesis_sha256,
         )
+        return with_files(statement, [arguments.get("photo")], arguments.get(IDEMPOTENCY_KEY))
 
 
-class Unconfirmed:
-    """The statements that may or may not be on the ledger. A call with the same arguments sends its one again."""
-
-    def __init__(self) -> None:
-        self._by_call: dict[tuple[str, str, bytes], Statement] = {}
-
-    def all(self) -> tuple[Statement, ...]:
-        return tuple(self._by_call.values())
-
-    def find(self, kind: str, subject: str, payload: Payload) -> Statement | None:
-        return self._by_call.get((kind, subject, cbor.encode(payload)))
-
-    def add(self, statement: Statement) -> None:
-        self._by_call.setdefault(_call_of(statement), statement)
-
-    def discard(self, statement: Statement) -> None:
-        if self._by_call.get(_call_of(statement)) == statement:
-            self._by_call.pop(_call_of(statement), None)
-
-
-def _call_of(statement: Statement) -> tuple[str, str, bytes]:
-    return statement.kind, statement.sub, cbor.encode(statement.payload)
+def _seed_of(idempotency_key: object) -> bytes:
+    if idempotency_key is None:
+        return os.urandom(CTI_BYTES)
+    if not isinstance(idempotency_key, str) or not idempotency_key.isprintable() or not 0 < len(idempotency_key) <= 255:
+        raise Misuse(f"idempotency_key: expected 1 to 255 printable characters, got {idempotency_key!r:.80}")
+    return hashlib.sha256(b"comity.idempotency.v1 " + idempotency_key.encode()).digest()[:CTI_BYTES]

@@ -34,6 +34,7 @@ from comity.api.client._sdk.payloads import (
     Share,
 )
 from comity.api.client._sdk.signing import R, Statements
+from comity.contracts import telemetry
 
 
 class MovementStatements(Statements[R]):
@@ -66,6 +67,7 @@ class MovementStatements(Statements[R]):
         on_paper: bool | None = None,
         seal_count: int | None = None,
         burns_fuel: bool | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Customs of departure plans a movement: its goods, or that it is empty; vehicle, posts, route and time
         limits.
@@ -106,6 +108,7 @@ class MovementStatements(Statements[R]):
         shares: list[Share] | None = None,
         passage: Passage | None = None,
         lane: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The departure side has loaded, and has weighed or says why not. Before the start, a second report
         replaces the first.
@@ -133,6 +136,7 @@ class MovementStatements(Statements[R]):
         passage: Passage | None = None,
         lane: str | None = None,
         photo: bytes | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Customs or the terminal of departure has closed the load with these seals, or says why there are none. A
         second report before the start replaces the seals.
@@ -145,7 +149,7 @@ class MovementStatements(Statements[R]):
         """
         return self._statement("escort.seal", locals())
 
-    def start(self, *, note: str | None = None) -> R:
+    def start(self, *, note: str | None = None, idempotency_key: str | None = None) -> R:
         """Customs of departure starts the movement; the time limit to the border begins."""
         return self._statement("escort.start", locals())
 
@@ -172,6 +176,7 @@ class MovementStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Customs of departure cancels the plan; its containers are free again. Under the newest contract version,
         use `escort.end` with `result` `cancelled`.
@@ -181,20 +186,23 @@ class MovementStatements(Statements[R]):
         """
         return self._statement("escort.refuse_start", locals())
 
-    def position(self, *, fix: Fix | None = None, batch: Batch | None = None) -> R:
+    def position(
+        self, *, fix: Fix | telemetry.Fix | None = None, batch: Batch | None = None, idempotency_key: str | None = None
+    ) -> R:
         """The truck reports where it is, or the hash of a batch of fixes."""
         return self._statement("escort.position", locals())
 
     def reach_border(
         self,
         *,
-        fix: Fix | None = None,
+        fix: Fix | telemetry.Fix | None = None,
         photo_sha256: bytes | None = None,
         in_place_of: Literal["truck", "gate"] | None = None,
         reason: str | None = None,
         passage: Passage | None = None,
         lane: str | None = None,
         photo: bytes | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The truck or the departure gate reports arrival at the border. The state changes when both have
         reported.
@@ -223,6 +231,7 @@ class MovementStatements(Statements[R]):
         passage: Passage | None = None,
         lane: str | None = None,
         photo: bytes | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The departure side reads the seals, weighs, and offers the goods. A difference holds them.
 
@@ -258,6 +267,7 @@ class MovementStatements(Statements[R]):
         passage: Passage | None = None,
         lane: str | None = None,
         photo: bytes | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The destination side reads the seals, weighs, and reports any other difference. If nothing differs and
         nothing is open, custody and liability pass.
@@ -293,6 +303,7 @@ class MovementStatements(Statements[R]):
         trailer: str | None = None,
         by_line: list[LineFinding] | None = None,
         photo: bytes | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The destination terminal finds differences from the offer; the authorities decide. Under the newest
         contract version, use `escort.accept`.
@@ -333,6 +344,7 @@ class MovementStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The destination side does not accept the goods; the departure side may offer them again.
 
@@ -367,6 +379,7 @@ class MovementStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """An officer of each authority says how the dispute should end. It ends when both say the same. If seals
         were not intact, the goods need new ones before the handover. Under the newest contract version, use
@@ -402,6 +415,7 @@ class MovementStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """An officer of the departure side takes a truck back from the border, with its goods. Under the newest
         contract version, use `escort.end` with `result` `returned`.
@@ -414,11 +428,12 @@ class MovementStatements(Statements[R]):
     def arrive(
         self,
         *,
-        fix: Fix | None = None,
+        fix: Fix | telemetry.Fix | None = None,
         photo_sha256: bytes | None = None,
         passage: Passage | None = None,
         lane: str | None = None,
         photo: bytes | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The destination terminal reports the arrival.
 
@@ -446,6 +461,7 @@ class MovementStatements(Statements[R]):
         vehicle: str | None = None,
         trailer: str | None = None,
         by_line: list[LineFinding] | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Customs of destination records the unloading. If the goods are as declared, this discharges the
         movement.
@@ -471,6 +487,7 @@ class MovementStatements(Statements[R]):
         findings: list[str],
         by_declaration: list[Finding] | None = None,
         by_line: list[LineFinding] | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Customs of destination records the differences from the declarations. Under the newest contract version,
         use `escort.read`.
@@ -503,6 +520,7 @@ class MovementStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Customs of the side that has custody begins to recover what is owed. Under the newest contract version,
         use `escort.note` with `kind` `recovery`.
@@ -535,6 +553,7 @@ class MovementStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Customs of the side that has custody discharges the movement and releases the guarantee.
 
@@ -566,7 +585,7 @@ class MovementStatements(Statements[R]):
         ],
         seal: str | None = None,
         vehicle: str | None = None,
-        fix: Fix | None = None,
+        fix: Fix | telemetry.Fix | None = None,
         photo_sha256: bytes | None = None,
         note: str | None = None,
         reason_code: Literal[
@@ -589,6 +608,7 @@ class MovementStatements(Statements[R]):
         ]
         | None = None,
         photo: bytes | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """A participant at the movement's location reports an incident. Its code determines the consequence.
 
@@ -638,6 +658,7 @@ class MovementStatements(Statements[R]):
         removed: list[RemovedGoods] | None = None,
         removals_before: int | None = None,
         photo: bytes | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """An officer lets a stopped movement continue, and confirms the open findings of their side.
 
@@ -683,6 +704,7 @@ class MovementStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """An officer of the side that has custody ends a held movement. Under the newest contract version, use
         `escort.end` with `result` `aborted`.
@@ -717,6 +739,7 @@ class MovementStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """An officer of the side that has custody gives a late movement a new limit, or ends it. Under the newest
         contract version, use `escort.amend` or `escort.end` with `result` `aborted`.
@@ -740,6 +763,7 @@ class MovementStatements(Statements[R]):
         containers: list[str] | None = None,
         vehicle: str | None = None,
         trailer: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Customs of destination sends the closed goods on to a third country. This ends the movement.
 
@@ -787,6 +811,7 @@ class MovementStatements(Statements[R]):
         manned: bool | None = None,
         removed: list[RemovedGoods] | None = None,
         removals_before: int | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Customs of destination sends the goods back. It has custody until the departure side takes them back.
 
@@ -819,6 +844,7 @@ class MovementStatements(Statements[R]):
         vehicle: str | None = None,
         trailer: str | None = None,
         photo: bytes | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The departure side has the goods back, and custody with them. They do not count as an exit.
 
@@ -860,6 +886,7 @@ class MovementStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Customs of departure reroutes a movement through other posts, for example if one is closed. Under the
         newest contract version, use `escort.amend`.
@@ -878,6 +905,7 @@ class MovementStatements(Statements[R]):
         not_done: str | None = None,
         sha256: bytes | None = None,
         note: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Customs or a scanner reports a control. One that found something opens a finding. Under the newest
         contract version, use `escort.read` or `document.issue` with `kind` `inspection`.
@@ -891,12 +919,13 @@ class MovementStatements(Statements[R]):
         self,
         *,
         containers: list[str] | None = None,
-        fix: Fix | None = None,
+        fix: Fix | telemetry.Fix | None = None,
         photo_sha256: bytes | None = None,
         note: str | None = None,
         vehicle_left: bool | None = None,
         here: bool | None = None,
         photo: bytes | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """A gate or an officer of either side reports what it saw, in any phase. What the side with custody sees
         leaving after the handover is free for the next movement. Under the newest contract version, use
@@ -933,6 +962,7 @@ class MovementStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The side that made the last decision undoes it, if nothing has followed from it.
 
@@ -965,6 +995,7 @@ class MovementStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """An officer of either side ends a movement about which nothing was decided for a long time. Under the
         newest contract version, use `escort.end` with `result` `abandoned`.
@@ -988,7 +1019,7 @@ class MovementStatements(Statements[R]):
         by_line: list[LineFinding] | None = None,
         photo_sha256: bytes | None = None,
         note: str | None = None,
-        fix: Fix | None = None,
+        fix: Fix | telemetry.Fix | None = None,
         vehicle_left: bool | None = None,
         here: bool | None = None,
         containers_left: list[str] | None = None,
@@ -996,6 +1027,7 @@ class MovementStatements(Statements[R]):
         passage: Passage | None = None,
         lane: str | None = None,
         photo: bytes | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Either side records what it saw, in any phase. Differences become findings. What the side with custody
         sees leaving after the handover is free for the next movement.
@@ -1043,6 +1075,7 @@ class MovementStatements(Statements[R]):
         ]
         | None = None,
         reason: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """An officer answers open findings.
 
@@ -1100,6 +1133,7 @@ class MovementStatements(Statements[R]):
         removed: list[RemovedGoods] | None = None,
         removals_before: int | None = None,
         burns_fuel: bool | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Customs of the side with custody restates parts of the movement. What is left out stays.
 
@@ -1127,7 +1161,7 @@ class MovementStatements(Statements[R]):
         """
         return self._statement("escort.amend", locals())
 
-    def consent(self, *, note: str | None = None) -> R:
+    def consent(self, *, note: str | None = None, idempotency_key: str | None = None) -> R:
         """The party that an amendment names as carrier or receiver accepts the liability."""
         return self._statement("escort.consent", locals())
 
@@ -1173,6 +1207,7 @@ class MovementStatements(Statements[R]):
         lift_breaches: bool | None = None,
         account: list[RuledGoods] | None = None,
         loaded_g: int | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """An officer signs what really happened. It takes effect, in any phase, when an officer of the other side
         signs the same.
@@ -1208,6 +1243,7 @@ class MovementStatements(Statements[R]):
         ledger: str | None = None,
         line: int | None = None,
         note: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Adds a result, a pending result or a reference, in any phase. Only the kind `recovery` changes the
         state: it says that customs has begun to recover what is owed.
@@ -1244,6 +1280,7 @@ class MovementStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """An officer frees the documents of goods that came back for reasons of health.
 
@@ -1276,6 +1313,7 @@ class MovementStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """One side ends the movement early.
 
@@ -1291,7 +1329,14 @@ class DeclarationStatements(Statements[R]):
     """The statements of the contract `declaration`."""
 
     def lodge(
-        self, *, home: str, partner: str, carrier: str | None = None, content: Content, declarant: str | None = None
+        self,
+        *,
+        home: str,
+        partner: str,
+        carrier: str | None = None,
+        content: Content,
+        declarant: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """A declarant lodges a declaration with its authority, and names the partner that is asked to recognise
         it.
@@ -1303,7 +1348,7 @@ class DeclarationStatements(Statements[R]):
         """
         return self._statement("declaration.lodge", locals())
 
-    def register(self, *, note: str | None = None) -> R:
+    def register(self, *, note: str | None = None, idempotency_key: str | None = None) -> R:
         """The home authority enters the declaration in its register."""
         return self._statement("declaration.register", locals())
 
@@ -1330,6 +1375,7 @@ class DeclarationStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The home authority does not register the declaration, for the reasons given.
 
@@ -1337,7 +1383,7 @@ class DeclarationStatements(Statements[R]):
         """
         return self._statement("declaration.reject", locals())
 
-    def accept(self, *, number: str, note: str | None = None) -> R:
+    def accept(self, *, number: str, note: str | None = None, idempotency_key: str | None = None) -> R:
         """The home authority accepts the declaration under its own number."""
         return self._statement("declaration.accept", locals())
 
@@ -1347,6 +1393,7 @@ class DeclarationStatements(Statements[R]):
         control: Literal["documentary", "physical", "scan"],
         note: str | None = None,
         version: int | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The home authority orders a control of the documents or the goods.
 
@@ -1361,6 +1408,7 @@ class DeclarationStatements(Statements[R]):
         content: Content | None = None,
         note: str | None = None,
         version: int | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The home authority records what the control found; a corrected content is a new version.
 
@@ -1393,6 +1441,7 @@ class DeclarationStatements(Statements[R]):
         ]
         | None = None,
         version: int | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The home authority refuses release, for the reasons given.
 
@@ -1401,7 +1450,9 @@ class DeclarationStatements(Statements[R]):
         """
         return self._statement("declaration.refuse", locals())
 
-    def request_amendment(self, *, content: Content, reason: str, declarant: str | None = None) -> R:
+    def request_amendment(
+        self, *, content: Content, reason: str, declarant: str | None = None, idempotency_key: str | None = None
+    ) -> R:
         """The declarant asks to change the content.
 
         - `declarant`: the trader on whose behalf the home authority's system signs
@@ -1415,6 +1466,7 @@ class DeclarationStatements(Statements[R]):
         note: str | None = None,
         version: int | None = None,
         amendment: bytes | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The home authority accepts the amendment. The partner must recognise this new version again.
 
@@ -1450,6 +1502,7 @@ class DeclarationStatements(Statements[R]):
         | None = None,
         version: int | None = None,
         amendment: bytes | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The home authority leaves the content as it is.
 
@@ -1460,7 +1513,7 @@ class DeclarationStatements(Statements[R]):
         """
         return self._statement("declaration.refuse_amendment", locals())
 
-    def release(self, *, note: str | None = None, version: int | None = None) -> R:
+    def release(self, *, note: str | None = None, version: int | None = None, idempotency_key: str | None = None) -> R:
         """The home authority releases the goods for the procedure.
 
         - `version`: the version that the decision is about
@@ -1474,6 +1527,7 @@ class DeclarationStatements(Statements[R]):
         note: str | None = None,
         rest: str | None = None,
         version: int | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The home authority confirms the exit and ends the procedure.
 
@@ -1483,7 +1537,9 @@ class DeclarationStatements(Statements[R]):
         """
         return self._statement("declaration.clear", locals())
 
-    def request_invalidation(self, *, reason: str, declarant: str | None = None) -> R:
+    def request_invalidation(
+        self, *, reason: str, declarant: str | None = None, idempotency_key: str | None = None
+    ) -> R:
         """The declarant asks for the declaration to be invalidated.
 
         - `declarant`: the trader on whose behalf the home authority's system signs
@@ -1513,6 +1569,7 @@ class DeclarationStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The home authority refuses the request: the declaration stays valid.
 
@@ -1543,6 +1600,7 @@ class DeclarationStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The home authority makes the declaration invalid: at the declarant's request, or after release by its
         own decision.
@@ -1577,6 +1635,7 @@ class DeclarationStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The partner recognises the present version, under its own number and a legal basis.
 
@@ -1611,6 +1670,7 @@ class DeclarationStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The partner does not recognise the present version.
 
@@ -1644,6 +1704,7 @@ class DeclarationStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The partner stops relying on a declaration that it recognised.
 
@@ -1677,6 +1738,7 @@ class DeclarationStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The partner relies again on a declaration whose recognition it had suspended.
 
@@ -1710,6 +1772,7 @@ class DeclarationStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The partner withdraws its recognition of this version.
 
@@ -1743,6 +1806,7 @@ class DeclarationStatements(Statements[R]):
         ]
         | None = None,
         version: int | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The home authority corrects a declaration after release. This creates a new version and keeps the
         status.
@@ -1777,6 +1841,7 @@ class DeclarationStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """An authority corrects a number that it gave.
 
@@ -1810,6 +1875,7 @@ class DeclarationStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The declaration gets another carrier, or none. The earlier carrier can no longer read it.
 
@@ -1841,6 +1907,7 @@ class DeclarationStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """An officer reopens a closed declaration or reverts its release, if nothing has happened since.
 
@@ -1848,7 +1915,7 @@ class DeclarationStatements(Statements[R]):
         """
         return self._statement("declaration.reopen", locals())
 
-    def attach(self, *, attachments: list[bytes]) -> R:
+    def attach(self, *, attachments: list[bytes], idempotency_key: str | None = None) -> R:
         """The declarant or either authority adds sealed files. The version and its recognition stay.
 
         - `attachments`: the hashes of sealed files
@@ -1863,6 +1930,7 @@ class DeclarationStatements(Statements[R]):
         figures: ImportFigures | None = None,
         receipt: Receipt | None = None,
         note: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The partner records one of its own import declarations for these goods.
 
@@ -1873,7 +1941,9 @@ class DeclarationStatements(Statements[R]):
         """
         return self._statement("declaration.declare_import", locals())
 
-    def amend_import(self, *, number: str, figures: ImportFigures, note: str | None = None) -> R:
+    def amend_import(
+        self, *, number: str, figures: ImportFigures, note: str | None = None, idempotency_key: str | None = None
+    ) -> R:
         """The partner adds or replaces the figures of an import declaration.
 
         - `number`: the partner's number of the import declaration
@@ -1888,6 +1958,7 @@ class DeclarationStatements(Statements[R]):
         control: Literal["documentary", "physical", "scan"] | None = None,
         receipt: Receipt | None = None,
         note: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The partner orders a control of the documents or goods of an import declaration.
 
@@ -1897,7 +1968,13 @@ class DeclarationStatements(Statements[R]):
         return self._statement("declaration.control_import", locals())
 
     def release_import(
-        self, *, number: str, guarantee: bool | None = None, receipt: Receipt | None = None, note: str | None = None
+        self,
+        *,
+        number: str,
+        guarantee: bool | None = None,
+        receipt: Receipt | None = None,
+        note: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The partner releases the goods of an import declaration.
 
@@ -1907,7 +1984,14 @@ class DeclarationStatements(Statements[R]):
         """
         return self._statement("declaration.release_import", locals())
 
-    def clear_import(self, *, number: str, receipt: Receipt | None = None, note: str | None = None) -> R:
+    def clear_import(
+        self,
+        *,
+        number: str,
+        receipt: Receipt | None = None,
+        note: str | None = None,
+        idempotency_key: str | None = None,
+    ) -> R:
         """The partner closes an import declaration.
 
         - `number`: the partner's number of the import declaration
@@ -1940,6 +2024,7 @@ class DeclarationStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The partner cancels an import declaration that was withdrawn, refused or recorded by mistake.
 
@@ -1961,6 +2046,7 @@ class DeclarationStatements(Statements[R]):
         ledger: str | None = None,
         line: int | None = None,
         note: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Adds a result, a pending result or a reference to the record, in any state. The state does not change.
 
@@ -1995,6 +2081,7 @@ class DocumentStatements(Statements[R]):
         details: list[Detail] | None = None,
         attachments: list[bytes] | None = None,
         replaces: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """A competent body issues a document, or replaces one.
 
@@ -2016,7 +2103,9 @@ class DocumentStatements(Statements[R]):
         """
         return self._statement("document.issue", locals())
 
-    def renew(self, *, valid_until: str, attachments: list[bytes] | None = None) -> R:
+    def renew(
+        self, *, valid_until: str, attachments: list[bytes] | None = None, idempotency_key: str | None = None
+    ) -> R:
         """The issuing side extends a document. The earlier recognition lasts until the earlier last day.
 
         - `valid_until`: the new last day
@@ -2047,6 +2136,7 @@ class DocumentStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The issuing side suspends a document.
 
@@ -2077,6 +2167,7 @@ class DocumentStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The issuing side makes a suspended document valid again.
 
@@ -2107,6 +2198,7 @@ class DocumentStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The issuing side withdraws a document permanently.
 
@@ -2114,22 +2206,31 @@ class DocumentStatements(Statements[R]):
         """
         return self._statement("document.withdraw", locals())
 
-    def present(self, *, ucr: str | None = None, mrn: str | None = None) -> R:
+    def present(self, *, ucr: str | None = None, mrn: str | None = None, idempotency_key: str | None = None) -> R:
         """Its holder or customs adds a document to a declaration or movement, without an amendment."""
         return self._statement("document.present", locals())
 
-    def acknowledge(self, *, note: str | None = None) -> R:
+    def acknowledge(self, *, note: str | None = None, idempotency_key: str | None = None) -> R:
         """An officer has seen that trucks have used a document that is overdrawn or no longer in force."""
         return self._statement("document.acknowledge", locals())
 
-    def recognise(self, *, version: int | None = None, note: str | None = None) -> R:
+    def recognise(
+        self, *, version: int | None = None, note: str | None = None, idempotency_key: str | None = None
+    ) -> R:
         """The partner recognises a document.
 
         - `version`: of the document that was examined; 1 if left out
         """
         return self._statement("document.recognise", locals())
 
-    def waive(self, *, mrn: str, method: Literal["scan", "weighing", "physical"], note: str | None = None) -> R:
+    def waive(
+        self,
+        *,
+        mrn: str,
+        method: Literal["scan", "weighing", "physical"],
+        note: str | None = None,
+        idempotency_key: str | None = None,
+    ) -> R:
         """The partner relies on an inspection result, and waives its own inspection of that movement.
 
         - `method`: of the inspection that is not repeated
@@ -2159,6 +2260,7 @@ class DocumentStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The partner does not recognise a document.
 
@@ -2189,6 +2291,7 @@ class DocumentStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The partner stops relying on a document for a time.
 
@@ -2220,6 +2323,7 @@ class DocumentStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The partner relies on the document again.
 
@@ -2251,6 +2355,7 @@ class DocumentStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The partner withdraws its recognition.
 
@@ -2270,6 +2375,7 @@ class DocumentStatements(Statements[R]):
         ledger: str | None = None,
         line: int | None = None,
         note: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Adds a result, a pending result or a reference to the record, in any state. The state does not change.
 
@@ -2309,6 +2415,7 @@ class ParticipantStatements(Statements[R]):
         description: str | None = None,
         post: str | None = None,
         document_kinds: list[str] | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """A registrar enrols a participant of its own authority, with a first key.
 
@@ -2329,6 +2436,7 @@ class ParticipantStatements(Statements[R]):
         valid_until_ms: int | None = None,
         replaces: bytes | None = None,
         overlap_s: int | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """A registrar adds a key to a participant, optionally replacing an old one.
 
@@ -2358,40 +2466,41 @@ class ParticipantStatements(Statements[R]):
             ]
         ],
         reason: str,
+        idempotency_key: str | None = None,
     ) -> R:
         """A registrar replaces the roles of a participant."""
         return self._statement("registry.change_roles", locals())
 
-    def suspend_all(self, *, reason: str) -> R:
+    def suspend_all(self, *, reason: str, idempotency_key: str | None = None) -> R:
         """A registrar suspends every key of a participant."""
         return self._statement("registry.suspend_all", locals())
 
-    def revoke_all(self, *, reason: str) -> R:
+    def revoke_all(self, *, reason: str, idempotency_key: str | None = None) -> R:
         """A registrar permanently revokes every key of a participant."""
         return self._statement("registry.revoke_all", locals())
 
-    def suspend(self, *, kid: bytes, reason: str) -> R:
+    def suspend(self, *, kid: bytes, reason: str, idempotency_key: str | None = None) -> R:
         """A registrar suspends a key.
 
         - `kid`: thumbprint of the key
         """
         return self._statement("registry.suspend", locals())
 
-    def resume(self, *, kid: bytes, reason: str) -> R:
+    def resume(self, *, kid: bytes, reason: str, idempotency_key: str | None = None) -> R:
         """A registrar makes a suspended key valid again.
 
         - `kid`: thumbprint of the key
         """
         return self._statement("registry.resume", locals())
 
-    def revoke(self, *, kid: bytes, reason: str) -> R:
+    def revoke(self, *, kid: bytes, reason: str, idempotency_key: str | None = None) -> R:
         """A registrar permanently revokes a key.
 
         - `kid`: thumbprint of the key
         """
         return self._statement("registry.revoke", locals())
 
-    def publish_envelope_key(self, *, authority: str, key: bytes) -> R:
+    def publish_envelope_key(self, *, authority: str, key: bytes, idempotency_key: str | None = None) -> R:
         """A registrar publishes a new envelope key of its authority.
 
         - `authority`: name of the authority that owns the key
@@ -2399,32 +2508,42 @@ class ParticipantStatements(Statements[R]):
         """
         return self._statement("registry.publish_envelope_key", locals())
 
-    def describe(self, *, description: str, reason: str) -> R:
+    def describe(self, *, description: str, reason: str, idempotency_key: str | None = None) -> R:
         """A registrar changes the description of a participant, for example when a company is renamed.
 
         - `description`: description of the participant
         """
         return self._statement("registry.describe", locals())
 
-    def succeed(self, *, successor: str | None = None, reason: str) -> R:
+    def succeed(self, *, successor: str | None = None, reason: str, idempotency_key: str | None = None) -> R:
         """A registrar names a successor, who acts for a participant on its declarations from now on.
 
         - `successor`: id of the declarant who acts for the participant; leave out to end a succession
         """
         return self._statement("registry.succeed", locals())
 
-    def assign_post(self, *, post: str | None = None, reason: str) -> R:
+    def assign_post(self, *, post: str | None = None, reason: str, idempotency_key: str | None = None) -> R:
         """A registrar moves a terminal to another post.
 
         - `post`: its new post; if left out, it may report for every post of its side
         """
         return self._statement("registry.assign_post", locals())
 
-    def register(self, *, roles: list[Literal["declarant", "carrier"]], description: str) -> R:
+    def register(
+        self, *, roles: list[Literal["declarant", "carrier"]], description: str, idempotency_key: str | None = None
+    ) -> R:
         """A registrar or an officer registers a declarant or carrier that has no key. `rotate` can add one."""
         return self._statement("registry.register", locals())
 
-    def strike_basis(self, *, agreement: str, article: str, restore: bool | None = None, reason: str) -> R:
+    def strike_basis(
+        self,
+        *,
+        agreement: str,
+        article: str,
+        restore: bool | None = None,
+        reason: str,
+        idempotency_key: str | None = None,
+    ) -> R:
         """An authority declares that a legal basis is void for it. No recognition can cite it, and no new movement
         can rest on one that did. The subject is the authority's registrar.
 
@@ -2432,7 +2551,9 @@ class ParticipantStatements(Statements[R]):
         """
         return self._statement("registry.strike_basis", locals())
 
-    def assign_kinds(self, *, document_kinds: list[str] | None = None, reason: str) -> R:
+    def assign_kinds(
+        self, *, document_kinds: list[str] | None = None, reason: str, idempotency_key: str | None = None
+    ) -> R:
         """A registrar sets the kinds of document that an agency handles.
 
         - `document_kinds`: for an agency: the kinds that it issues and recognises; none if left out
@@ -2451,6 +2572,7 @@ class ParticipantStatements(Statements[R]):
         ledger: str | None = None,
         line: int | None = None,
         note: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Adds a result, a pending result or a reference to the record, in any state. The state does not change.
 
@@ -2484,6 +2606,7 @@ class TripStatements(Statements[R]):
         priority: Literal["live_animals", "perishable", "aid"] | None = None,
         wanted_ms: int | None = None,
         note: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """A carrier asks customs of departure to plan a movement.
 
@@ -2499,7 +2622,7 @@ class TripStatements(Statements[R]):
         """
         return self._statement("trip.request", locals())
 
-    def withdraw(self, *, reason: str | None = None) -> R:
+    def withdraw(self, *, reason: str | None = None, idempotency_key: str | None = None) -> R:
         """The carrier withdraws its request."""
         return self._statement("trip.withdraw", locals())
 
@@ -2525,6 +2648,7 @@ class TripStatements(Statements[R]):
             "other",
         ],
         reason: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Customs of departure will not plan the trip.
 
@@ -2544,6 +2668,7 @@ class TripStatements(Statements[R]):
         ledger: str | None = None,
         line: int | None = None,
         note: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Adds a result, a pending result or a reference to the record, in any state. The state does not change.
 
@@ -2561,7 +2686,13 @@ class ProposalStatements(Statements[R]):
     """The statements of the contract `governance`."""
 
     def propose(
-        self, *, title: str, changes: list[Change], height: int | None = None, membership_signature: bytes | None = None
+        self,
+        *,
+        title: str,
+        changes: list[Change],
+        height: int | None = None,
+        membership_signature: bytes | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """A registrar proposes changes, and so approves them for its authority.
 
@@ -2573,7 +2704,9 @@ class ProposalStatements(Statements[R]):
         """
         return self._statement("governance.propose", locals())
 
-    def approve(self, *, proposal: bytes, membership_signature: bytes | None = None) -> R:
+    def approve(
+        self, *, proposal: bytes, membership_signature: bytes | None = None, idempotency_key: str | None = None
+    ) -> R:
         """A registrar approves a proposal for its authority.
 
         - `proposal`: id of the proposing statement, so that the decision refers to exactly that text
@@ -2582,14 +2715,14 @@ class ProposalStatements(Statements[R]):
         """
         return self._statement("governance.approve", locals())
 
-    def reject(self, *, proposal: bytes, reason: str) -> R:
+    def reject(self, *, proposal: bytes, reason: str, idempotency_key: str | None = None) -> R:
         """A registrar rejects a proposal for its authority, which closes it.
 
         - `proposal`: id of the proposing statement, so that the decision refers to exactly that text
         """
         return self._statement("governance.reject", locals())
 
-    def withdraw(self, *, proposal: bytes, reason: str) -> R:
+    def withdraw(self, *, proposal: bytes, reason: str, idempotency_key: str | None = None) -> R:
         """The proposing side withdraws an open proposal. An approved one can be withdrawn before its height, if
         every authority does so.
 
@@ -2609,6 +2742,7 @@ class ProposalStatements(Statements[R]):
         ledger: str | None = None,
         line: int | None = None,
         note: str | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """Adds a result, a pending result or a reference to the record, in any state. The state does not change.
 

@@ -11,7 +11,7 @@ import { parseCrossing } from "../../verify/checks.js";
 import { parseCheckpoint, parseNote } from "../../verify/notes.js";
 import {
   afterRecording,
-  NotFinal,
+  classify,
   NotFound,
   ProblemError,
   problem,
@@ -21,9 +21,10 @@ import {
   Unreachable,
   UntrueAnswer,
 } from "./errors.js";
-import { Http, type Query, sleep } from "./http.js";
+import { type Gateway, Http } from "./http.js";
 import {
   type Assessment,
+  bytesOf,
   callOf,
   type Identity,
   identityOf,
@@ -35,8 +36,11 @@ import {
 import { checked, checkSubject, isSelected } from "./options.js";
 import * as payloads from "./payloads.js";
 import type * as records from "./records.js";
+import { FollowedTrust } from "./trust.js";
 
-export interface Options {
+type Abortable = payloads.Abortable;
+
+export interface Options extends Abortable {
   /** The id under which the key is enrolled. */
   participant: string;
   key: Key;
@@ -44,9 +48,9 @@ export interface Options {
   trust: string | Uint8Array;
   /** Whose gateway it is, if not the trust file's authority. */
   authority?: string;
-  /** How long to wait for finality, for a gateway that is behind, and (2 s more) for each answer. By default 60. */
+  /** How long a call may take, all its requests together. By default 60. */
   timeout_s?: number;
-  /** How often to try a request that fails for the time being. By default 8. */
+  /** How often to try a request that fails for the time being. By default, until the deadline. */
   attempts?: number;
   fetch?: typeof fetch;
 }
@@ -87,16 +91,16 @@ export interface Handle<T, Offline> {
   /** The same methods without a network. They return the signed statement, for the connection's `send`. */
   sign: Offline;
   /** Return the present record. */
-  get(): Promise<T>;
+  get(options?: Abortable): Promise<T>;
   /** Yield the record's statements so far, and then each new one. The connection's `events` says what is proven. */
-  events(range?: { first?: number; until?: number }): AsyncGenerator<records.Event>;
+  events(range?: { first?: number; until?: number } & Abortable): AsyncGenerator<records.Event>;
 }
 
 export interface MovementHandle
   extends Handle<Movement, payloads.MovementStatements<Statement>>,
     payloads.MovementStatements<Result<Movement>> {
   /** Fetch the crossing certificate, and verify it. Throws `UntrueAnswer` if it is not authentic. */
-  certificate(): Promise<Certificate>;
+  certificate(options?: Abortable): Promise<Certificate>;
 }
 export interface DeclarationHandle
   extends Handle<records.Declaration, payloads.DeclarationStatements<Statement>>,
@@ -115,16 +119,12 @@ export interface ProposalHandle
     payloads.ProposalStatements<Result<Untyped>> {}
 
 type Untyped = Record<string, unknown>;
-type Days = { first?: string; last?: string; post?: string; utc_offset_min?: number };
-type Months = { first?: string; last?: string; post?: string; transit?: boolean };
+type Days = Abortable & { first?: string; last?: string; post?: string; utc_offset_min?: number };
+type Months = Abortable & { first?: string; last?: string; post?: string; transit?: boolean };
 
-const POLL_MS = 200;
 const FINAL_WAIT_MS = 10_000;
-// An answer may come this much later than the gateway was asked to wait.
-const TRANSIT_MS = 2_000;
-const REQUEST_TIMEOUT_MS = 75_000;
 const TOKEN_ADVICE =
-  "nothing was sent: check that the trust file is of this gateway's authority, that the participant is enrolled with this key, and the clock";
+  "nothing was sent: check that the trust file is of this gateway's authority, and that the participant is enrolled with this key";
 
 const withOpenFindings = (record: records.Movement): Movement => ({
   ...record,
@@ -133,15 +133,31 @@ const withOpenFindings = (record: records.Movement): Movement => ({
 
 /** Return a connection to the gateway at `url`. Nothing is sent yet, so this also works offline. */
 export async function connect(url: string | URL, options: Options): Promise<Connection> {
-  const { participant, key, trust, authority, timeout_s = 60, attempts = 8 } = checked("connect", options);
+  const {
+    participant,
+    key,
+    trust,
+    authority,
+    timeout_s = 60,
+    attempts = Infinity,
+    signal,
+  } = checked("connect", options);
   if (!/^https?:\/\//.test(`${url}`))
     throw new TypeError(`the address of a gateway begins with https:// or http://, got ${url}`);
   const identity = await identityOf(participant, key, trust, authority);
   // People copy the address from the console.
   const base = new URL(`${url}`.replace(/(?<=[^/])\/console(\/.*)?$/, "").replace(/\/?$/, "/"));
-  const request_ms = Math.min(Math.ceil(timeout_s * 1000) + TRANSIT_MS, REQUEST_TIMEOUT_MS);
-  const http = new Http(base, identity.token, attempts, request_ms, options.fetch ?? fetch);
-  return new Connection(participant, identity, http, timeout_s * 1000);
+  const { token, correctClock } = identity;
+  const gateway = {
+    url: base,
+    token,
+    correctClock,
+    attempts,
+    timeout_ms: timeout_s * 1000,
+    fetcher: options.fetch ?? fetch,
+    signal,
+  };
+  return new Connection(participant, identity, gateway, new FollowedTrust(bytesOf(trust)));
 }
 
 /** A gateway, a participant and a trust file. `connect` makes one. */
@@ -154,12 +170,23 @@ export class Connection {
   constructor(
     readonly participant: string,
     private readonly identity: Identity,
-    private readonly http: Http,
-    private readonly timeout_ms: number,
+    private readonly gateway: Gateway,
+    private readonly trust: FollowedTrust,
   ) {}
 
+  private call(options: Abortable = {}): Http {
+    return new Http(this.gateway, checked("call", options).signal);
+  }
+
+  private list<T>(path: string, member: string, { signal, ...query }: Abortable, idOf: (item: T) => string) {
+    return this.call({ signal }).list(path, member, query, idOf);
+  }
+
   movement(mrn: string): MovementHandle {
-    return { ...this.handle<MovementHandle>("escort", mrn), certificate: () => this.certificate(mrn) };
+    return {
+      ...this.handle<MovementHandle>("escort", mrn),
+      certificate: async (options) => this.certificate(this.call(options), mrn),
+    };
   }
 
   declaration(ucr: string): DeclarationHandle {
@@ -186,15 +213,18 @@ export class Connection {
 
   private handle<H>(contract: keyof typeof payloads.KINDS, subject: string): H {
     checkSubject(subject);
-    const methods = (act: (kind: string, given: object) => unknown) =>
+    const methods = (act: (kind: string, given: object, options: Abortable) => unknown) =>
       Object.fromEntries(
-        Object.entries(payloads.KINDS[contract]).map(([name, kind]) => [name, (given = {}) => act(kind, given)]),
+        Object.entries(payloads.KINDS[contract]).map(([name, kind]) => [
+          name,
+          (given = {}, options = {}) => act(kind, given, options),
+        ]),
       );
     return {
-      ...methods((kind, given) => this.submit(kind, subject, given)),
+      ...methods((kind, given, options) => this.submit(kind, subject, given, options)),
       subject,
       sign: methods(async (kind, given) => this.identity.sign(kind, subject, await payloadOf(given))),
-      get: async () => (await this.read(contract, subject)).record,
+      get: async (options = {}) => (await this.read(this.call(options), contract, subject)).record,
       events: (range = {}) =>
         this.events({ ...checked("a record's events", range), subject, kinds: [`${contract}.*`] }),
     } as H;
@@ -206,16 +236,31 @@ export class Connection {
   }
 
   /** Sign and send a statement of any kind. The methods of the handles do this, with typed arguments. */
-  async submit<T = Untyped>(kind: string, subject: string, given: object = {}): Promise<Result<T>> {
+  async submit<T = Untyped>(
+    kind: string,
+    subject: string,
+    given: object = {},
+    options: Abortable = {},
+  ): Promise<Result<T>> {
     const payload = await payloadOf(given);
     const { photo } = given as { photo?: Uint8Array };
-    const statement = this.unconfirmedByCall.get(callOf(kind, subject, payload));
-    return this.send(statement ?? (await this.identity.sign(kind, subject, payload)), { photo });
+    const earlier = this.unconfirmedByCall.get(callOf(kind, subject, payload));
+    // The caller knows that a statement with a receipt is recorded, so an equal call is a second event.
+    const statement = earlier && !this.receipts.has(earlier.id) ? earlier : undefined;
+    if (earlier && !statement) this.unconfirmedByCall.delete(callOf(kind, subject, payload));
+    return this.send(statement ?? (await this.identity.sign(kind, subject, payload)), {
+      ...checked("call", options),
+      photo,
+    });
   }
 
   /** Send a signed statement and the photo that it names, wait until it is final, and verify its proof. */
-  async send<T = Untyped>(signed: Statement | Uint8Array, options: { photo?: Uint8Array } = {}): Promise<Result<T>> {
-    const { photo } = checked("send", options);
+  async send<T = Untyped>(
+    signed: Statement | Uint8Array,
+    options: Abortable & { photo?: Uint8Array } = {},
+  ): Promise<Result<T>> {
+    const { photo, signal } = checked("send", options);
+    const http = this.call({ signal });
     const raw = signed instanceof Uint8Array ? signed : signed?.raw;
     const expected = "send: expected a signed statement or its bytes";
     if (!(raw instanceof Uint8Array)) throw new TypeError(expected);
@@ -232,17 +277,17 @@ export class Connection {
     };
     let isSent = false;
     try {
-      await this.check();
-      if (photo) await this.http.bytes(`v1/attachments/${hash}`, { method: "PUT", type: "image/jpeg", body: photo });
+      await this.check(http);
+      if (photo) await http.bytes(`v1/attachments/${hash}`, { method: "PUT", type: "image/jpeg", body: photo });
       isSent = true;
-      const result = await this.confirm<T>(statement);
+      const result = await this.confirm<T>(http, statement);
       forget();
       return result;
     } catch (error) {
       const receipt = this.receipts.get(statement.id);
-      if (!receipt && error instanceof RejectedStatement) {
+      if (!receipt && classify(error) !== "try again") {
         forget();
-        throw await this.advised(error);
+        throw error instanceof RejectedStatement ? await this.advised(http, error) : error;
       }
       const isOpen = isSent || error instanceof Unreachable || error instanceof Unavailable;
       if (isOpen && !this.unconfirmedByCall.has(call)) this.unconfirmedByCall.set(call, statement);
@@ -251,11 +296,11 @@ export class Connection {
   }
 
   /** Do once what confirming a statement will need: use a token, and verify a proof. Submitting needs neither. */
-  private async check(): Promise<void> {
+  private async check(http: Http): Promise<void> {
     if (this.isChecked) return;
     try {
-      const proof = await this.http.bytes(`v1/participants/${encodeURIComponent(this.participant)}/status-proof`);
-      await this.identity.verified("status-proof", proof);
+      const proof = await http.bytes(`v1/participants/${encodeURIComponent(this.participant)}/status-proof`);
+      await http.patiently(() => this.trust.verified(http, "status-proof", proof));
     } catch (error) {
       if (error instanceof ProblemError && error.status === 401) error.message += `; ${TOKEN_ADVICE}`;
       // Only a caller whose token was accepted is told that there is no proof, as before a ledger's first block.
@@ -265,35 +310,34 @@ export class Connection {
   }
 
   /** Add what the outcome means and what to do. The rejection stands even if that cannot be fetched. */
-  private async advised(error: RejectedStatement): Promise<RejectedStatement> {
+  private async advised(http: Http, error: RejectedStatement): Promise<RejectedStatement> {
     const path = `v1/outcomes/${Number(error.document.outcome_code)}`;
-    const advice = await this.http.json<{ means: string; do: string }>(path, { attempts: 1 }).catch(() => null);
+    const advice = await http.json<{ means: string; do: string }>(path, { attempts: 1 }).catch(() => null);
     if (advice) error.message += `. ${advice.means} ${advice.do}`;
     return error;
   }
 
-  private async confirm<T>(statement: Statement): Promise<Result<T>> {
-    const timeout_ms = Math.max(1, Math.floor(Math.min(this.timeout_ms, FINAL_WAIT_MS)));
+  private async confirm<T>(http: Http, statement: Statement): Promise<Result<T>> {
+    const timeout_ms = Math.max(1, Math.floor(Math.min(http.left_ms / 2, FINAL_WAIT_MS)));
     const sending = {
       method: "POST",
       type: "application/cose",
       body: statement.raw,
       query: { wait: "final", timeout_ms },
     };
-    const receipt = await this.http.json<Receipt>("v1/statements", sending);
+    const receipt = await http.json<Receipt>("v1/statements", sending);
     if (receipt?.id !== statement.id) throw new UntrueAnswer(`expected the receipt of statement ${statement.id}`);
     this.receipts.set(statement.id, receipt);
-    const { proof, index } = await this.prove(statement, this.timeout_ms - timeout_ms);
+    const { proof, index } = await this.prove(http, statement);
     const [contract] = statement.kind.split(".");
-    const found = await this.read<T>(contract, statement.sub).catch((error) => {
+    const found = await this.read<T>(http, contract, statement.sub).catch((error) => {
       if (error instanceof NotFound) return null; // some may report on a record without being allowed to read it
       throw error;
     });
     // The ledger keeps only the latest record, so find out whether anything has come between.
     const events: records.Event[] = [];
     const about = { subject: statement.sub, kind: `${contract}.*` };
-    for await (const event of this.http.events(about, index, found?.size ?? index, Date.now() + this.timeout_ms))
-      events.push(event);
+    for await (const event of http.events(about, index, found?.size ?? index)) events.push(event);
     const state = events.find((each) => each.index === index)?.state ?? null;
     const result = { statement, index, proof, state, later: events.filter((each) => each.index > index) };
     if (found) return { ...result, record: found.record };
@@ -303,53 +347,45 @@ export class Connection {
     return Object.defineProperty(result, "record", { get }) as Result<T>;
   }
 
-  /** Repeat `attempt` while it throws `NotFinal`. */
-  private async patiently<T>(wait_ms: number, attempt: () => Promise<T>): Promise<T> {
-    for (let waited_ms = POLL_MS; ; waited_ms += POLL_MS) {
-      try {
-        return await attempt();
-      } catch (error) {
-        if (!(error instanceof NotFinal) || waited_ms > wait_ms) throw error;
-      }
-      await sleep(POLL_MS);
-    }
-  }
-
-  private async prove({ id, raw }: Statement, wait_ms: number) {
-    const proof = await this.patiently(wait_ms, () => this.http.bytes(`v1/statements/${id}/proof`));
-    await this.identity.verified("tlog-proof", proof, raw);
+  private async prove(http: Http, { id, raw }: Statement) {
+    const proof = await http.patiently(async () => {
+      const fetched = await http.bytes(`v1/statements/${id}/proof`);
+      await this.trust.verified(http, "tlog-proof", fetched, raw);
+      return fetched;
+    });
     const index = Number(new TextDecoder().decode(proof).match(/^index (\d+)$/m)?.[1]);
     this.lastIndex = Math.max(this.lastIndex, index);
     return { proof, index };
   }
 
   /** Fetch something until it is of a log that has all that this connection has seen to be final. */
-  private fresh<T extends { size: number }>(load: () => Promise<T>): Promise<T> {
+  private fresh<T extends { size: number }>(http: Http, load: () => Promise<T>): Promise<T> {
     const needed = this.lastIndex + 1;
-    return this.patiently(this.timeout_ms, async () => {
+    return http.patiently(async () => {
       const found = await load();
       if (found.size >= needed) return found;
       throw problem("not_final", 409, `the gateway is behind: expected ${needed} entries, got ${found.size}`);
     });
   }
 
-  private async read<T>(contract: string, subject: string): Promise<{ record: T; size: number }> {
+  private async read<T>(http: Http, contract: string, subject: string): Promise<{ record: T; size: number }> {
     const path = `v1/records/${contract}/${encodeURIComponent(subject)}`;
-    const { key, size, record } = await this.fresh(() =>
-      this.http.json<{ key: string; size: number; record: T }>(path),
+    const { key, size, record } = await this.fresh(http, () =>
+      http.json<{ key: string; size: number; record: T }>(path),
     );
     if (key !== `${contract}/${subject}`) throw new UntrueAnswer(`record: expected ${contract}/${subject}, got ${key}`);
     return { size, record: contract === "escort" ? (withOpenFindings(record as records.Movement) as T) : record };
   }
 
-  private async certificate(mrn: string): Promise<Certificate> {
-    const { raw, assessment, summary } = await this.fresh(async () => {
-      const raw = await this.http.bytes(`v1/movements/${encodeURIComponent(mrn)}/certificate`);
-      const found = await this.identity.verified("crossing", raw);
+  private async certificate(http: Http, mrn: string): Promise<Certificate> {
+    const { raw, assessment, summary, size } = await this.fresh(http, async () => {
+      const raw = await http.bytes(`v1/movements/${encodeURIComponent(mrn)}/certificate`);
+      const found = await this.trust.verified(http, "crossing", raw);
       const { mrn: got, note } = await parseCrossing(raw);
       if (got !== mrn) throw new UntrueAnswer(`certificate: expected movement ${mrn}, got ${got}`);
       return { ...found, raw, size: Number(parseCheckpoint(parseNote(note).text).size) };
     });
+    this.lastIndex = Math.max(this.lastIndex, size - 1);
     return { raw, assessment, summary, in_order: assessment.in_order === "yes", adverse: assessment.in_order === "no" };
   }
 
@@ -362,17 +398,18 @@ export class Connection {
    * gateway's word.
    */
   async *events(
-    filter: { subject?: string; kinds?: string[]; first?: number; until?: number } = {},
+    filter: Abortable & { subject?: string; kinds?: string[]; first?: number; until?: number } = {},
   ): AsyncGenerator<records.Event> {
-    const { subject, kinds, first = 0, until } = checked("events", filter);
-    for await (const event of this.http.events({ subject, kind: kinds?.join(",") || undefined }, first, until)) {
+    const { subject, kinds, first = 0, until, signal } = checked("events", filter);
+    const http = new Http(this.gateway, signal, Infinity);
+    for await (const event of http.events({ subject, kind: kinds?.join(",") || undefined }, first, until)) {
       const { statement } = await readStatement(fromBase64(event.statement)).catch((cause) => {
         throw new UntrueAnswer(`event ${event.index} is not a statement: ${cause.message}`, { cause });
       });
       const { id, kind, iss, sub } = statement;
       if (kinds && !isSelected(kind, kinds))
         throw new UntrueAnswer(`event ${event.index}: expected a kind among ${kinds.join(", ")}, got ${kind}`);
-      if ((await this.prove(statement, this.timeout_ms)).index !== event.index || (subject && sub !== subject)) {
+      if ((await this.prove(http, statement)).index !== event.index || (subject && sub !== subject)) {
         throw new UntrueAnswer(`event ${event.index}: its statement has another index or subject`);
       }
       // What was signed is taken from the proven bytes, not from the gateway's copy.
@@ -382,9 +419,9 @@ export class Connection {
 
   /** Iterate over the movements that you may see, by MRN. All lists and figures are only the gateway's word. */
   async *movements(
-    filter: { state?: Movement["state"]; carrier?: string; post?: string; under_way?: true } = {},
+    filter: Abortable & { state?: Movement["state"]; carrier?: string; post?: string; under_way?: true } = {},
   ): AsyncGenerator<Movement> {
-    const listed = this.http.list<records.Movement>(
+    const listed = this.list<records.Movement>(
       "v1/movements",
       "movements",
       checked("movements", filter),
@@ -394,14 +431,14 @@ export class Connection {
   }
 
   declarations(
-    filter: {
+    filter: Abortable & {
       status?: records.Declaration["status"];
       recognition?: records.Recognition["state"];
       declarant?: string;
       home?: string;
     } = {},
   ) {
-    return this.http.list<records.Declaration>(
+    return this.list<records.Declaration>(
       "v1/declarations",
       "declarations",
       checked("declarations", filter),
@@ -410,17 +447,17 @@ export class Connection {
   }
 
   async *documents(
-    filter: { status?: records.OfficialDocument["status"]; kind?: string } = {},
+    filter: Abortable & { status?: records.OfficialDocument["status"]; kind?: string } = {},
   ): AsyncGenerator<records.OfficialDocument> {
     type Listed = { key: string; record: records.OfficialDocument };
-    const { status, kind } = checked("documents", filter);
-    const query = { state: status, category: kind };
-    for await (const each of this.http.list<Listed>("v1/records/document", "records", query, ({ key }) => key))
+    const { status, kind, signal } = checked("documents", filter);
+    const query = { state: status, category: kind, signal };
+    for await (const each of this.list<Listed>("v1/records/document", "records", query, ({ key }) => key))
       yield each.record;
   }
 
-  participants(filter: { role?: string } = {}) {
-    return this.http.list<records.Participant>(
+  participants(filter: Abortable & { role?: string } = {}) {
+    return this.list<records.Participant>(
       "v1/participants",
       "participants",
       checked("participants", filter),
@@ -429,18 +466,19 @@ export class Connection {
   }
 
   /** Iterate over the records that mention a plate, container, seal, number or participant, newest first. */
-  find(identifier: string) {
+  find(identifier: string, options: Abortable = {}) {
     checked("find", { identifier });
-    return this.http.list<records.FoundRecord>("v1/lookup", "found", { q: identifier }, ({ key }) => key);
+    const query = { ...checked("call", options), q: identifier };
+    return this.list<records.FoundRecord>("v1/lookup", "found", query, ({ key }) => key);
   }
 
   /** Iterate over the records that wait for you, in the order in which to serve them. */
-  work(filter: { contract?: string } = {}) {
-    return this.http.list<records.Work>("v1/work", "work", checked("work", filter), ({ key }) => key);
+  work(filter: Abortable & { contract?: string } = {}) {
+    return this.list<records.Work>("v1/work", "work", checked("work", filter), ({ key }) => key);
   }
 
-  private figures<T>(name: string, { first, last, ...others }: Query): Promise<T> {
-    return this.http.json(`v1/statistics/${name}`, { query: { ...others, from: first, to: last } });
+  private figures<T>(name: string, { first, last, signal, ...others }: Days | Months): Promise<T> {
+    return this.call({ signal }).json(`v1/statistics/${name}`, { query: { ...others, from: first, to: last } });
   }
 
   /** The trucks and tonnes of each day (`YYYY-MM-DD`), by default today's. All figures are for customs and auditors. */

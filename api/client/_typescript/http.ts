@@ -1,6 +1,6 @@
 // Requests to one gateway, with tokens, retries and paging. Every request that is repeated is safe to repeat.
 
-import { ClientError, errorOf, ProblemError, problem, Unavailable, Unreachable, UntrueAnswer } from "./errors.js";
+import { ClientError, errorOf, NotFinal, ProblemError, Unavailable, Unreachable, UntrueAnswer } from "./errors.js";
 import type { Event } from "./records.js";
 
 export type Query = Record<string, string | number | boolean | undefined>;
@@ -20,51 +20,120 @@ const LONGEST_PAUSE_MS = 10_000;
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 const MAX_EVENT_CHARS = 256 * 1024;
 
-export const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+const REQUEST_TIMEOUT_MS = 75_000;
+const LONGEST_RETRY_AFTER_MS = 600_000;
+const LIST_RESTARTS = 8;
+const POLL_MS = 200;
 
+export interface Gateway {
+  url: URL;
+  token(): Promise<string>;
+  /** Date tokens by a clock that is this far ahead of ours. */
+  correctClock(ahead_ms: number): void;
+  attempts: number;
+  timeout_ms: number;
+  fetcher: typeof fetch;
+  signal?: AbortSignal;
+}
+
+/** The requests of one call, which share its deadline and its signal. An iterator has no deadline. */
 export class Http {
-  constructor(
-    private readonly url: URL,
-    private readonly token: () => Promise<string>,
-    private readonly attempts: number,
-    private readonly timeout_ms: number,
-    private readonly fetcher: typeof fetch,
-  ) {}
+  private readonly signals: AbortSignal[];
+  private deadline_ms: number;
 
-  private async open(path: string, { method, body, type, query = {} }: Sending, signal: AbortSignal) {
-    const url = new URL(path, this.url);
-    for (const [name, value] of Object.entries(query)) if (value !== undefined) url.searchParams.set(name, `${value}`);
-    const headers = { authorization: `Bearer ${await this.token()}`, ...(type && { "content-type": type }) };
-    const { fetcher } = this; // a browser's `fetch` refuses to be called as a method
-    const response = await fetcher(url, { method, headers, body: body as BodyInit, signal, credentials: "omit" });
-    if (response.ok) return response;
-    const retry_after_ms = 1000 * Number(response.headers.get("retry-after")) || 0;
-    throw errorOf({ retry_after_ms, ...(await response.json().catch(() => null)), status: response.status });
+  constructor(
+    private readonly gateway: Gateway,
+    signal?: AbortSignal,
+    limit_ms = gateway.timeout_ms,
+  ) {
+    this.signals = [gateway.signal, signal].filter((each) => each !== undefined);
+    this.deadline_ms = performance.now() + limit_ms;
   }
 
-  /** Wait before the next attempt, or throw if the failure is permanent or has come too often. */
-  private async pause(error: unknown, failures: number, attempts = this.attempts): Promise<void> {
+  get left_ms(): number {
+    return this.deadline_ms - performance.now();
+  }
+
+  private throwIfAborted(): void {
+    for (const signal of this.signals) signal.throwIfAborted();
+  }
+
+  /** Wait for `work`, but not beyond the limit, the deadline or an abort. */
+  private within<T>(limit_ms: number, work: () => Promise<T>): Promise<T> {
+    this.throwIfAborted();
+    const listening = new AbortController();
+    let timer: ReturnType<typeof setTimeout>;
+    return new Promise<T>((resolve, reject) => {
+      timer = setTimeout(() => reject(new Error("no answer in time")), Math.max(0, Math.min(limit_ms, this.left_ms)));
+      for (const signal of this.signals)
+        signal.addEventListener("abort", () => reject(signal.reason), { signal: listening.signal });
+      work().then(resolve, reject);
+    }).finally(() => {
+      clearTimeout(timer);
+      listening.abort();
+    });
+  }
+
+  private async sleep(ms: number): Promise<void> {
+    await this.within(ms, () => new Promise(() => {})).catch(() => this.throwIfAborted());
+  }
+
+  private async open(path: string, sending: Sending, signal: AbortSignal, mayCorrect = true): Promise<Response> {
+    const { method, body, type, query = {} } = sending;
+    const { fetcher, token } = this.gateway; // a browser's `fetch` refuses to be called as a method
+    const url = new URL(path, this.gateway.url);
+    for (const [name, value] of Object.entries(query)) if (value !== undefined) url.searchParams.set(name, `${value}`);
+    const headers = { authorization: `Bearer ${await token()}`, ...(type && { "content-type": type }) };
+    const response = await fetcher(url, { method, headers, body: body as BodyInit, signal, credentials: "omit" });
+    if (response.ok && mediaTypeOf(response) === "text/html") throw new Error("a web page came in place of the answer");
+    if (response.ok) return response;
+    const now_ms = Date.parse(response.headers.get("date") ?? "") || Date.now();
+    const after = response.headers.get("retry-after") ?? "";
+    const retry_after_ms = Math.max(0, /^\d+$/.test(after) ? 1000 * Number(after) : Date.parse(after) - now_ms) || 0;
+    const isProblem = mediaTypeOf(response) === "application/problem+json";
+    const document = isProblem ? await response.json().catch(() => null) : null;
+    const error = errorOf({ retry_after_ms, ...document, status: response.status });
+    if (error.code !== "token_expired" || !mayCorrect) throw error;
+    this.gateway.correctClock(now_ms - Date.now());
+    return this.open(path, sending, signal, false);
+  }
+
+  /** Wait before the next attempt, or throw if the failure is permanent or no time is left. */
+  private async pause(error: unknown, failures: number, attempts = this.gateway.attempts): Promise<void> {
+    this.throwIfAborted();
     if (error instanceof ClientError && !(error instanceof Unavailable)) throw error;
-    if (failures >= attempts) {
-      throw error instanceof Unavailable ? error : new Unreachable(`no answer from ${this.url}`, { cause: error });
+    const asked_ms = error instanceof Unavailable ? Number(error.document.retry_after_ms) || 0 : 0;
+    const backoff_ms = Math.random() * Math.min(FIRST_PAUSE_MS * 2 ** (failures - 1), LONGEST_PAUSE_MS);
+    const pause_ms = Math.min(asked_ms, LONGEST_RETRY_AFTER_MS) + backoff_ms;
+    if (failures >= attempts || pause_ms >= this.left_ms)
+      throw error instanceof Unavailable
+        ? error
+        : new Unreachable(`no answer from ${this.gateway.url}`, { cause: error });
+    await this.sleep(pause_ms);
+  }
+
+  /** Repeat `attempt` while it throws `NotFinal`. */
+  async patiently<T>(attempt: () => Promise<T>): Promise<T> {
+    for (let last: unknown; ; await this.sleep(POLL_MS)) {
+      try {
+        return await attempt();
+      } catch (error) {
+        if (error instanceof Unreachable && last && this.left_ms < POLL_MS) throw last;
+        if (!(error instanceof NotFinal) || this.left_ms < POLL_MS) throw error;
+        last = error;
+      }
     }
-    const asked_ms = error instanceof Unavailable ? (error.document.retry_after_ms ?? 0) : 0;
-    const backoff_ms = Math.random() * FIRST_PAUSE_MS * 2 ** (failures - 1);
-    await sleep(Math.min(asked_ms + backoff_ms, LONGEST_PAUSE_MS));
   }
 
   async bytes(path: string, sending: Sending = {}): Promise<Uint8Array> {
     for (let failures = 1; ; failures++) {
+      const reading = new AbortController();
       try {
-        const parts: BlobPart[] = [];
-        let size = 0;
-        for await (const part of partsOf(await this.open(path, sending, AbortSignal.timeout(this.timeout_ms)))) {
-          size += part.length;
-          if (size > MAX_ANSWER_BYTES) throw new UntrueAnswer(`answer is larger than ${MAX_ANSWER_BYTES} bytes`);
-          parts.push(part);
-        }
-        return new Uint8Array(await new Blob(parts).arrayBuffer());
+        return await this.within(REQUEST_TIMEOUT_MS, async () =>
+          bodyOf(await this.open(path, sending, reading.signal)),
+        );
       } catch (error) {
+        reading.abort();
         await this.pause(error, failures, sending.attempts);
       }
     }
@@ -78,12 +147,13 @@ export class Http {
   async *list<T>(path: string, member: string, query: Query, idOf: (item: T) => string): AsyncGenerator<T> {
     const seen = new Set<string>();
     let cursor: string | undefined;
+    this.deadline_ms = performance.now() + this.gateway.timeout_ms;
     for (let restarts = 0; ; ) {
       let page: { next: string | null } & Record<string, T[]>;
       try {
         page = await this.json(path, { query: { ...query, cursor } });
       } catch (error) {
-        if (!(error instanceof ProblemError && error.code === "bad_cursor") || ++restarts > this.attempts) throw error;
+        if (!(error instanceof ProblemError && error.code === "bad_cursor") || ++restarts > LIST_RESTARTS) throw error;
         cursor = undefined;
         continue;
       }
@@ -94,20 +164,20 @@ export class Http {
         yield item;
       }
       if (!page.next) return;
-      cursor = page.next;
+      [cursor, this.deadline_ms] = [page.next, Infinity]; // a list that has begun waits out an outage
     }
   }
 
   /** Yield the events from the index `first` to before `until`, each once, across broken connections. */
-  async *events(query: Query, first: number, until = Infinity, deadline_ms = Infinity): AsyncGenerator<Event> {
+  async *events(query: Query, first: number, until = Infinity): AsyncGenerator<Event> {
     for (let next = first, failures = 0; next < until; ) {
       const reading = new AbortController();
-      const within = <T>(work: Promise<T>) => {
-        const silence = setTimeout(() => reading.abort(), STREAM_SILENCE_MS);
-        return work.finally(() => clearTimeout(silence));
-      };
+      const within = <T>(work: () => Promise<T>) => this.within(STREAM_SILENCE_MS, work);
       try {
-        const response = await within(this.open("v1/events", { query: { ...query, from: next } }, reading.signal));
+        const response = await within(() =>
+          this.open("v1/events", { query: { ...query, from: next } }, reading.signal),
+        );
+        if (mediaTypeOf(response) !== "text/event-stream") throw new Error("the answer is not an event stream");
         for await (const { id, event, data } of serverSentEvents(partsOf(response, within))) {
           if (event === "problem") throw errorOf(parsed(data));
           const found = event === "statement" ? parsed<Event>(data) : null;
@@ -115,8 +185,7 @@ export class Http {
           const reached = found?.index ?? (id ? Number(id) : -1);
           if (reached >= 0) [next, failures] = [Math.max(next, reached + 1), 0];
           if (next >= until) return;
-          if (!found && reached < 0 && Date.now() > deadline_ms)
-            throw problem("not_final", 409, `entry ${next} is not final`);
+          if (this.left_ms <= 0) break;
         }
         throw new Error("the event stream ended");
       } catch (error) {
@@ -128,6 +197,19 @@ export class Http {
   }
 }
 
+const mediaTypeOf = ({ headers }: Response) => (headers.get("content-type") ?? "").split(";")[0].trim().toLowerCase();
+
+async function bodyOf(response: Response): Promise<Uint8Array> {
+  const parts: BlobPart[] = [];
+  let size = 0;
+  for await (const part of partsOf(response)) {
+    size += part.length;
+    if (size > MAX_ANSWER_BYTES) throw new UntrueAnswer(`answer is larger than ${MAX_ANSWER_BYTES} bytes`);
+    parts.push(part);
+  }
+  return new Uint8Array(await new Blob(parts).arrayBuffer());
+}
+
 function parsed<T>(text: string): T {
   try {
     return JSON.parse(text);
@@ -136,10 +218,10 @@ function parsed<T>(text: string): T {
   }
 }
 
-async function* partsOf({ body }: Response, guard = <T>(work: Promise<T>) => work) {
+async function* partsOf({ body }: Response, guard = <T>(work: () => Promise<T>) => work()) {
   const reader = body?.getReader();
   while (reader) {
-    const { done, value } = await guard(reader.read());
+    const { done, value } = await guard(() => reader.read());
     if (done) return;
     yield value;
   }
@@ -148,13 +230,17 @@ async function* partsOf({ body }: Response, guard = <T>(work: Promise<T>) => wor
 /** Parse the WHATWG format as far as the gateway uses it: one line for each field. */
 async function* serverSentEvents(parts: AsyncIterable<Uint8Array>) {
   const decoder = new TextDecoder();
-  let rest = "";
+  let [rest, afterCr] = ["", false];
   for await (const part of parts) {
-    const blocks = (rest + decoder.decode(part, { stream: true })).split("\n\n");
+    // A line ends with CR, LF or both, and the two may come in different parts.
+    const text = decoder.decode(part, { stream: true });
+    const lines = (afterCr ? text.replace(/^\n/, "") : text).replace(/\r\n?/g, "\n");
+    if (text) afterCr = text.endsWith("\r");
+    const blocks = (rest + lines).split("\n\n");
     rest = blocks.pop() ?? "";
     if (rest.length > MAX_EVENT_CHARS) throw new UntrueAnswer("an event of the event stream is too long");
     for (const block of blocks) {
-      const field = (name: string) => block.match(new RegExp(`^${name}: (.*)$`, "m"))?.[1] ?? "";
+      const field = (name: string) => block.match(new RegExp(`^${name}: ?([^\\n]*)`, "m"))?.[1] ?? "";
       yield { id: field("id"), event: field("event"), data: field("data") };
     }
   }

@@ -5,7 +5,6 @@ import { now_s, publicKeyOf, renewingTokens, signStatement } from "../../console
 import { verify } from "../../verify/checks.js";
 import { parseStatement } from "../../verify/records.js";
 import { parseAnyPolicy } from "../../verify/trust.js";
-import { UntrueAnswer } from "./errors.js";
 import { checked } from "./options.js";
 
 /** The contents of a key file (unencrypted PKCS #8 in PEM), or a WebCrypto pair. The key is Ed25519 or P-256. */
@@ -39,7 +38,7 @@ export interface Verification {
 }
 
 const ALGORITHMS = [{ name: "Ed25519" }, { name: "ECDSA", namedCurve: "P-256" }];
-const bytesOf = (file: string | Uint8Array) => (typeof file === "string" ? utf8(file) : new Uint8Array(file));
+export const bytesOf = (file: string | Uint8Array) => (typeof file === "string" ? utf8(file) : new Uint8Array(file));
 
 /** Verify a certificate, pass, status proof, or the proof of `statement`, offline. An invalid file does not throw. */
 export async function verifyFile(
@@ -99,8 +98,7 @@ async function importKey(key: Key): Promise<{ privateKey: CryptoKey; jwk: JsonWe
 export interface Identity {
   token(): Promise<string>;
   sign(kind: string, subject: string, payload: object): Promise<Statement>;
-  /** Verify a file of this kind that a gateway has just sent. Throws `UntrueAnswer`. */
-  verified(kind: string, file: Uint8Array, statement?: Uint8Array): Promise<Verification>;
+  correctClock(ahead_ms: number): void;
 }
 
 export async function identityOf(
@@ -117,8 +115,16 @@ export async function identityOf(
   const [{ origin, network: ledger }] = file.registers;
   const { privateKey, jwk } = await importKey(key);
   const signer = { participant, privateKey, kid: (await publicKeyOf(jwk)).kid };
+  let ahead_s = 0;
   return {
-    token: renewingTokens(signer, () => ({ audience: `${origin}#${authority ?? file.authority}`, ledger })),
+    correctClock(ahead_ms) {
+      ahead_s = Math.round(ahead_ms / 1000);
+    },
+    token: renewingTokens(
+      signer,
+      () => ({ audience: `${origin}#${authority ?? file.authority}`, ledger }),
+      () => now_s() + ahead_s,
+    ),
     async sign(kind, subject, payload) {
       return {
         ...(await signStatement(signer, ledger, { kind, subject, payload })),
@@ -126,15 +132,6 @@ export async function identityOf(
         iss: participant,
         sub: subject,
       };
-    },
-    async verified(kind, data, statement) {
-      const found = await verifyFile(data, { trust, statement });
-      if (found.holds && found.kind === kind) return found;
-      const faults = found.checks
-        .filter(({ verdict }) => verdict === "fails")
-        .map((each) => `${each.name}: ${each.detail}`);
-      const advice = "if keys were replaced, update the trust file; otherwise distrust this gateway";
-      throw new UntrueAnswer(`the ${kind} does not verify: ${faults.join("; ") || `got a ${found.kind}`}; ${advice}`);
     },
   };
 }

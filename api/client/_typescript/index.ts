@@ -12,6 +12,10 @@
 //   throws a `TypeError` that names the field. So does an invalid subject, or an option that is unknown or empty.
 // - The errors are `Unreachable`, `UntrueAnswer` and `ProblemError`. `RejectedStatement`, `NotFound`, `NotFinal` and
 //   `Unavailable` are kinds of the last.
+// - It has one gateway and no outbox, and sends nothing before the gateway has accepted its token. A statement without
+//   a verdict stays in `unconfirmed`, and the same call sends it again. `classify(error)` returns the verdict.
+// - `connect`, and every call and iterator, takes an `AbortSignal` as the option `signal`. A statement's method takes
+//   it after the fields: `arrive({}, { signal })`.
 // - A page must come over HTTPS or from `localhost`, and the gateway must list its origin in `cors_origins`.
 
 import type { SealReading } from "./payloads.js";
@@ -30,9 +34,10 @@ export type {
   TripHandle,
 } from "./connection.js";
 export { connect } from "./connection.js";
-export type { Receipt } from "./errors.js";
+export type { Receipt, Verdict } from "./errors.js";
 export {
   ClientError,
+  classify,
   NotFinal,
   NotFound,
   ProblemError,

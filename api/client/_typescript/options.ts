@@ -11,6 +11,7 @@ const TYPES = {
   "true or false": (value: unknown) => typeof value === "boolean",
   true: (value: unknown) => value === true,
   "an array of one or more texts": (value: unknown) => Array.isArray(value) && value.length > 0 && value.every(isText),
+  "an AbortSignal": (value: unknown) => value instanceof AbortSignal,
   "a value": (value: unknown) => value !== null, // its user checks it
 };
 
@@ -30,6 +31,7 @@ const OPTIONS = {
     fetch: "a value",
   },
   verifyFile: { trust: "a value", statement: "a value" },
+  call: {},
   send: { photo: "a value" },
   events: { subject: "text", kinds: "an array of one or more texts", ...RANGE },
   "a record's events": RANGE,
@@ -63,6 +65,7 @@ export function isSelected(kind: string, kinds: string[]): boolean {
 /** Return the options of a call. Throws a TypeError for a name or a type that the method does not take. */
 export function checked<T extends object>(method: keyof typeof OPTIONS, given: T): T {
   const types = new Map<string, keyof typeof TYPES>(Object.entries(OPTIONS[method]));
+  if (method !== "verifyFile") types.set("signal", "an AbortSignal");
   const refusal = (got: unknown) =>
     new TypeError(`${method}: expected the options ${[...types.keys()].join(", ")}, got ${got}`);
   if (Object.prototype.toString.call(given) !== "[object Object]") throw refusal(given);

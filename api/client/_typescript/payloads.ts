@@ -635,6 +635,10 @@ export interface Change {
   document_requirement?: DocumentRequirementChange;
 }
 
+export interface Abortable {
+  signal?: AbortSignal;
+}
+
 /** Customs of departure plans a movement: its goods, or that it is empty; vehicle, posts, route and time limits. */
 export interface MovementPlanPayload {
   /** none for an empty vehicle */
@@ -1328,81 +1332,81 @@ export interface MovementEndPayload {
 
 export interface MovementStatements<R> {
   /** Customs of departure plans a movement: its goods, or that it is empty; vehicle, posts, route and time limits. */
-  plan(payload: MovementPlanPayload): Promise<R>;
+  plan(payload: MovementPlanPayload, options?: Abortable): Promise<R>;
   /** The departure side has loaded, and has weighed or says why not. Before the start, a second report replaces the first. */
-  load(payload: MovementLoadPayload): Promise<R>;
+  load(payload: MovementLoadPayload, options?: Abortable): Promise<R>;
   /** Customs or the terminal of departure has closed the load with these seals, or says why there are none. A second report before the start replaces the seals. */
-  seal(payload?: MovementSealPayload): Promise<R>;
+  seal(payload?: MovementSealPayload, options?: Abortable): Promise<R>;
   /** Customs of departure starts the movement; the time limit to the border begins. */
-  start(payload?: MovementStartPayload): Promise<R>;
+  start(payload?: MovementStartPayload, options?: Abortable): Promise<R>;
   /** Customs of departure cancels the plan; its containers are free again. Under the newest contract version, use `escort.end` with `result` `cancelled`. */
-  refuseStart(payload?: MovementRefuseStartPayload): Promise<R>;
+  refuseStart(payload?: MovementRefuseStartPayload, options?: Abortable): Promise<R>;
   /** The truck reports where it is, or the hash of a batch of fixes. */
-  position(payload?: MovementPositionPayload): Promise<R>;
+  position(payload?: MovementPositionPayload, options?: Abortable): Promise<R>;
   /** The truck or the departure gate reports arrival at the border. The state changes when both have reported. */
-  reachBorder(payload?: MovementReachBorderPayload): Promise<R>;
+  reachBorder(payload?: MovementReachBorderPayload, options?: Abortable): Promise<R>;
   /** The departure side reads the seals, weighs, and offers the goods. A difference holds them. */
-  offer(payload: MovementOfferPayload): Promise<R>;
+  offer(payload: MovementOfferPayload, options?: Abortable): Promise<R>;
   /** The destination side reads the seals, weighs, and reports any other difference. If nothing differs and nothing is open, custody and liability pass. */
-  accept(payload: MovementAcceptPayload): Promise<R>;
+  accept(payload: MovementAcceptPayload, options?: Abortable): Promise<R>;
   /** The destination terminal finds differences from the offer; the authorities decide. Under the newest contract version, use `escort.accept`. */
-  acceptWithDifferences(payload: MovementAcceptWithDifferencesPayload): Promise<R>;
+  acceptWithDifferences(payload: MovementAcceptWithDifferencesPayload, options?: Abortable): Promise<R>;
   /** The destination side does not accept the goods; the departure side may offer them again. */
-  refuseHandover(payload?: MovementRefuseHandoverPayload): Promise<R>;
+  refuseHandover(payload?: MovementRefuseHandoverPayload, options?: Abortable): Promise<R>;
   /** An officer of each authority says how the dispute should end. It ends when both say the same. If seals were not intact, the goods need new ones before the handover. Under the newest contract version, use `escort.rule`. */
-  resolve(payload: MovementResolvePayload): Promise<R>;
+  resolve(payload: MovementResolvePayload, options?: Abortable): Promise<R>;
   /** An officer of the departure side takes a truck back from the border, with its goods. Under the newest contract version, use `escort.end` with `result` `returned`. */
-  turnBack(payload?: MovementTurnBackPayload): Promise<R>;
+  turnBack(payload?: MovementTurnBackPayload, options?: Abortable): Promise<R>;
   /** The destination terminal reports the arrival. */
-  arrive(payload?: MovementArrivePayload): Promise<R>;
+  arrive(payload?: MovementArrivePayload, options?: Abortable): Promise<R>;
   /** Customs of destination records the unloading. If the goods are as declared, this discharges the movement. */
-  unload(payload: MovementUnloadPayload): Promise<R>;
+  unload(payload: MovementUnloadPayload, options?: Abortable): Promise<R>;
   /** Customs of destination records the differences from the declarations. Under the newest contract version, use `escort.read`. */
-  discrepancy(payload: MovementDiscrepancyPayload): Promise<R>;
+  discrepancy(payload: MovementDiscrepancyPayload, options?: Abortable): Promise<R>;
   /** Customs of the side that has custody begins to recover what is owed. Under the newest contract version, use `escort.note` with `kind` `recovery`. */
-  recover(payload?: MovementRecoverPayload): Promise<R>;
+  recover(payload?: MovementRecoverPayload, options?: Abortable): Promise<R>;
   /** Customs of the side that has custody discharges the movement and releases the guarantee. */
-  discharge(payload?: MovementDischargePayload): Promise<R>;
+  discharge(payload?: MovementDischargePayload, options?: Abortable): Promise<R>;
   /** A participant at the movement's location reports an incident. Its code determines the consequence. */
-  incident(payload: MovementIncidentPayload): Promise<R>;
+  incident(payload: MovementIncidentPayload, options?: Abortable): Promise<R>;
   /** An officer lets a stopped movement continue, and confirms the open findings of their side. */
-  resume(payload?: MovementResumePayload): Promise<R>;
+  resume(payload?: MovementResumePayload, options?: Abortable): Promise<R>;
   /** An officer of the side that has custody ends a held movement. Under the newest contract version, use `escort.end` with `result` `aborted`. */
-  abort(payload?: MovementAbortPayload): Promise<R>;
+  abort(payload?: MovementAbortPayload, options?: Abortable): Promise<R>;
   /** An officer of the side that has custody gives a late movement a new limit, or ends it. Under the newest contract version, use `escort.amend` or `escort.end` with `result` `aborted`. */
-  resolveOverdue(payload: MovementResolveOverduePayload): Promise<R>;
+  resolveOverdue(payload: MovementResolveOverduePayload, options?: Abortable): Promise<R>;
   /** Customs of destination sends the closed goods on to a third country. This ends the movement. */
-  forward(payload: MovementForwardPayload): Promise<R>;
+  forward(payload: MovementForwardPayload, options?: Abortable): Promise<R>;
   /** Customs of destination sends the goods back. It has custody until the departure side takes them back. */
-  sendBack(payload?: MovementSendBackPayload): Promise<R>;
+  sendBack(payload?: MovementSendBackPayload, options?: Abortable): Promise<R>;
   /** The departure side has the goods back, and custody with them. They do not count as an exit. */
-  takeBack(payload: MovementTakeBackPayload): Promise<R>;
+  takeBack(payload: MovementTakeBackPayload, options?: Abortable): Promise<R>;
   /** Customs of departure reroutes a movement through other posts, for example if one is closed. Under the newest contract version, use `escort.amend`. */
-  reroute(payload: MovementReroutePayload): Promise<R>;
+  reroute(payload: MovementReroutePayload, options?: Abortable): Promise<R>;
   /** Customs or a scanner reports a control. One that found something opens a finding. Under the newest contract version, use `escort.read` or `document.issue` with `kind` `inspection`. */
-  control(payload: MovementControlPayload): Promise<R>;
+  control(payload: MovementControlPayload, options?: Abortable): Promise<R>;
   /** A gate or an officer of either side reports what it saw, in any phase. What the side with custody sees leaving after the handover is free for the next movement. Under the newest contract version, use `escort.read`. */
-  seen(payload?: MovementSeenPayload): Promise<R>;
+  seen(payload?: MovementSeenPayload, options?: Abortable): Promise<R>;
   /** The side that made the last decision undoes it, if nothing has followed from it. */
-  undo(payload: MovementUndoPayload): Promise<R>;
+  undo(payload: MovementUndoPayload, options?: Abortable): Promise<R>;
   /** An officer of either side ends a movement about which nothing was decided for a long time. Under the newest contract version, use `escort.end` with `result` `abandoned`. */
-  giveUp(payload?: MovementGiveUpPayload): Promise<R>;
+  giveUp(payload?: MovementGiveUpPayload, options?: Abortable): Promise<R>;
   /** Either side records what it saw, in any phase. Differences become findings. What the side with custody sees leaving after the handover is free for the next movement. */
-  read(payload?: MovementReadPayload): Promise<R>;
+  read(payload?: MovementReadPayload, options?: Abortable): Promise<R>;
   /** An officer answers open findings. */
-  answer(payload: MovementAnswerPayload): Promise<R>;
+  answer(payload: MovementAnswerPayload, options?: Abortable): Promise<R>;
   /** Customs of the side with custody restates parts of the movement. What is left out stays. */
-  amend(payload?: MovementAmendPayload): Promise<R>;
+  amend(payload?: MovementAmendPayload, options?: Abortable): Promise<R>;
   /** The party that an amendment names as carrier or receiver accepts the liability. */
-  consent(payload?: MovementConsentPayload): Promise<R>;
+  consent(payload?: MovementConsentPayload, options?: Abortable): Promise<R>;
   /** An officer signs what really happened. It takes effect, in any phase, when an officer of the other side signs the same. */
-  rule(payload: MovementRulePayload): Promise<R>;
+  rule(payload: MovementRulePayload, options?: Abortable): Promise<R>;
   /** Adds a result, a pending result or a reference, in any phase. Only the kind `recovery` changes the state: it says that customs has begun to recover what is owed. */
-  note(payload: MovementNotePayload): Promise<R>;
+  note(payload: MovementNotePayload, options?: Abortable): Promise<R>;
   /** An officer frees the documents of goods that came back for reasons of health. */
-  freeDocuments(payload?: MovementFreeDocumentsPayload): Promise<R>;
+  freeDocuments(payload?: MovementFreeDocumentsPayload, options?: Abortable): Promise<R>;
   /** One side ends the movement early. */
-  end(payload: MovementEndPayload): Promise<R>;
+  end(payload: MovementEndPayload, options?: Abortable): Promise<R>;
 }
 
 /** A declarant lodges a declaration with its authority, and names the partner that is asked to recognise it. */
@@ -1713,69 +1717,69 @@ export interface DeclarationNotePayload {
 
 export interface DeclarationStatements<R> {
   /** A declarant lodges a declaration with its authority, and names the partner that is asked to recognise it. */
-  lodge(payload: DeclarationLodgePayload): Promise<R>;
+  lodge(payload: DeclarationLodgePayload, options?: Abortable): Promise<R>;
   /** The home authority enters the declaration in its register. */
-  register(payload?: DeclarationRegisterPayload): Promise<R>;
+  register(payload?: DeclarationRegisterPayload, options?: Abortable): Promise<R>;
   /** The home authority does not register the declaration, for the reasons given. */
-  reject(payload?: DeclarationRejectPayload): Promise<R>;
+  reject(payload?: DeclarationRejectPayload, options?: Abortable): Promise<R>;
   /** The home authority accepts the declaration under its own number. */
-  accept(payload: DeclarationAcceptPayload): Promise<R>;
+  accept(payload: DeclarationAcceptPayload, options?: Abortable): Promise<R>;
   /** The home authority orders a control of the documents or the goods. */
-  control(payload: DeclarationControlPayload): Promise<R>;
+  control(payload: DeclarationControlPayload, options?: Abortable): Promise<R>;
   /** The home authority records what the control found; a corrected content is a new version. */
-  controlResult(payload: DeclarationControlResultPayload): Promise<R>;
+  controlResult(payload: DeclarationControlResultPayload, options?: Abortable): Promise<R>;
   /** The home authority refuses release, for the reasons given. */
-  refuse(payload?: DeclarationRefusePayload): Promise<R>;
+  refuse(payload?: DeclarationRefusePayload, options?: Abortable): Promise<R>;
   /** The declarant asks to change the content. */
-  requestAmendment(payload: DeclarationRequestAmendmentPayload): Promise<R>;
+  requestAmendment(payload: DeclarationRequestAmendmentPayload, options?: Abortable): Promise<R>;
   /** The home authority accepts the amendment. The partner must recognise this new version again. */
-  acceptAmendment(payload?: DeclarationAcceptAmendmentPayload): Promise<R>;
+  acceptAmendment(payload?: DeclarationAcceptAmendmentPayload, options?: Abortable): Promise<R>;
   /** The home authority leaves the content as it is. */
-  refuseAmendment(payload?: DeclarationRefuseAmendmentPayload): Promise<R>;
+  refuseAmendment(payload?: DeclarationRefuseAmendmentPayload, options?: Abortable): Promise<R>;
   /** The home authority releases the goods for the procedure. */
-  release(payload?: DeclarationReleasePayload): Promise<R>;
+  release(payload?: DeclarationReleasePayload, options?: Abortable): Promise<R>;
   /** The home authority confirms the exit and ends the procedure. */
-  clear(payload?: DeclarationClearPayload): Promise<R>;
+  clear(payload?: DeclarationClearPayload, options?: Abortable): Promise<R>;
   /** The declarant asks for the declaration to be invalidated. */
-  requestInvalidation(payload: DeclarationRequestInvalidationPayload): Promise<R>;
+  requestInvalidation(payload: DeclarationRequestInvalidationPayload, options?: Abortable): Promise<R>;
   /** The home authority refuses the request: the declaration stays valid. */
-  refuseInvalidation(payload?: DeclarationRefuseInvalidationPayload): Promise<R>;
+  refuseInvalidation(payload?: DeclarationRefuseInvalidationPayload, options?: Abortable): Promise<R>;
   /** The home authority makes the declaration invalid: at the declarant's request, or after release by its own decision. */
-  invalidate(payload?: DeclarationInvalidatePayload): Promise<R>;
+  invalidate(payload?: DeclarationInvalidatePayload, options?: Abortable): Promise<R>;
   /** The partner recognises the present version, under its own number and a legal basis. */
-  recognise(payload: DeclarationRecognisePayload): Promise<R>;
+  recognise(payload: DeclarationRecognisePayload, options?: Abortable): Promise<R>;
   /** The partner does not recognise the present version. */
-  refuseRecognition(payload: DeclarationRefuseRecognitionPayload): Promise<R>;
+  refuseRecognition(payload: DeclarationRefuseRecognitionPayload, options?: Abortable): Promise<R>;
   /** The partner stops relying on a declaration that it recognised. */
-  suspendRecognition(payload: DeclarationSuspendRecognitionPayload): Promise<R>;
+  suspendRecognition(payload: DeclarationSuspendRecognitionPayload, options?: Abortable): Promise<R>;
   /** The partner relies again on a declaration whose recognition it had suspended. */
-  resumeRecognition(payload: DeclarationResumeRecognitionPayload): Promise<R>;
+  resumeRecognition(payload: DeclarationResumeRecognitionPayload, options?: Abortable): Promise<R>;
   /** The partner withdraws its recognition of this version. */
-  withdrawRecognition(payload: DeclarationWithdrawRecognitionPayload): Promise<R>;
+  withdrawRecognition(payload: DeclarationWithdrawRecognitionPayload, options?: Abortable): Promise<R>;
   /** The home authority corrects a declaration after release. This creates a new version and keeps the status. */
-  correct(payload: DeclarationCorrectPayload): Promise<R>;
+  correct(payload: DeclarationCorrectPayload, options?: Abortable): Promise<R>;
   /** An authority corrects a number that it gave. */
-  correctNumber(payload: DeclarationCorrectNumberPayload): Promise<R>;
+  correctNumber(payload: DeclarationCorrectNumberPayload, options?: Abortable): Promise<R>;
   /** The declaration gets another carrier, or none. The earlier carrier can no longer read it. */
-  nameCarrier(payload?: DeclarationNameCarrierPayload): Promise<R>;
+  nameCarrier(payload?: DeclarationNameCarrierPayload, options?: Abortable): Promise<R>;
   /** An officer reopens a closed declaration or reverts its release, if nothing has happened since. */
-  reopen(payload?: DeclarationReopenPayload): Promise<R>;
+  reopen(payload?: DeclarationReopenPayload, options?: Abortable): Promise<R>;
   /** The declarant or either authority adds sealed files. The version and its recognition stay. */
-  attach(payload: DeclarationAttachPayload): Promise<R>;
+  attach(payload: DeclarationAttachPayload, options?: Abortable): Promise<R>;
   /** The partner records one of its own import declarations for these goods. */
-  declareImport(payload: DeclarationDeclareImportPayload): Promise<R>;
+  declareImport(payload: DeclarationDeclareImportPayload, options?: Abortable): Promise<R>;
   /** The partner adds or replaces the figures of an import declaration. */
-  amendImport(payload: DeclarationAmendImportPayload): Promise<R>;
+  amendImport(payload: DeclarationAmendImportPayload, options?: Abortable): Promise<R>;
   /** The partner orders a control of the documents or goods of an import declaration. */
-  controlImport(payload: DeclarationControlImportPayload): Promise<R>;
+  controlImport(payload: DeclarationControlImportPayload, options?: Abortable): Promise<R>;
   /** The partner releases the goods of an import declaration. */
-  releaseImport(payload: DeclarationReleaseImportPayload): Promise<R>;
+  releaseImport(payload: DeclarationReleaseImportPayload, options?: Abortable): Promise<R>;
   /** The partner closes an import declaration. */
-  clearImport(payload: DeclarationClearImportPayload): Promise<R>;
+  clearImport(payload: DeclarationClearImportPayload, options?: Abortable): Promise<R>;
   /** The partner cancels an import declaration that was withdrawn, refused or recorded by mistake. */
-  cancelImport(payload: DeclarationCancelImportPayload): Promise<R>;
+  cancelImport(payload: DeclarationCancelImportPayload, options?: Abortable): Promise<R>;
   /** Adds a result, a pending result or a reference to the record, in any state. The state does not change. */
-  note(payload: DeclarationNotePayload): Promise<R>;
+  note(payload: DeclarationNotePayload, options?: Abortable): Promise<R>;
 }
 
 /** A competent body issues a document, or replaces one. */
@@ -1918,33 +1922,33 @@ export interface DocumentNotePayload {
 
 export interface DocumentStatements<R> {
   /** A competent body issues a document, or replaces one. */
-  issue(payload: DocumentIssuePayload): Promise<R>;
+  issue(payload: DocumentIssuePayload, options?: Abortable): Promise<R>;
   /** The issuing side extends a document. The earlier recognition lasts until the earlier last day. */
-  renew(payload: DocumentRenewPayload): Promise<R>;
+  renew(payload: DocumentRenewPayload, options?: Abortable): Promise<R>;
   /** The issuing side suspends a document. */
-  suspend(payload?: DocumentSuspendPayload): Promise<R>;
+  suspend(payload?: DocumentSuspendPayload, options?: Abortable): Promise<R>;
   /** The issuing side makes a suspended document valid again. */
-  resume(payload?: DocumentResumePayload): Promise<R>;
+  resume(payload?: DocumentResumePayload, options?: Abortable): Promise<R>;
   /** The issuing side withdraws a document permanently. */
-  withdraw(payload?: DocumentWithdrawPayload): Promise<R>;
+  withdraw(payload?: DocumentWithdrawPayload, options?: Abortable): Promise<R>;
   /** Its holder or customs adds a document to a declaration or movement, without an amendment. */
-  present(payload?: DocumentPresentPayload): Promise<R>;
+  present(payload?: DocumentPresentPayload, options?: Abortable): Promise<R>;
   /** An officer has seen that trucks have used a document that is overdrawn or no longer in force. */
-  acknowledge(payload?: DocumentAcknowledgePayload): Promise<R>;
+  acknowledge(payload?: DocumentAcknowledgePayload, options?: Abortable): Promise<R>;
   /** The partner recognises a document. */
-  recognise(payload?: DocumentRecognisePayload): Promise<R>;
+  recognise(payload?: DocumentRecognisePayload, options?: Abortable): Promise<R>;
   /** The partner relies on an inspection result, and waives its own inspection of that movement. */
-  waive(payload: DocumentWaivePayload): Promise<R>;
+  waive(payload: DocumentWaivePayload, options?: Abortable): Promise<R>;
   /** The partner does not recognise a document. */
-  refuse(payload?: DocumentRefusePayload): Promise<R>;
+  refuse(payload?: DocumentRefusePayload, options?: Abortable): Promise<R>;
   /** The partner stops relying on a document for a time. */
-  suspendRecognition(payload?: DocumentSuspendRecognitionPayload): Promise<R>;
+  suspendRecognition(payload?: DocumentSuspendRecognitionPayload, options?: Abortable): Promise<R>;
   /** The partner relies on the document again. */
-  resumeRecognition(payload?: DocumentResumeRecognitionPayload): Promise<R>;
+  resumeRecognition(payload?: DocumentResumeRecognitionPayload, options?: Abortable): Promise<R>;
   /** The partner withdraws its recognition. */
-  withdrawRecognition(payload?: DocumentWithdrawRecognitionPayload): Promise<R>;
+  withdrawRecognition(payload?: DocumentWithdrawRecognitionPayload, options?: Abortable): Promise<R>;
   /** Adds a result, a pending result or a reference to the record, in any state. The state does not change. */
-  note(payload: DocumentNotePayload): Promise<R>;
+  note(payload: DocumentNotePayload, options?: Abortable): Promise<R>;
 }
 
 /** A registrar enrols a participant of its own authority, with a first key. */
@@ -2087,37 +2091,37 @@ export interface ParticipantNotePayload {
 
 export interface ParticipantStatements<R> {
   /** A registrar enrols a participant of its own authority, with a first key. */
-  enrol(payload: ParticipantEnrolPayload): Promise<R>;
+  enrol(payload: ParticipantEnrolPayload, options?: Abortable): Promise<R>;
   /** A registrar adds a key to a participant, optionally replacing an old one. */
-  rotate(payload: ParticipantRotatePayload): Promise<R>;
+  rotate(payload: ParticipantRotatePayload, options?: Abortable): Promise<R>;
   /** A registrar replaces the roles of a participant. */
-  changeRoles(payload: ParticipantChangeRolesPayload): Promise<R>;
+  changeRoles(payload: ParticipantChangeRolesPayload, options?: Abortable): Promise<R>;
   /** A registrar suspends every key of a participant. */
-  suspendAll(payload: ParticipantSuspendAllPayload): Promise<R>;
+  suspendAll(payload: ParticipantSuspendAllPayload, options?: Abortable): Promise<R>;
   /** A registrar permanently revokes every key of a participant. */
-  revokeAll(payload: ParticipantRevokeAllPayload): Promise<R>;
+  revokeAll(payload: ParticipantRevokeAllPayload, options?: Abortable): Promise<R>;
   /** A registrar suspends a key. */
-  suspend(payload: ParticipantSuspendPayload): Promise<R>;
+  suspend(payload: ParticipantSuspendPayload, options?: Abortable): Promise<R>;
   /** A registrar makes a suspended key valid again. */
-  resume(payload: ParticipantResumePayload): Promise<R>;
+  resume(payload: ParticipantResumePayload, options?: Abortable): Promise<R>;
   /** A registrar permanently revokes a key. */
-  revoke(payload: ParticipantRevokePayload): Promise<R>;
+  revoke(payload: ParticipantRevokePayload, options?: Abortable): Promise<R>;
   /** A registrar publishes a new envelope key of its authority. */
-  publishEnvelopeKey(payload: ParticipantPublishEnvelopeKeyPayload): Promise<R>;
+  publishEnvelopeKey(payload: ParticipantPublishEnvelopeKeyPayload, options?: Abortable): Promise<R>;
   /** A registrar changes the description of a participant, for example when a company is renamed. */
-  describe(payload: ParticipantDescribePayload): Promise<R>;
+  describe(payload: ParticipantDescribePayload, options?: Abortable): Promise<R>;
   /** A registrar names a successor, who acts for a participant on its declarations from now on. */
-  succeed(payload: ParticipantSucceedPayload): Promise<R>;
+  succeed(payload: ParticipantSucceedPayload, options?: Abortable): Promise<R>;
   /** A registrar moves a terminal to another post. */
-  assignPost(payload: ParticipantAssignPostPayload): Promise<R>;
+  assignPost(payload: ParticipantAssignPostPayload, options?: Abortable): Promise<R>;
   /** A registrar or an officer registers a declarant or carrier that has no key. `rotate` can add one. */
-  register(payload: ParticipantRegisterPayload): Promise<R>;
+  register(payload: ParticipantRegisterPayload, options?: Abortable): Promise<R>;
   /** An authority declares that a legal basis is void for it. No recognition can cite it, and no new movement can rest on one that did. The subject is the authority's registrar. */
-  strikeBasis(payload: ParticipantStrikeBasisPayload): Promise<R>;
+  strikeBasis(payload: ParticipantStrikeBasisPayload, options?: Abortable): Promise<R>;
   /** A registrar sets the kinds of document that an agency handles. */
-  assignKinds(payload: ParticipantAssignKindsPayload): Promise<R>;
+  assignKinds(payload: ParticipantAssignKindsPayload, options?: Abortable): Promise<R>;
   /** Adds a result, a pending result or a reference to the record, in any state. The state does not change. */
-  note(payload: ParticipantNotePayload): Promise<R>;
+  note(payload: ParticipantNotePayload, options?: Abortable): Promise<R>;
 }
 
 /** A carrier asks customs of departure to plan a movement. */
@@ -2180,13 +2184,13 @@ export interface TripNotePayload {
 
 export interface TripStatements<R> {
   /** A carrier asks customs of departure to plan a movement. */
-  request(payload: TripRequestPayload): Promise<R>;
+  request(payload: TripRequestPayload, options?: Abortable): Promise<R>;
   /** The carrier withdraws its request. */
-  withdraw(payload?: TripWithdrawPayload): Promise<R>;
+  withdraw(payload?: TripWithdrawPayload, options?: Abortable): Promise<R>;
   /** Customs of departure will not plan the trip. */
-  decline(payload: TripDeclinePayload): Promise<R>;
+  decline(payload: TripDeclinePayload, options?: Abortable): Promise<R>;
   /** Adds a result, a pending result or a reference to the record, in any state. The state does not change. */
-  note(payload: TripNotePayload): Promise<R>;
+  note(payload: TripNotePayload, options?: Abortable): Promise<R>;
 }
 
 /** A registrar proposes changes, and so approves them for its authority. */
@@ -2244,15 +2248,15 @@ export interface ProposalNotePayload {
 
 export interface ProposalStatements<R> {
   /** A registrar proposes changes, and so approves them for its authority. */
-  propose(payload: ProposalProposePayload): Promise<R>;
+  propose(payload: ProposalProposePayload, options?: Abortable): Promise<R>;
   /** A registrar approves a proposal for its authority. */
-  approve(payload: ProposalApprovePayload): Promise<R>;
+  approve(payload: ProposalApprovePayload, options?: Abortable): Promise<R>;
   /** A registrar rejects a proposal for its authority, which closes it. */
-  reject(payload: ProposalRejectPayload): Promise<R>;
+  reject(payload: ProposalRejectPayload, options?: Abortable): Promise<R>;
   /** The proposing side withdraws an open proposal. An approved one can be withdrawn before its height, if every authority does so. */
-  withdraw(payload: ProposalWithdrawPayload): Promise<R>;
+  withdraw(payload: ProposalWithdrawPayload, options?: Abortable): Promise<R>;
   /** Adds a result, a pending result or a reference to the record, in any state. The state does not change. */
-  note(payload: ProposalNotePayload): Promise<R>;
+  note(payload: ProposalNotePayload, options?: Abortable): Promise<R>;
 }
 
 /** The kind of statement that each method signs. */
@@ -2379,3 +2383,6 @@ export const KINDS = {
     "note": "governance.note"
   }
 };
+
+/** The outcomes with which any statement is too early. */
+export const ALWAYS_EARLY = [130, 200, 216, 222, 223, 300, 304, 307, 308, 400, 500, 520, 550];

@@ -8,8 +8,9 @@ from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from comity.api.client.errors import MalformedStatement, ProblemError, RejectedStatement
-from comity.api.client.exchange import is_temporary_error
+from comity.api._early import is_early
+from comity.api.client._sender.verdicts import DATE_FAULTS, KEY_FAULTS, Verdict, classify
+from comity.api.client.errors import ProblemError, RejectedStatement
 from comity.api.client.responses import Receipt
 from comity.api.connect._config import ConnectorConfig, Input
 from comity.api.connect._dead_letters import DeadLetters, plain_file_name
@@ -21,7 +22,7 @@ from comity.api.connect._inputs.inbox import DEAD, DONE, Inbox, InboxMessage
 from comity.api.connect._inputs.planning import Plan, Planner
 from comity.api.connect._inputs.retry_order import RetryOrder
 from comity.api.connect._inputs.signing import SignedIntent, Signer
-from comity.api.connect._inputs.timing import OWN_FAULTS, is_early, overtakes_its_cause
+from comity.api.connect._inputs.timing import overtakes_its_cause
 from comity.api.connect._ledger import Ledger
 from comity.api.formats.codes import CodeTables
 from comity.contracts.kernel.outcome import Outcome
@@ -82,7 +83,7 @@ class Judge:
 
     def rejection(self, intent: Intent, outcome: Outcome, detail: str) -> Exception:
         reason = f"{intent.kind} about {intent.subject}: {outcome.fact}" + (f" ({detail})" if detail else "")
-        if outcome in OWN_FAULTS:
+        if outcome.fact in KEY_FAULTS + DATE_FAULTS:  # the operator or the registrar has to act
             return NotTakenError(reason, f"registry/{self.records.me.id}")
         record, not_had = self.records.get(intent.key), self.records.kinds_not_yet_had(intent.key)
         if is_early(intent.kind, intent.payload, record, outcome) or overtakes_its_cause(
@@ -240,7 +241,7 @@ class Decider:
 
 def _outcome(result: Receipt | ProblemError) -> Outcome | None:
     with suppress(ValueError):
-        if isinstance(result, RejectedStatement):
+        if isinstance(result, RejectedStatement) and classify(result) is not Verdict.TRY_AGAIN:
             return Outcome(result.outcome_code)
     return None
 
@@ -248,8 +249,7 @@ def _outcome(result: Receipt | ProblemError) -> Outcome | None:
 def _refusal(error: ProblemError, intent: Intent) -> Exception:
     """Classify a gateway's refusal that is not an outcome known to this release."""
     reason = f"{intent.kind} about {intent.subject}: {error}"
-    if is_temporary_error(error) or error.status == 401:
-        return NotTakenError(reason)
-    if isinstance(error, MalformedStatement | RejectedStatement) or error.status in (400, 403, 413, 422):
+    verdict = classify(error)
+    if verdict is Verdict.REFUSED:
         return BadMessageError(reason)
-    return NotYetError(reason)
+    return NotYetError(reason) if verdict is Verdict.TOO_EARLY else NotTakenError(reason)

@@ -113,13 +113,13 @@ export async function signToken(key, { audience, ledger }, from_s) {
  * @param {SigningKey} key
  * @param {() => TokenScope} scope
  */
-export function renewingTokens(key, scope) {
+export function renewingTokens(key, scope, clock_s = now_s) {
   let last = { from_s: 0, scope: "", token: Promise.resolve("") };
   return () => {
-    const age_s = now_s() - last.from_s;
+    const age_s = clock_s() - last.from_s;
     const current = JSON.stringify(scope());
     if (last.scope !== current || age_s < 0 || age_s > TOKEN_RENEWAL_S) {
-      last = { from_s: now_s(), scope: current, token: signToken(key, scope(), now_s()) };
+      last = { from_s: clock_s(), scope: current, token: signToken(key, scope(), clock_s()) };
     }
     return last.token;
   };

@@ -54,6 +54,7 @@ class ProblemDocument(BaseModel):
     outcome_code: int | None = None
     outcome: str | None = None
     help: str | None = Field(None, description="Path at this gateway: what the outcome means and what to do.")
+    too_early: bool | None = Field(None, description="A step before this statement is still to come: send it later.")
     missing_authorities: list[str] | None = None
     retry_after_ms: int | None = None
 

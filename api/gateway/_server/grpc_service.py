@@ -322,6 +322,7 @@ def _status(statement_id: bytes, answer: Rejected | Refused | Unavailable) -> wi
             state=wire.STATE_REJECTED,
             outcome_code=answer.code,
             outcome=answer.name,
+            too_early=answer.too_early,
             problem=problem.code,
             detail=problem.detail,
         )

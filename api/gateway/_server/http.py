@@ -223,7 +223,15 @@ def create_app(gateway: Gateway) -> FastAPI:
             allow_origins=gateway.config.cors_origins,
             allow_methods=["*"],
             allow_headers=["*"],
-            expose_headers=["Content-Disposition", "ETag", "Link", "Location", "Retry-After", "WWW-Authenticate"],
+            expose_headers=[
+                "Content-Disposition",
+                "Date",
+                "ETag",
+                "Link",
+                "Location",
+                "Retry-After",
+                "WWW-Authenticate",
+            ],
         )
     # `include_router` would analyse every operation again, for each application and during its first requests.
     app.router.routes.extend(ALL_ROUTES)

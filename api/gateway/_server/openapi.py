@@ -38,6 +38,8 @@ def complete(description: dict[str, Any], routes: Iterable[BaseRoute]) -> dict[s
     views = view_schemas()
     if taken := sorted(views.keys() & schemas.keys()):
         raise TypeError(f"expected one schema of each name, got a model and a view named {', '.join(taken)}")
+    for view in views.values():
+        _drop_nested_titles(view)
     schemas |= views | _payload_schemas()
     for schema in _schemas_in([*description["components"]["schemas"].values(), *_inline_schemas(description)]):
         _prepare_for_generators(schema)
@@ -47,12 +49,20 @@ def complete(description: dict[str, Any], routes: Iterable[BaseRoute]) -> dict[s
 def _payload_schemas() -> dict[str, Any]:
     # A copy without shared parts, because the contracts have them too.
     payloads: dict[str, Any] = json.loads(json.dumps(contracts.components()))
+    for name, schema in payloads.items():
+        schema["title"] = name.replace(".", " ")
+        _drop_nested_titles(schema)
     for schema in _schemas_in(list(payloads.values())):
-        if "properties" in schema:  # generators name a type by its title, and records have such names too
-            schema["title"] = f"payload {schema['title']}"
         if "contentEncoding" in schema:
             schema["description"] = f"{schema.get('description', '')} {_BYTES}".lstrip()
     return payloads
+
+
+def _drop_nested_titles(schema: dict[str, Any]) -> None:
+    """Let generators name nested objects by their places. Titles repeat, and a second type of a name is dropped."""
+    for nested in _schemas_in([schema]):
+        if nested is not schema and "properties" in nested and "title" in nested:
+            nested["x-shape"] = nested.pop("title")  # our own SDKs have one type for all objects of a shape
 
 
 def _complete_operation(operation: dict[str, Any], declared: dict[int | str, dict[str, Any]]) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TypeAlias
 
 from comity.api.problems import Problem, problem_from_malformed, problem_from_rejection, problem_from_untrue
@@ -28,6 +28,7 @@ class Rejected:
     code: int
     name: str
     detail: str = ""
+    too_early: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,7 +92,7 @@ def problem_of(answer: Answer) -> Problem | None:
     if isinstance(answer, Accepted):
         return None
     if isinstance(answer, Rejected):
-        return problem_from_rejection(answer.code, answer.name, answer.detail)
+        return replace(problem_from_rejection(answer.code, answer.name, answer.detail), too_early=answer.too_early)
     if isinstance(answer, Refused):
         return (problem_from_malformed if answer.malformed else problem_from_untrue)(answer.code, answer.detail)
     return Problem(

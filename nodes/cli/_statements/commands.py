@@ -12,6 +12,7 @@ from comity.contracts.catalogue import CONTRACTS, newest_versions
 from comity.contracts.escort.timeline import FINDING_KINDS
 from comity.contracts.kernel.identifiers import parse_mrn, parse_ucr
 from comity.contracts.kernel.machine import Contract
+from comity.nodes.cli._sending import send_one
 from comity.nodes.cli._statements import defaults
 from comity.nodes.cli._statements.options import check_complete, is_typeable, options_of, payload_of
 from comity.nodes.cli.connection import signed_statement
@@ -98,7 +99,7 @@ def _send(session: Session, contract: Contract, event: str, typed: str | None, g
     key, fields = private_key(session.key), dict[str | int, Any](payload.items())
     statement = signed_statement(key, kind, session.participant, subject, fields, client=session.client)
     try:
-        receipt = session.client.submit(statement.raw, wait="final")
+        receipt = send_one(session.client, statement.raw)
     except BaseException:
         if typed is None:
             click.echo(f"the MRN is {subject}: name it if you try again, so that nothing is planned twice", err=True)

@@ -255,7 +255,7 @@ def _raise_file_limit(number: int) -> None:
 def reserve_low_descriptors() -> Iterator[None]:
     """Reserve the low file descriptors, so that files opened inside the block get high ones.
 
-    The MQTT library uses select(), which cannot wait on descriptors above 1023, and each truck keeps four files open.
+    The MQTT library uses select(), which cannot wait on descriptors above 1023, and each truck keeps five files open.
     """
     held = [os.open(os.devnull, os.O_RDONLY) for _ in range(OTHER_FILES)]
     try:

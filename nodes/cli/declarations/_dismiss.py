@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import click
 
+from comity.nodes.cli._sending import send_all
 from comity.nodes.cli.connection import command_ledger, gateway_option, open_client
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import stop
@@ -95,7 +96,7 @@ def _submit(
             ).raw
             for ucr, event, subject in batch
         ]
-        results = client.submit_many(statements, wait="final")
+        results = send_all(client, statements)
         failures |= {
             each: result for each, result in zip(batch, results, strict=True) if isinstance(result, ProblemError)
         }

@@ -16,6 +16,7 @@ from comity.contracts.declaration.commitments import parse_openings
 from comity.contracts.declaration.private_fields import COMMITMENTS, reveal
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.cli._sending import send_one
 from comity.nodes.cli.connection import connect, open_client
 from comity.nodes.cli.gateway_errors import is_retryable
 from comity.nodes.cli.offline import stop
@@ -97,7 +98,7 @@ class Gateway:
                 try:
                     for upload in uploads:
                         client.put_attachment(upload.kind.media_type, upload.data)
-                    receipt = client.submit(statement.raw, wait="final")
+                    receipt = send_one(client, statement.raw)
                 except ProblemError as error:
                     report.update(state="failed", problem=error.code, detail=error.detail)
                     unanswered = unanswered or is_retryable(error)

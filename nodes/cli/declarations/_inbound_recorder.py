@@ -26,6 +26,7 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.reference.advice import advice_of
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import LedgerError
+from comity.nodes.cli._sending import send_one
 from comity.nodes.cli.connection import signed_statement
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -214,7 +215,7 @@ class Recorder:
         kind = f"declaration.{step.event}"
         statement = signed_statement(self._key, kind, self._signer, export["ucr"], payload, client=self._client)
         try:
-            self._client.submit(statement.raw, wait="final")
+            send_one(self._client, statement.raw)
         except RejectedStatement as error:
             if self._was_overtaken(step, export, error):
                 return replace(step, result=Result.ALREADY_RECORDED), None

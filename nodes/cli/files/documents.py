@@ -16,6 +16,7 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError, Misuse
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.time_format import SHORT, time_text
+from comity.nodes.cli._sending import send_one
 from comity.nodes.cli.connection import gateway_option, open_client, signed_statement, signer_options
 from comity.nodes.cli.files.envelope import printable
 from comity.nodes.cli.keys import private_key, read_pem, write_new
@@ -121,7 +122,7 @@ def document_attach(
             payload: Any = {"attachments": hashes}
             signer = private_key(key)
             statement = signed_statement(signer, "declaration.attach", participant_id, ucr, payload, client=client)
-            client.submit(statement.raw, wait="final")
+            send_one(client, statement.raw)
     if as_json:
         _print_json({"subject": ucr, "statement": statement and statement.id_hex, "documents": results})
         return

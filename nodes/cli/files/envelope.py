@@ -19,6 +19,7 @@ from comity.ledger.errors import LedgerError, Misuse, Untrue
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import Statement, parse_statement
 from comity.nodes.cli._ledger import ledger_option
+from comity.nodes.cli._sending import send_one
 from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement, signer_options
 from comity.nodes.cli.keys import KEY, private_key, read_pem, write_all_or_none, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
@@ -88,7 +89,7 @@ def envelope_publish_key(
     payload: dict[str | int, cbor.Value] = {"authority": authority, "key": _public_key(public_key)}
     statement = signed_statement(private_key(key), "registry.publish_envelope_key", registrar, registrar, payload)
     with open_client(gateway) as client:
-        show_receipt(client.submit(statement.raw, wait="final"), as_json)
+        show_receipt(send_one(client, statement.raw), as_json)
 
 
 @envelope.command("keys")

@@ -16,6 +16,7 @@ import click
 from comity.contracts.official_documents.ids import ID_PATTERN, document_id, parse_document_id
 from comity.ledger.errors import LedgerError, Misuse
 from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.cli._sending import send_one
 from comity.nodes.cli.connection import gateway_option, open_client, signed_statement, signer_options
 from comity.nodes.cli.files.envelope import _printable_line
 from comity.nodes.cli.keys import private_key
@@ -80,7 +81,7 @@ class Session:
         """Sign a statement without the fields that are None, wait until it is final, and report it."""
         given: Any = {name: value for name, value in payload.items() if value is not None}
         statement = signed_statement(private_key(self.key), kind, self.participant, subject, given, client=self.client)
-        receipt = self.client.submit(statement.raw, wait="final")
+        receipt = send_one(self.client, statement.raw)
         result = {"subject": subject, "kind": kind, "statement": receipt.id, "index": receipt.index}
         self.show(result, [f"{subject}: {done} (entry {receipt.index})"])
 

@@ -9,6 +9,7 @@ import click
 
 from comity.contracts.official_documents import kinds
 from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.cli._sending import send_one
 from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import stop
@@ -45,7 +46,7 @@ def _check_versions(client: Client, needed: Mapping[str, int]) -> None:
 
 def _propose(client: Client, proposal_id: str, payload: Any, key: KeyLocation, registrar: str, as_json: bool) -> None:
     statement = signed_statement(private_key(key), "governance.propose", registrar, proposal_id, payload, client=client)
-    show_receipt(client.submit(statement.raw, wait="final"), as_json)
+    show_receipt(send_one(client, statement.raw), as_json)
     if not as_json:
         click.echo(f"the other side reads it with: comity governance show {proposal_id}")
 

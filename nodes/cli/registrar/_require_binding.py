@@ -22,6 +22,7 @@ import click
 
 from comity.contracts.kernel.parameters import ALL_ROLES, BINDABLE_ROLES, NO_ROLES
 from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.cli._sending import send_one
 from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import stop
@@ -80,6 +81,6 @@ def require_binding(
             "changes": [{"parameter": {"name": "bound_roles", "from": present, "to": wanted}}],
         }
         statement = signed_statement(private, "governance.propose", registrar, proposal_id, payload, client=client)
-        show_receipt(client.submit(statement.raw, wait="final"), as_json)
+        show_receipt(send_one(client, statement.raw), as_json)
     if not as_json:
         click.echo(f"the other side reads it with: comity governance show {proposal_id}")

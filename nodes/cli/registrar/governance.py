@@ -36,6 +36,7 @@ from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.time_format import SHORT, time_text
 from comity.nodes.cli._corridor import corridor_change_lines, corridor_in_force, corridor_lines, corridor_option
 from comity.nodes.cli._ledger import held_ledger, ledger_option
+from comity.nodes.cli._sending import send_one
 from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement, signer_options
 from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
@@ -172,7 +173,7 @@ def propose(
         payload |= membership_signature(key, changes)
         statement = signed_statement(key, "governance.propose", registrar, proposal_id, payload, client=client)
         if out is None:
-            show_receipt(client.submit(statement.raw, wait="final"), as_json)
+            show_receipt(send_one(client, statement.raw), as_json)
     if out is not None:
         write_new(out, statement.raw)
         if as_json:
@@ -229,7 +230,7 @@ def approve(
         signed = signed_statement(key, "governance.approve", registrar, proposal_id, payload, client=client)
     # Without a token: gateways refuse this key as soon as it has approved its own replacement.
     with open_client(gateway) as client:
-        show_receipt(client.submit(signed.raw, wait="final"), as_json)
+        show_receipt(send_one(client, signed.raw), as_json)
         record = client.proposal(proposal_id)["record"]
     if not as_json:
         click.echo(_summary_line(record))
@@ -284,7 +285,7 @@ def _answer(
     with open_client(gateway) as client:
         payload = _proposal_reference(client.proposal(proposal_id)["record"], statement) | {"reason": reason}
         signed = signed_statement(key, f"governance.{event}", registrar, proposal_id, payload, client=client)
-        show_receipt(client.submit(signed.raw, wait="final"), as_json)
+        show_receipt(send_one(client, signed.raw), as_json)
 
 
 @governance.command("approve-ahead")

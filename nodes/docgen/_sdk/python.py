@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import keyword
+import re
 import textwrap
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
@@ -75,7 +76,8 @@ def payload_modules() -> tuple[str, str]:
             members = [
                 each if each.required else replace(each, type=f"{each.type} | None = None") for each in shape.members
             ]
-            parameters = ", ".join(["self", *["*"] * bool(members), *(f"{each.name}: {each.type}" for each in members)])
+            fields = (f"{each.name}: {re.sub('^Fix', 'Fix | telemetry.Fix', each.type)}" for each in members)
+            parameters = ", ".join(["self", "*", *fields, "idempotency_key: str | None = None"])
             methods += [
                 f"    def {event}({parameters}) -> R:",
                 _docstring(shape.meaning, shape.members, " " * 8),
@@ -86,6 +88,7 @@ def payload_modules() -> tuple[str, str]:
         _TYPING,
         f"from comity.api.client._sdk.payloads import {', '.join(shapes.named)}",
         "from comity.api.client._sdk.signing import R, Statements",
+        "from comity.contracts import telemetry",
     ]
     return (
         _module("The types of the maps within payloads. Write them as dictionaries.", _TYPING, *types),

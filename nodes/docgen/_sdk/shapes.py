@@ -83,7 +83,9 @@ class Shapes:
             return language.choice.format(language.choice_separator.join(map(json.dumps, schema["enum"])))
         if "properties" in schema:
             # The description of a nested map is that of the field which has it, and differs from use to use.
-            return self._add(self.shape_of({**schema, "description": ""}), schema["title"], member)
+            return self._add(
+                self.shape_of({**schema, "description": ""}), schema.get("x-shape") or schema["title"], member
+            )
         if "contentEncoding" in schema:
             return language.octets
         if schema.get("type") == "array":

@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from comity.api._early import ALWAYS_EARLY
 from comity.nodes.docgen._sdk.shapes import NOUNS, Language, Shape, Shapes, events_of, pascal_case, record_shapes
 
 _TYPESCRIPT = Language(
@@ -39,7 +40,7 @@ def records_module(description: Mapping[str, Any]) -> str:
 
 def payloads_module() -> str:
     shapes = Shapes(_TYPESCRIPT)
-    lines: list[str] = []
+    lines = ["export interface Abortable {", "  signal?: AbortSignal;", "}\n"]
     kinds: dict[str, dict[str, str]] = {}
     for contract, noun in NOUNS.items():
         methods, kinds[contract] = [], {}
@@ -48,10 +49,15 @@ def payloads_module() -> str:
             kinds[contract][name] = f"{contract}.{event}"
             optional = "" if any(each.required for each in shape.members) else "?"
             lines += _interface(payload, shape)
-            methods += [*_comment(shape.meaning, "  "), f"  {name}(payload{optional}: {payload}): Promise<R>;"]
+            methods += [
+                *_comment(shape.meaning, "  "),
+                f"  {name}(payload{optional}: {payload}, options?: Abortable): Promise<R>;",
+            ]
         lines += [f"export interface {noun}Statements<R> {{", *methods, "}\n"]
     nested = (line for name, shape in shapes.named.items() for line in _interface(name, shape))
     table = (
         f"/** The kind of statement that each method signs. */\nexport const KINDS = {json.dumps(kinds, indent=2)};\n"
     )
+    table += "\n/** The outcomes with which any statement is too early. */\n"
+    table += f"export const ALWAYS_EARLY = {sorted(map(int, ALWAYS_EARLY))};\n"
     return "\n".join((_HEADER.format("The statements of the newest contract versions."), *nested, *lines, table))

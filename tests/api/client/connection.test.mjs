@@ -1,8 +1,9 @@
 // The installed TypeScript package against a real gateway. test_connection.py runs this outside the checkout.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { connect, NotFinal, RejectedStatement, Unreachable, UntrueAnswer, verifyFile } from "comity";
+import { classify, connect, NotFinal, RejectedStatement, Unreachable, UntrueAnswer, verifyFile } from "comity";
 
 const { url, options, ucr, mrn, otherTrust } = JSON.parse(process.env.GIVEN);
 const honest = await connect(url, options);
@@ -14,7 +15,7 @@ async function through(ending, link, more = {}) {
     if (init.method === "POST") link.submitted?.push(Buffer.from(init.body).toString("hex"));
     const response = await fetch(address, init);
     if (!address.pathname.endsWith(ending)) return response;
-    return new Response(link.alter(Buffer.from(await response.arrayBuffer())), { status: response.status });
+    return new Response(link.alter(Buffer.from(await response.arrayBuffer())), response);
   };
   return connect(url, { ...options, ...more, fetch: altering });
 }
@@ -158,19 +159,71 @@ test("a wrong connection submits nothing", async () => {
 test("an error after the statement is recorded says so", async () => {
   for (const ending of ["/proof", `/declaration/${ucr}`]) {
     const link = { alter: () => "null" };
-    const declaration = (await through(ending, link)).declaration(ucr);
+    const officer = await through(ending, link);
+    const declaration = officer.declaration(ucr);
     const error = await declaration.note(remark(ending)).catch((error) => error);
     link.alter = (body) => body;
-    const { index } = await declaration.note(remark(ending));
+    const { index } = await officer.send(officer.unconfirmed[0]);
     assert.equal(error.receipt.index, index);
     assert.match(error.message, new RegExp(`recorded at index ${index}, so do not sign it again`));
   }
 });
 
-test("a request to a silent gateway is limited by the timeout", async (context) => {
-  const timeout = context.mock.method(AbortSignal, "timeout", () => AbortSignal.abort());
-  await assert.rejects((await connect(url, { ...options, timeout_s: 1, attempts: 1 })).traffic(), Unreachable);
-  assert.deepEqual(timeout.mock.calls[0].arguments, [3000]);
+const page = (status, headers) =>
+  new Response("<html>", { status, headers: { "content-type": "text/html", ...headers } });
+
+test("a call has one deadline, whether the answer is missing, endless or a portal's", async () => {
+  for (const fetch of [
+    () => new Promise(() => {}),
+    async () => new Response(new ReadableStream()),
+    async () => page(200),
+  ])
+    await assert.rejects((await connect(url, { ...options, timeout_s: 0.1, fetch })).traffic(), Unreachable);
+});
+
+test("a failure has the verdict of its vector", async () => {
+  for (const { verdict, status, type, body } of JSON.parse(readFileSync("failures.json"))) {
+    const fetch = async () => new Response(JSON.stringify(body), { status, headers: { "content-type": type } });
+    const failing = await connect(url, { ...options, attempts: 1, fetch });
+    assert.equal(await failing.traffic().catch(classify), verdict, JSON.stringify(body));
+  }
+});
+
+test("a long Retry-After is not cut short", async (context) => {
+  for (const after of ["120", "Sun, 06 Nov 1994 08:51:37 GMT"]) {
+    const fetch = context.mock.fn(async () =>
+      page(503, { date: "Sun, 06 Nov 1994 08:49:37 GMT", "retry-after": after }),
+    );
+    const error = await (await connect(url, { ...options, fetch })).traffic().catch((error) => error);
+    assert.deepEqual([error.document.retry_after_ms, fetch.mock.callCount()], [120_000, 1]);
+  }
+});
+
+test("events outlast an outage, take CRLF, and stop on a signal", async (context) => {
+  context.mock.method(Math, "random", () => 0);
+  let requests = 0;
+  const rewriting = async (address, init) => {
+    if (++requests < 20) return page(requests % 2 ? 200 : 403);
+    const response = await fetch(address, init);
+    if (!address.pathname.endsWith("/events")) return response;
+    const transform = (part, out) => out.enqueue(Buffer.from(Buffer.from(part).toString().replaceAll("\n", "\r\n")));
+    return new Response(response.body.pipeThrough(new TransformStream({ transform })), response);
+  };
+  const [officer, stop] = [
+    await connect(url, { ...options, timeout_s: 0.001, fetch: rewriting }),
+    new AbortController(),
+  ];
+  const events = officer.events({ subject: mrn, kinds: ["escort.plan"], signal: stop.signal });
+  assert.equal((await events.next()).value.kind, "escort.plan");
+  setTimeout(() => stop.abort(), 20);
+  await assert.rejects(events.next(), { name: "AbortError" });
+  await assert.rejects(honest.declaration(ucr).note(remark("never"), { signal: stop.signal }), { name: "AbortError" });
+});
+
+test("tokens follow the gateway's clock", async (context) => {
+  const now = Date.now;
+  context.mock.method(Date, "now", () => now() + 3_600_000);
+  assert.equal((await (await connect(url, options)).movement(mrn).get()).mrn, mrn);
 });
 
 test("a P-256 key that cannot be exported signs statements", async () => {

@@ -92,17 +92,16 @@ def test_an_acceptance_with_goods_missing_says_so(world):
     assert (certificate.in_order, certificate.adverse) == (False, True)
 
 
-def test_a_wrong_connection_submits_nothing(world):
-    link, ucr = Link("", bytes), world.lodged()[0]
-    for wrong in ({"trust": world.trust(CN)}, {"key": world.key(KZ_GATE)}):
-        officer = connected(world, OFFICER, transport=link, **wrong)
-        with pytest.raises(NotAuthenticated, match="nothing was sent: check that the trust file"):
-            officer.declaration(ucr).register()
-        assert officer.unconfirmed == ()
-    link.alter = lambda body: body.replace(b"customs.officer", b"customs.offices")
-    with pytest.raises(UntrueAnswer, match="does not verify"):
-        connected(world, OFFICER, transport=link).declaration(ucr).register()
-    assert link.submitted == []
+def test_a_wrong_key_is_rejected_and_a_wrong_trust_file_is_named_after_sending(world):
+    ucr = world.lodged()[0]
+    with connected(world, OFFICER, key=world.key(KZ_GATE)) as officer, pytest.raises(RejectedStatement):
+        officer.declaration(ucr).register()
+    assert officer.unconfirmed == ()
+    with (
+        connected(world, OFFICER, trust=world.trust(CN)) as officer,
+        pytest.raises(NotAuthenticated, match=r"is recorded at .* check that the trust file"),
+    ):
+        officer.declaration(ucr).register()
 
 
 def test_a_statement_is_sent_although_the_ledger_has_no_state_to_prove_yet(world):
@@ -122,13 +121,12 @@ def test_an_error_after_the_statement_is_recorded_says_so(world, ending, alter):
     link = Link(ending, bytes)
     declaration = connected(world, OFFICER, transport=link, retry=Retry(1)).declaration(world.lodged()[0])
     declaration.register()
-    # The second time, even the receipt is lost.
-    for link.ending, link.alter in ((ending, alter), ("/statements", lose)):
-        with pytest.raises(ClientError) as raised:
-            declaration.note(kind="remark", note="once")
-        assert f"recorded at index {raised.value.receipt.index}, so do not sign it again" in str(raised.value)
+    link.alter = alter
+    with pytest.raises(ClientError) as raised:
+        declaration.note(kind="remark", note="once", idempotency_key="1")
+    assert f"recorded at index {raised.value.receipt.index}, so do not sign it again" in str(raised.value)
     link.alter = bytes
-    result = declaration.note(kind="remark", note="once")
+    result = declaration.note(kind="remark", note="once", idempotency_key="1")
     assert (result.index, len(result.record.notes)) == (raised.value.receipt.index, 1)
 
 
@@ -139,19 +137,11 @@ def test_the_address_of_the_console_works_and_a_rejection_has_its_advice(world):
 
 
 def test_a_request_to_a_silent_gateway_is_limited_by_the_timeout(world):
-    limits = []
-
-    class Watching(httpx.HTTPTransport):
-        def handle_request(self, request):
-            limits.append(request.extensions["timeout"]["read"])
-            return super().handle_request(request)
-
     with socket.create_server(("127.0.0.1", 0)) as silent:
         url = f"http://127.0.0.1:{silent.getsockname()[1]}"
-        officer = connected(world, OFFICER, url=url, timeout_s=0.5, retry=Retry(1), transport=Watching())
-        with pytest.raises(Unreachable):
+        with connected(world, OFFICER, url=url, timeout_s=0.5) as officer, pytest.raises(Unreachable):
             officer.declaration("KZ-NONE").register()
-    assert (limits, len(officer.unconfirmed)) == ([2.5], 1)
+    assert len(officer.unconfirmed) == 1
 
 
 def test_a_statement_is_final_even_if_its_signer_may_not_read_the_record(world):
@@ -176,7 +166,7 @@ def test_a_call_that_is_repeated_after_lost_answers_signs_nothing_new(world):
     (waiting,) = officer.unconfirmed
     link.alter = bytes
     assert officer.declaration(ucr).note(kind="remark", note="once").statement == waiting
-    assert (link.submitted, officer.unconfirmed) == ([waiting.raw] * 3, ())
+    assert (set(link.submitted), officer.unconfirmed) == ({waiting.raw}, ())
     assert len(officer.declaration(ucr).note(kind="remark", note="once").record.notes) == 2
 
 
@@ -188,7 +178,8 @@ async def test_a_cancelled_call_is_not_signed_again(world):
             response = await super().handle_async_request(request)
             if not arrived.is_set():
                 arrived.set()
-                await asyncio.Future()
+                await asyncio.wait([call])
+                lose(response)
             return response
 
     async with connected(world, OFFICER, connect_async, transport=Stalling()) as officer:
@@ -334,6 +325,7 @@ def test_the_typescript_package_resends_and_verifies(world, package):
     mrn = world.trip(7, "plan")
     given = {"url": world.urls[KZ], "options": options_of(world, OFFICER), "ucr": world.lodged()[0], "mrn": mrn}
     given["otherTrust"] = world.trust(CN).read_text()
+    shutil.copy(Path(__file__).with_name("failures.json"), package)
     shutil.copy(Path(__file__).with_name("connection.test.mjs"), package)
     installed_typescript.run(package, "node", "connection.test.mjs", env=os.environ | {"GIVEN": json.dumps(given)})
 

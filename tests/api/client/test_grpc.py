@@ -5,19 +5,19 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import grpc
 import grpc.aio
 import pytest
 
 from comity.api.client import grpc as grpc_client
-from comity.api.client.exchange import NotFound, Overloaded, Unreachable
+from comity.api.client.exchange import NotFound, Overloaded, Receipt, Unreachable
 from comity.api.client.grpc import DeviceClient
 from comity.api.problems import type_of
 from comity.api.proto import gateway_pb2 as wire
 from tests.api.fakes import signed_statement
-from tests.waiting import PATIENCE_S, until
+from tests.waiting import PATIENCE_S
 
 GATEWAY = "gateway.x.invalid:7007"
 
@@ -26,35 +26,20 @@ def ended(code: grpc.StatusCode, *trailing: tuple[str, str]) -> grpc.aio.AioRpcE
     return grpc.aio.AioRpcError(code, grpc.aio.Metadata(), grpc.aio.Metadata(*trailing), "the stream ended")
 
 
-async def test_a_committed_statement_is_resent_until_it_is_final() -> None:
-    """The stream broke after the statement was committed; sent anew, it is answered "not now"."""
-    client = DeviceClient([GATEWAY], until_final=False)
-    submission = await client.submit(signed_statement().raw)
-    client._handle_status(wire.StatementStatus(id=submission.id, state=wire.STATE_COMMITTED, index=5))
-    client._queue.clear()
-    client._handle_status(wire.StatementStatus(id=submission.id, state=wire.STATE_UNAVAILABLE, problem="overloaded"))
-    await until(lambda: client._queue)
-    assert list(client._queue) == [submission]
-    client._handle_status(wire.StatementStatus(id=submission.id, state=wire.STATE_FINAL, index=5))
-    assert (await submission.final()).final
-    await client.close()
+async def test_the_same_statement_is_one_submission_and_is_resent_until_it_is_final() -> None:
+    statement, client = signed_statement(), DeviceClient([GATEWAY], until_final=False, unanswered_max=1)
+    answers = [Receipt(statement.id_hex, state, 5, 1, 1, False) for state in ("committed", "final")]
+    answers[1:1] = [Overloaded("overloaded", {"status": 429})] * 2
 
+    async def submit_many(*_, **__):
+        return [answers.pop(0)]
 
-async def test_the_same_statement_again_is_the_same_submission_until_it_is_final() -> None:
-    """A program that has it sent twice may wait for either: both are answered."""
-    client = DeviceClient([GATEWAY], until_final=False, unanswered_max=1)
-    one, other = signed_statement(), signed_statement()
-    first = await client.submit(one.raw)
-    waiting = [asyncio.create_task(client.submit(other.raw)) for _ in range(2)]
-    await asyncio.sleep(0)
-    client._handle_status(wire.StatementStatus(id=one.id, state=wire.STATE_COMMITTED, index=5))
-    assert await client.submit(one.raw) is first
-    async with client._room:
-        client._room.notify_all()
-    async with asyncio.timeout(PATIENCE_S):
-        second, again = await asyncio.gather(*waiting)
-    assert second is again
-    await client.close()
+    client._links[0].submit_many = submit_many
+    async with client, asyncio.timeout(PATIENCE_S):
+        submission = await client.submit(statement.raw)
+        assert not (await submission.committed()).final
+        assert await client.submit(statement.raw) is submission
+        assert (await submission.final()).final
 
 
 async def test_closing_the_client_fails_its_waiters() -> None:
@@ -89,7 +74,7 @@ async def test_events_resume_after_any_stream_failure(monkeypatch: pytest.Monkey
     refused = ended(grpc.StatusCode.NOT_FOUND, ("comity-problem", "not_found"))
     events, began = streams(busy, reset, refused)
     client = DeviceClient([GATEWAY])
-    client._stubs = [cast("Any", SimpleNamespace(Events=events))]
+    client._links[0]._stub = SimpleNamespace(Events=events)
     following = client.events()
     seen = [(await anext(following)).index for _ in range(3)]
     with pytest.raises(NotFound) as caught:
@@ -105,7 +90,7 @@ async def test_a_temporary_error_carries_the_retry_delay() -> None:
         raise ended(grpc.StatusCode.RESOURCE_EXHAUSTED, *said)
 
     client = DeviceClient([GATEWAY])
-    client._stubs = [cast("Any", SimpleNamespace(GetStatus=asked))]
+    client._links[0]._stub = SimpleNamespace(GetStatus=asked)
     with pytest.raises(Overloaded) as caught:
         await client.status(bytes(32))
     assert caught.value.retry_after_s == 1.5

@@ -182,10 +182,11 @@ def test_events_resume_after_a_proxy_reports_the_gateway_down() -> None:
     raw = signed_statement().raw
     event = {"index": 4, "height": 1, "block_time_ms": 1, "statement": base64.b64encode(raw).decode()}
     stream = f"id: 4\nevent: statement\ndata: {json.dumps(event | {'id': leaf_hash(raw).hex()})}\n\n"
-    answers = [httpx.Response(502), httpx.Response(504), httpx.Response(500), httpx.Response(200, text=stream)]
+    answers = [httpx.Response(502), httpx.Response(504), httpx.Response(500), httpx.Response(200, html=stream)]
+    answers.append(httpx.Response(200, text=stream, headers={"content-type": "text/event-stream"}))
     gateway = httpx.MockTransport(lambda _: answers.pop(0))
     with Client("http://gateway.x.invalid", transport=gateway, sleep=lambda _: None) as client:
-        assert next(client.events()).raw == raw
+        assert (next(client.events()).raw, answers) == (raw, [])
 
 
 class Balanced:

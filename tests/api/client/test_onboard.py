@@ -356,12 +356,14 @@ def test_a_statement_is_kept_until_its_key_becomes_valid(tmp_path: Path, code: s
     assert isinstance(sent.last_error, RejectedStatement)
     assert (sent.refusals, sent.waiting) == ([], 1)
     assert device.send(always("there")).final == 1
-    device.sign("escort.position", MRNS[0], HERE)
+    old = device.sign("escort.position", MRNS[0], HERE)
     device.close()
-    # With another key the device has nothing to wait for.
-    renewed = OnboardDevice(TRUCK, PrivateKey.generate(), tmp_path, clock_s=lambda: 1_790_000_000)
+    # With another key the device signs it again.
+    renewed = OnboardDevice(TRUCK, PrivateKey.generate(), tmp_path, clock_s=lambda: 1_790_009_000)
     sent = renewed.send(Unenrolled(itertools.repeat("there")))
-    assert (len(sent.refusals), sent.waiting) == (1, 0)
+    assert (sent.refusals, sent.waiting) == ([], 1)
+    renewed.send(gateway := always("there"))
+    assert [(each.kid, each.cti, each.iat_s) for each in gateway.log] == [(renewed.key.public.kid, old.cti, old.iat_s)]
     renewed.close()
 
 
@@ -470,7 +472,7 @@ def test_a_track_has_one_movement_and_increasing_times(device: OnboardDevice) ->
     assert (first.sub, second.sub) == MRNS
 
 
-def test_sending_frees_a_full_disk_and_the_refusal_is_then_recorded(device: OnboardDevice, tmp_path: Path) -> None:
+def test_a_disk_that_takes_no_write_is_reported_and_loses_nothing(device: OnboardDevice, tmp_path: Path) -> None:
     device.sign(REFUSED_KIND, MRNS[0], {})
     device.sign("escort.position", MRNS[1], HERE)
     device.record(MRNS[1], Fix(1, 2, 3))
@@ -479,7 +481,8 @@ def test_sending_frees_a_full_disk_and_the_refusal_is_then_recorded(device: Onbo
     refused.touch()
     with full_disk(refused, 0):
         sent = device.send(always("there"))
-    assert (sent.final, sent.refused, sent.batches, sent.waiting) == (2, 0, 1, 1)
+    assert (sent.refused, sent.waiting) == (0, 4)
+    assert "the outbox failed" in str(sent.last_error)
     sent = device.send(always("there"))
     assert (sent.refused, sent.waiting, len(refused.read_text().splitlines())) == (1, 0, 1)
 
@@ -491,10 +494,9 @@ def test_a_batch_that_does_not_fit_on_disk_leaves_no_file_and_its_positions_go_i
     for number in range(40):
         device.record(MRNS[0], Fix(1 + number, 2, 3))
     device.flush()
-    for free_bytes in (-100, 20):  # for the batch itself, then for its statement
-        with full_disk(tmp_path / "kz~truck~t-001.signed", free_bytes), pytest.raises(OSError, match="too large"):
-            device.close_batch()
-        assert list((tmp_path / "kz~truck~t-001.batches").iterdir()) == []
+    with full_disk(tmp_path / "kz~truck~t-001.outbox-wal", 20), pytest.raises(OSError, match="disk"):
+        device.close_batch()
+    assert device.waiting == 1
     device.record(MRNS[0], Fix(99, 2, 3))
     statement = device.close_batch()
     assert statement is not None

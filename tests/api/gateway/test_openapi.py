@@ -217,3 +217,19 @@ def test_a_code_newer_than_the_table_is_still_a_problem_of_its_kind() -> None:
     assert Problem("overloaded", retry_after_ms=1).headers() == {"Retry-After": "1"}
     assert Problem("overloaded", retry_after_ms=1001).headers() == {"Retry-After": "2"}
     assert Problem("not_found").headers() == {}
+
+
+async def test_generators_get_distinct_type_names_and_can_submit_plain_bytes(running):
+    titles = []
+
+    def collect(schema):
+        if "properties" in schema and isinstance(schema.get("title"), str):
+            titles.append("".join(filter(str.isalnum, schema["title"].lower())))
+        return schema
+
+    described = (await running.http.get("/openapi.json")).json()
+    json.loads(json.dumps(described["components"]), object_hook=collect)
+    assert len(titles) == len(set(titles)) > 100
+    first = next(iter(described["paths"]["/v1/statements"]["post"]["requestBody"]["content"]))
+    sent = await running.http.post("/v1/statements", content=signed_statement().raw, headers={"content-type": first})
+    assert (first, sent.is_success) == ("application/octet-stream", True)

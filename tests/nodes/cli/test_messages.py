@@ -115,7 +115,7 @@ def test_an_overloaded_gateway_is_not_reported_as_a_refusal(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, problem: type[ProblemError], status: int
 ) -> None:
     def submit(*_: object, **__: object) -> None:
-        raise problem("no", {"type": "about:blank", "detail": "not this time"})
+        raise problem("no", {"type": "urn:comity:problem:no", "detail": "not this time"})
 
     client = SimpleNamespace(submit=submit)
     monkeypatch.setattr("comity.nodes.cli.participant.open_client", lambda *_: nullcontext(client))

@@ -48,11 +48,14 @@ TIMEOUT_MAX_MS = 60_000
 router = APIRouter(tags=["statements"])
 
 _HEX_ID = re.compile(r"[0-9a-f]{64}", re.ASCII)
+# Most generators of clients can send bytes only with this type.
+_OCTETS = "application/octet-stream"
 _BODY: dict[str, Any] = {
     "requestBody": {
         "required": True,
-        "description": "One tagged COSE_Sign1, or a CBOR sequence (RFC 8742) of them.",
+        "description": "One tagged COSE_Sign1, or a CBOR sequence (RFC 8742) of them. Plain bytes are one statement.",
         "content": {
+            _OCTETS: {"schema": {"type": "string", "format": "binary"}, "example": "d284588a… (binary)"},
             COSE: {"schema": {"type": "string", "format": "binary"}, "example": "d284588a… (binary)"},
             CBOR_SEQUENCE: {"schema": {"type": "string", "format": "binary"}, "example": "d284588a…d284588b… (binary)"},
         },
@@ -175,7 +178,7 @@ async def submit_statements(
     if timeout_ms is None:
         timeout_ms = limits.final_timeout_ms if until_final else limits.submit_timeout_ms
     media_type = request.headers.get("content-type", "").partition(";")[0].strip().lower()
-    if media_type == COSE:
+    if media_type in (COSE, _OCTETS):
         raw = await read_body(request, MAX_STATEMENT_BYTES)
         return await _submit_one(gateway, raw, until_final, _deadline_s(timeout_ms))
     if media_type == CBOR_SEQUENCE:

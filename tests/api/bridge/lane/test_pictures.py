@@ -9,6 +9,7 @@ from typing import Any, cast
 from comity.api.bridge._lane.pictures import PhotoStore
 from comity.api.client.exchange import ProblemError
 from comity.api.client.http import AsyncClient
+from comity.api.problems import PROBLEMS
 
 
 class Gateway:
@@ -23,7 +24,7 @@ class Gateway:
 
     async def put_attachment(self, media_type: str, data: bytes) -> bool:
         if data in self.refused:
-            raise ProblemError(self.refused[data], {"status": 410})
+            raise ProblemError(self.refused[data], {"status": PROBLEMS[self.refused[data]].status})
         self.taken.append(data)
         return True
 
@@ -47,5 +48,13 @@ async def test_a_picture_waits_while_the_gateway_is_full(tmp_path: Path) -> None
     pictures.keep(sha256(b"one").digest(), b"one")
     pictures.name(sha256(b"one").digest())
     await pictures.send(cast(AsyncClient, cast(Any, Gateway({b"one": "attachments_full"}))))
-    assert len(list((tmp_path / "photos").iterdir())) == 1
     assert said == ["cannot upload photos yet: attachments_full: attachments_full"]
+    await PhotoStore(tmp_path / "photos", said.append, lambda: 0).send(gateway := Gateway({}))
+    assert gateway.taken == [b"one"]
+
+
+async def test_a_picture_that_an_earlier_release_had_queued_is_uploaded(tmp_path: Path) -> None:
+    (tmp_path / "photos").mkdir()
+    (tmp_path / "photos" / f"{sha256(b'one').hexdigest()}.jpg").write_bytes(b"one")
+    await PhotoStore(tmp_path / "photos", print, lambda: 0).send(gateway := Gateway({}))
+    assert gateway.taken == [b"one"]

@@ -8,6 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from comity.api._early import is_early
 from comity.api.connect._config import CodeStep, Folder, Input
 from comity.api.connect._errors import BadMessageError, NotYetError
 from comity.api.connect._followers.follower import Batch
@@ -16,7 +17,6 @@ from comity.api.connect._inputs.documents import Export, read_documents
 from comity.api.connect._inputs.exports import ExportPlanner
 from comity.api.connect._inputs.identity import Identity
 from comity.api.connect._inputs.planning import Planner
-from comity.api.connect._inputs.timing import is_early
 from comity.api.connect._links import DeclarationLink, Links
 from comity.api.connect._store import Store
 from comity.api.formats.codes import CodeTables

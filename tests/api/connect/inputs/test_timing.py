@@ -2,7 +2,7 @@
 
 import pytest
 
-from comity.api.connect._inputs.timing import is_early
+from comity.api._early import is_early
 from comity.contracts.kernel.outcome import Outcome
 from tests.contracts import corridor as c
 from tests.contracts import today

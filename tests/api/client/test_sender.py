@@ -1,0 +1,223 @@
+"""The sender's parts without a network: verdicts, order, migration and trust."""
+
+import base64
+import hashlib
+import json
+import pickle
+import random
+import sqlite3
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, suppress
+from pathlib import Path
+from types import SimpleNamespace
+
+import httpx
+import pytest
+
+from comity.api.client._outbox_migration import open_queue
+from comity.api.client._sender import queue as queue_module
+from comity.api.client._sender.commands import send_in_order
+from comity.api.client._sender.dispatcher import Dispatcher
+from comity.api.client._sender.files import files_of, with_files
+from comity.api.client._sender.queue import Queue
+from comity.api.client._sender.runtime import AsyncRuntime, run_blocking
+from comity.api.client._sender.sender import Sender
+from comity.api.client._sender.trust import FollowedTrust
+from comity.api.client._sender.verdicts import classify
+from comity.api.client.errors import error_of
+from comity.api.client.exchange import EventParser, Reply, problem_of
+from comity.api.client.outbox import Outbox
+from comity.api.connect._errors import BadMessageError
+from comity.api.connect._inputs.decider import _refusal
+from comity.api.problems import Problem
+from comity.client import (
+    Client,
+    ClientError,
+    Fix,
+    OnboardDevice,
+    OutboxDamaged,
+    PayloadError,
+    PrivateKey,
+    ProblemError,
+    Receipt,
+    Retry,
+    UntrueAnswer,
+    parse_statement,
+)
+from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.telemetry import batch_payload, encode_telemetry
+from comity.ledger.tlog.policy import verify_checkpoint
+from tests.api.fakes import signed_statement
+from tests.ledger.periods import three_periods
+
+VECTORS = json.loads(Path(__file__).with_name("failures.json").read_text())
+TRUCK, MRN, KEY = "kz/truck/t-001", "19GBCKKCQSXV2FGVA8", PrivateKey.generate()
+EARLY = error_of(Problem("rejected", outcome_code=302, outcome="not_allowed", too_early=True).document())
+DOWN = error_of(Problem("validators_unreachable").document())
+
+
+class Ledger:
+    """Takes each statement once. `fault(statement)` may return an error in its place."""
+
+    def __init__(self, fault=lambda _: None):
+        self.fault, self.log, self.files = fault, {}, []
+
+    def submit_many(self, raws, **_):
+        return [self.fault(each) or self._take(each) for each in map(parse_statement, raws)]
+
+    def _take(self, statement):
+        return Receipt(statement.id_hex, "final", self.log.setdefault(statement, len(self.log)), 1, 1, False)
+
+    def submit(self, raw, **_):
+        (result,) = self.submit_many([raw])
+        if isinstance(result, Exception):
+            raise result
+        return result
+
+    def put_attachment(self, _, data):
+        self.files.append(data)
+
+
+@pytest.mark.parametrize("vector", VECTORS, ids=lambda each: f"{each['status']} {each['body']}")
+def test_a_failure_has_the_verdict_of_its_vector(vector):
+    response = httpx.Response(vector["status"], json=vector["body"], headers={"content-type": vector["type"]})
+    client = Client("http://127.0.0.1", transport=httpx.MockTransport(lambda _: response), retry=Retry(1))
+    with pytest.raises(ClientError) as raised:
+        client.submit(b"statement")
+    error = pickle.loads(pickle.dumps(raised.value))
+    assert (classify(error), type(error), str(error)) == (vector["verdict"], raised.type, str(raised.value))
+    is_dead_letter = isinstance(_refusal(error, SimpleNamespace(kind="", subject="")), BadMessageError)
+    assert is_dead_letter == (vector["verdict"] == "refused")
+
+
+def test_payload_errors_and_photos_cross_between_processes():
+    error = pickle.loads(pickle.dumps(PayloadError(Outcome.PAYLOAD_FIELD_MISSING, "fix", "none")))
+    assert (str(error), error.path) == ("fix: none", "fix")
+    plain = signed_statement(kind="escort.offer", payload={"photo_sha256": hashlib.sha256(b"photo").digest()})
+    copy = pickle.loads(pickle.dumps(with_files(plain, [b"photo"])))
+    assert ({copy}, files_of(copy)[0].data) == ({plain}, b"photo")
+
+
+def test_a_date_in_retry_after_is_read_by_the_servers_clock():
+    headers = {"date": "Sun, 06 Nov 1994 08:49:37 GMT", "retry-after": "Sun, 06 Nov 1994 08:51:37 GMT"}
+    assert problem_of(Reply(503, headers, b"")).retry_after_s == 120
+
+
+@pytest.mark.parametrize("end", [b"\n", b"\r\n", b"\r"])
+def test_an_event_stream_may_have_any_line_ending(end):
+    parser, text = EventParser(0), b'event: problem\ndata: {"status": 429}\n\n'.replace(b"\n", end)
+    with pytest.raises(ProblemError):
+        [list(parser.feed(bytes([each]))) for each in text]
+
+
+@pytest.mark.parametrize("seed", range(5))
+async def test_subjects_keep_their_order_past_a_dead_gateway_and_a_statement_that_a_proxy_blocks(seed, clock):
+    rng, queue, blocked = random.Random(seed), Queue(None), signed_statement(sub="blocked")
+
+    def fault(statement):
+        if statement == blocked:
+            raise problem_of(Reply(403, {}, b""))
+        return DOWN if rng.random() < 0.2 else None
+
+    statements = [signed_statement(kind="escort.load", sub=rng.choice("ABCDE")) for _ in range(40)]
+    for each in (blocked, *statements):
+        queue.add(each)
+    ledger = Ledger(fault)
+    links = [Ledger(lambda _: DOWN), ledger]
+    dispatcher = Dispatcher(Sender(queue), AsyncRuntime(), links, (), lambda _: None, attempt_s=10, rng=rng)
+    dispatcher.start()
+    await clock.advance_until(lambda: len(ledger.log) == len(statements), step_s=1)
+    await dispatcher.close()
+    assert sorted(ledger.log, key=lambda each: each.sub) == sorted(statements, key=lambda each: each.sub)
+    assert [each.raw for each in queue.pending()] == [blocked.raw]
+
+
+def test_a_command_keeps_the_order_of_its_file_and_sends_nothing_behind_a_statement_without_a_verdict():
+    statements = [signed_statement(kind="escort.load", sub=each) for each in "AABCCB"]
+    ledger = Ledger(lambda each: DOWN if each == statements[3] else None)
+    results = send_in_order(ledger, [each.raw for each in statements])
+    assert (list(ledger.log), results[3:5]) == ([*statements[:3], statements[5]], [DOWN, DOWN])
+
+
+def test_only_an_incident_overtakes_and_the_wait_is_bounded_across_a_restart(tmp_path):
+    ledger = Ledger(lambda each: EARLY if each.kind == "escort.arrive" else None)
+    with closing(OnboardDevice(TRUCK, KEY, tmp_path, clock_s=time.time)) as device:
+        early = [device.sign("escort.arrive", MRN, {}) for _ in range(2)]
+        behind = device.sign("escort.reach_border", MRN, {})
+        accident = device.sign("escort.incident", MRN, {"code": "accident"})
+        assert (device.send(ledger).waiting, list(ledger.log)) == (3, [accident])
+    with closing(OnboardDevice(TRUCK, KEY, tmp_path, clock_s=lambda: time.time() + 3_601)) as device:
+        assert [each.statement for each in device.send(ledger).refusals] == early
+    assert list(ledger.log) == [accident, behind]
+
+
+def test_threads_lose_nothing_and_finished_statements_are_deleted(tmp_path, monkeypatch):
+    monkeypatch.setattr(queue_module, "KEPT_STATEMENTS", 5)
+    with closing(OnboardDevice(TRUCK, KEY, tmp_path, clock_s=time.time)) as device, ThreadPoolExecutor(4) as pool:
+        signed = set(pool.map(lambda _: device.sign("escort.arrive", MRN, {}), range(60)))
+    with closing(OnboardDevice(TRUCK, KEY, tmp_path, clock_s=time.time)) as device:
+        device.send(ledger := Ledger())
+    assert (set(ledger.log), len(open_queue(tmp_path, TRUCK).signed())) == (signed, 6)
+
+
+@pytest.mark.parametrize("deletions", range(5))
+def test_an_old_outbox_is_migrated_whole_even_if_the_power_fails(tmp_path, monkeypatch, deletions):
+    batches = [encode_telemetry([Fix(each, 2, 3)]) for each in (1, 2)]
+    final, waiting = (signed_statement(payload={"batch": batch_payload(each)}) for each in batches)
+    refused, last = signed_statement(), signed_statement(kind="escort.arrive")
+    with closing(Outbox(tmp_path, TRUCK)) as old:
+        for each in (final, refused, waiting, last):
+            old.put(each)
+        old.done(final.id)
+        old.done(refused.id)
+    note = {"outcome": "report_too_late", "detail": "late", "statement": base64.b64encode(refused.raw).decode()}
+    (tmp_path / "kz~truck~t-001.refused").write_text(json.dumps(note) + '\n{"torn')
+    (tmp_path / "kz~truck~t-001.batches").mkdir()
+    for each in batches:
+        (tmp_path / "kz~truck~t-001.batches" / hashlib.sha256(each).hexdigest()).write_bytes(each)
+    allowed = [Path.unlink] * deletions
+    with monkeypatch.context() as patch, suppress(IndexError):
+        patch.setattr(Path, "unlink", lambda path: allowed.pop()(path))
+        open_queue(tmp_path, TRUCK)
+    with closing(OnboardDevice(TRUCK, KEY, tmp_path, clock_s=time.time)) as device:
+        assert device.send(ledger := Ledger()).waiting == 0
+    assert (list(ledger.log), sorted(ledger.files)) == ([waiting, last], sorted(batches))
+    (refusal,) = open_queue(tmp_path, TRUCK).refusals()
+    assert (refusal.statement, refusal.error.outcome) == (refused, "report_too_late")
+
+
+def test_a_statement_whose_photo_does_not_fit_is_not_stored_and_the_reserve_is_given_up(tmp_path):
+    queue, photo = Queue(tmp_path / "a.outbox"), bytes(500_000)
+    queue.rows("PRAGMA max_page_count = 40")
+    statement = signed_statement(kind="escort.offer", payload={"photo_sha256": hashlib.sha256(photo).digest()})
+    with pytest.raises(OSError, match="full"):
+        queue.add(with_files(statement, [photo]))
+    assert (queue.is_empty(), (tmp_path / "outbox.reserve").exists()) == (True, False)
+
+
+def test_a_damaged_or_later_outbox_is_refused_and_left_alone(tmp_path):
+    (tmp_path / "a.outbox").write_bytes(b"not a database" * 100)
+    with closing(sqlite3.connect(tmp_path / "b.outbox")) as later:
+        later.execute("PRAGMA user_version = 2")
+    for path in (tmp_path / "a.outbox", tmp_path / "b.outbox"):
+        before = path.read_bytes()
+        with pytest.raises(OutboxDamaged, match=path.name):
+            Queue(path)
+        assert path.read_bytes() == before
+
+
+def test_trust_follows_only_signed_changes_and_keeps_them_across_a_restart(tmp_path):
+    ledger = three_periods()[0]
+    first = ledger.first_day.encode()
+    trust = FollowedTrust(first, tmp_path)
+
+    def verify(link):
+        return run_blocking(trust.verified(link, lambda: verify_checkpoint(ledger.checkpoint(), trust.policy)))
+
+    altered = ledger.trust_file().replace(b"\nnumber 1\n", b"\nnumber 7\n")
+    with pytest.raises(UntrueAnswer):
+        verify(SimpleNamespace(checkpoint=ledger.checkpoint, tile=ledger.tile, trust_file=lambda: altered))
+    assert trust.data == first
+    verify(ledger)
+    assert FollowedTrust(first, tmp_path).data == trust.data != first

@@ -1,0 +1,339 @@
+"""The sender and its wrappers against real validators, through every kind of fault at once and through each alone."""
+
+import asyncio
+import hashlib
+import itertools
+import json
+import os
+import random
+import shutil
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, contextmanager
+
+import httpx
+import pytest
+
+from comity.api.bridge._lane.lane import Lane, LaneRules
+from comity.api.bridge._lane.readings import read
+from comity.client import (
+    ClientError,
+    DeviceClient,
+    Fix,
+    Misuse,
+    NotFinal,
+    OnboardDevice,
+    PrivateKey,
+    RejectedStatement,
+    Unavailable,
+    Unreachable,
+    connect,
+    connect_async,
+    private_key,
+)
+from comity.nodes.demo.processes import NodeProcess, NodeProcesses, comity_command
+from tests import installed_typescript
+from tests.api.bridge.lane.lane_support import JPEG, PHOTO, PLATE, Barrier
+from tests.api.client.faults_support import FAULTS, photo_of, proxy
+from tests.api.connect.world_support import CN, KZ, World, side_of
+from tests.commands import run_command
+from tests.contracts import corridor as c
+from tests.waiting import PATIENCE_S, until, wait_until
+
+pytestmark = pytest.mark.processes
+OFFICER, GATE, FAR_GATE = "kz-kgd/officer", "kz/terminal/bakhty", "cn/terminal/baketu"
+DEAD = "http://127.0.0.1:1"
+SEED = int(os.environ.get("COMITY_SENDER_SEED", "1"))
+TARE_G = 15_000_000
+_serials = itertools.count(500)
+
+
+@pytest.fixture(scope="module")
+def world(tmp_path_factory):
+    with World(tmp_path_factory.mktemp("world")).running() as running:
+        yield running
+
+
+def connected(world, who, url=None, how=connect, **options):
+    options = {"timeout_s": PATIENCE_S, "key": world.key(who), "trust": world.trust(side_of(who)), **options}
+    return how(url or world.urls[side_of(who)], participant=who, **options)
+
+
+def grpc_of(world):
+    return next(str(each.grpc_address) for each in world.network.gateways if each.authority == KZ)
+
+
+def enrolled(world, role):
+    who = f"kz/{role}/n-{next(_serials)}"
+    world.say(
+        "registry.enrol", f"{KZ}/registrar", who, {"key": private_key(world.key(who)).public.cose_key, "roles": [role]}
+    )
+    return who
+
+
+def started(world, truck=None):
+    """Start an empty vehicle's movement, and return its MRN."""
+    serial, usual = next(_serials), c.ESCORT_STEPS[0][3]
+    plan = {
+        name: usual[name] for name in ("carrier", "exit_post", "entry_post", "route", "corridor_m", "limit_to_border_s")
+    }
+    plan |= {"declarations": [], "containers": [], "empty": True, "tare_g": TARE_G, "partner": CN}
+    plan |= {"vehicle": f"fleet/BKT-{serial}"} | ({"truck": truck} if truck else {"manned": True})
+    world.say("escort.plan", OFFICER, c.make_mrn(serial), plan)
+    world.say("escort.start", OFFICER, c.make_mrn(serial))
+    return c.make_mrn(serial)
+
+
+def logged(world, mrn):
+    return [each.statement for each in world.client(OFFICER).events(subject=mrn, until=world.size())][2:]
+
+
+def rotate(world, who):
+    old, new = private_key(world.key(who)).public, PrivateKey.generate()
+    world.say("registry.rotate", f"{KZ}/registrar", who, {"key": new.public.cose_key, "replaces": old.kid})
+    world.key(who).write_bytes(new.to_pem())
+
+
+@pytest.mark.parametrize("over_grpc", [False, True])
+def test_an_early_statement_waits_and_a_late_one_is_kept_with_its_photo(world, tmp_path, over_grpc):
+    mrn, other, photo = started(world), started(world), photo_of("late", 1)
+    far = next(each for each in world.network.gateways if each.authority == CN)
+    urls = [f"grpc://{far.grpc_address}"] * over_grpc + [world.urls[CN]]
+    with (
+        connected(world, FAR_GATE, urls, outbox=tmp_path, timeout_s=0.3) as gate,
+        connected(world, GATE, outbox=tmp_path) as near,
+    ):
+        with pytest.raises((Unavailable, Unreachable), match="stays queued"):
+            gate.movement(mrn).accept(seals=[], mass_g=TARE_G)
+        wait_until(lambda: isinstance(gate.last_error, RejectedStatement), "the first rejection")
+        near.movement(other).offer(seals=[], mass_g=TARE_G, photo=photo)
+        gate.movement(other).queue.accept(seals=[], mass_g=TARE_G)
+        wait_until(lambda: "accept" in world.kinds(other), "the other subject")
+        near.movement(mrn).offer(seals=[], mass_g=TARE_G, photo=photo)
+        assert (gate.flush(PATIENCE_S), gate.refused) == (True, ())
+        late = near.movement(mrn).queue.seal(seals=[{"id": "HS1", "class": "H"}], photo=photo)
+        assert near.flush()
+    assert world.kinds(mrn)[2:] == ["offer", "accept"]
+    with connected(world, GATE, outbox=tmp_path) as near:
+        (refusal,) = near.refused
+        assert (refusal.statement, refusal.files, type(refusal.error)) == (late, (photo,), RejectedStatement)
+        near.discard(refusal)
+        assert near.refused == ()
+
+
+def test_with_a_clock_at_1970_only_the_incident_gets_a_new_date(world, tmp_path, monkeypatch):
+    who = enrolled(world, "truck")
+    mrn = started(world, who)
+    with connected(world, who, DEAD, outbox=tmp_path) as truck, monkeypatch.context() as patch:
+        patch.setattr(time, "time", lambda: 1_000.0)
+        reading = truck.movement(mrn).queue.position(fix=Fix(1_000_000, 46_672_000, 82_735_000))
+        accident = truck.movement(mrn).queue.incident(code="accident")
+    rotate(world, who)
+    with connected(world, who, outbox=tmp_path) as truck:
+        assert truck.flush()
+        assert [(each.statement.cti, each.statement.iat_s) for each in truck.refused] == [(reading.cti, 1_000)]
+    assert [each.cti for each in logged(world, mrn)] == [accident.cti]
+
+
+async def test_an_idempotency_key_outlives_its_connection_and_equal_arguments_do_not_count(world, monkeypatch):
+    mrn, real_time, results = started(world), time.time, []
+    for ahead_s in (0, 5):  # the bytes differ, as they do after a restart
+        monkeypatch.setattr(time, "time", lambda ahead_s=ahead_s: real_time() + ahead_s)
+        async with connected(world, OFFICER, [f"grpc://{grpc_of(world)}", world.urls[KZ]], connect_async) as officer:
+            results.append(await officer.movement(mrn).note(kind="remark", note="a", idempotency_key="1"))
+            with pytest.raises(Misuse, match="other fields"):
+                await officer.movement(mrn).note(kind="remark", note="b", idempotency_key="1")
+    assert results[0].statement == results[1].statement
+    async with connected(world, OFFICER, how=connect_async) as officer:
+        with pytest.raises(RejectedStatement, match="other fields"):
+            await officer.movement(mrn).note(kind="remark", note="b", idempotency_key="1")
+        for _ in range(2):
+            officer.movement(mrn).queue.note(kind="remark", note="a")
+    assert len(logged(world, mrn)) == 3
+
+
+def test_a_strangers_statement_is_never_signed_again(world):
+    mrn = started(world)
+    forged = connected(world, OFFICER, key=PrivateKey.generate()).movement(mrn).sign.note(kind="remark", note="forged")
+    with connected(world, OFFICER) as officer, pytest.raises(RejectedStatement, match="key_unknown"):
+        officer.send(forged)
+    assert logged(world, mrn) == []
+
+
+@pytest.mark.parametrize("fault", ["portal", "trickle"])
+def test_calls_end_and_statements_are_sent_while_nothing_can_be_read(world, tmp_path, fault):
+    mrn, faults = started(world), [fault]
+    with (
+        proxy(world.urls[KZ], lambda path: None if path.startswith("/v1/statements?") else faults[-1]) as url,
+        connected(world, OFFICER, url, outbox=tmp_path, timeout_s=0.3) as officer,
+    ):
+        for _ in range(2):
+            with pytest.raises(ClientError):
+                officer.movement(mrn).note(kind="remark", note="twice")
+        wait_until(lambda: len(logged(world, mrn)) == 2, "both notes")
+        assert len(officer.unconfirmed) == 2
+
+
+def test_events_outlast_more_failures_than_a_client_retries(world, monkeypatch):
+    monkeypatch.setattr("comity.api.client._sender.gateways.PAUSE_MAX_S", 0.01)
+    mrn, faults = started(world), iter(FAULTS * 2)
+    with (
+        proxy(world.urls[KZ], lambda _: next(faults, None)) as url,
+        connected(world, OFFICER, url, timeout_s=0.01) as officer,
+    ):
+        assert [each.kind for each in officer.movement(mrn).events(until=world.size())] == [
+            "escort.plan",
+            "escort.start",
+        ]
+
+
+def test_a_record_says_its_age_and_an_older_one_is_refused_after_a_restart(world, tmp_path):
+    mrn = started(world)
+    old = world.client(OFFICER).status_proof("movements", mrn)
+    receipt = world.say("escort.note", OFFICER, mrn, {"kind": "remark", "note": "later"})
+    with connected(world, OFFICER, outbox=tmp_path) as officer:
+        record = officer.movement(mrn).get()
+    assert receipt.block_time_ms <= record.proven_at_ms
+    assert -1 < record.proof_age_s <= time.time() - receipt.block_time_ms / 1000
+    replay = httpx.MockTransport(
+        lambda request: httpx.Response(200 if "status-proof" in request.url.path else 404, content=old)
+    )
+    with connected(world, OFFICER, outbox=tmp_path, transport=replay, timeout_s=1) as officer, pytest.raises(NotFinal):
+        officer.movement(mrn).get()
+
+
+def test_a_connection_and_its_outbox_work_after_a_fork(world, tmp_path):
+    mrns = [started(world) for _ in range(3)]
+    program = """
+import os, sys
+from comity.client import connect
+url, key, trust, outbox, *mrns = sys.argv[1:]
+officer = connect(url, participant="kz-kgd/officer", key=key, trust=trust, outbox=outbox)
+officer.movement(mrns[0]).get()
+children = []
+for mrn in mrns:
+    children.append(os.fork())
+    if not children[-1]:
+        records = [officer.movement(mrn).note(kind="remark", note=str(n)).record for n in range(4)]
+        os._exit({each.mrn for each in records} != {mrn})
+sys.exit(any([os.waitpid(each, 0)[1] for each in children]))
+"""
+    arguments = [world.urls[KZ], world.key(OFFICER), world.trust(KZ), tmp_path, *mrns]
+    subprocess.run([sys.executable, "-c", program, *arguments], check=True, timeout=PATIENCE_S)
+    assert [[each.payload["note"] for each in logged(world, mrn)] for mrn in mrns] == [list("0123")] * 3
+
+
+@contextmanager
+def chinese_validator_replaced(world):
+    (old,) = (each for each in world.network.validators if each.name.startswith(CN))
+    folder, trust = world.folder / "new-validator", shutil.copy(world.trust(KZ), world.folder / "operator.trust")
+    made = (
+        "--name",
+        f"{CN}-2",
+        "--changes",
+        world.trust(CN),
+        "--like",
+        old.config,
+        "--ca",
+        world.key(f"{CN}/ca").parent,
+    )
+    run_command("validator", "init", str(folder), *map(str, made))
+    command = comity_command("validator", "run", "--config", str(folder / "validator.toml"))
+    with NodeProcesses([NodeProcess(f"{CN}-2", command, folder / "log")]) as processes:
+        processes.start()
+        for change in (("--add", str(folder / "member")), ("--promote", f"{CN}-2", "--remove", old.name)):
+            file, common = str(folder / change[0]), ("--genesis", str(trust), "--gateway", world.urls[KZ])
+            run_command("membership", "propose", *common, *change, "--out", file)
+            for side in (KZ, CN):
+                run_command("membership", "sign", file, *common, "--key", str(world.key(f"{side}/registrar")))
+            run_command("membership", "submit", file, "--gateway", world.urls[KZ], "--wait", str(int(PATIENCE_S)))
+        yield
+
+
+def run_and_kill(lines, **settings):
+    """Run a gate until it has accepted so many readings, kill it, and return all that it has accepted."""
+    command = [sys.executable, "-m", "tests.api.client.faults_support", json.dumps(settings, default=str)]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as gate:
+        accepted = list(itertools.islice(gate.stdout, lines))
+        gate.kill()
+        accepted += gate.stdout
+    assert len(accepted) >= lines
+    return {(mrn, int(number)) for mrn, number in map(str.split, accepted)}
+
+
+async def stream(world, statements):
+    async with DeviceClient([DEAD.removeprefix("http://"), grpc_of(world)]) as device:
+        for submission in [await device.submit(each.raw) for each in statements]:
+            await submission.final()
+
+
+def test_what_was_accepted_is_on_the_ledger_once_in_order_and_with_its_files(tmp_path, monkeypatch):
+    monkeypatch.setattr("comity.api.client._sender.gateways.PAUSE_MAX_S", 0.1)
+    monkeypatch.setattr("comity.api.client._sender.dispatcher.PAUSE_MAX_S", 0.1)
+    rng, link_rng, accepted = random.Random(SEED), random.Random(SEED), set()
+    with (
+        World(tmp_path).running() as world,
+        proxy(world.urls[KZ], lambda _: link_rng.choice(FAULTS) if link_rng.random() < 0.25 else None) as faulty,
+    ):
+        who, mrns, streamed = enrolled(world, "terminal"), [started(world) for _ in range(3)], started(world)
+        urls, outbox = [DEAD, faulty], tmp_path / "outbox"
+        settings = {"participant": who, "key": world.key(who), "trust": world.trust(KZ), "outbox": outbox, "urls": urls}
+        # The third run repeats the calls of the second, as a program does that cannot know how far it had got.
+        for wrapper, numbers in ((True, [0, 1, 2]), (False, [3, 4, 5]), (False, [3, 4, 5, 6]), (True, [7, 8])):
+            lines, ahead_s = rng.randint(4, 3 * len(numbers)), rng.choice((15, 100, -280))
+            accepted |= run_and_kill(
+                lines, wrapper=wrapper, mrns=mrns, numbers=numbers, clock_ahead_s=ahead_s, **settings
+            )
+            if numbers[-1] == 5:
+                rotate(world, who)
+        with connected(world, who, urls, outbox=outbox) as gate, ThreadPoolExecutor() as pool:
+            gate.movement(mrns[0]).get()  # it has now looked for changes of keys, and found none
+            rotate(world, who)
+            notes = [
+                connected(world, OFFICER).movement(streamed).sign.note(kind="remark", note=str(n)) for n in range(8)
+            ]
+            streaming = pool.submit(asyncio.run, stream(world, notes))
+            with chinese_validator_replaced(world):
+                for mrn in mrns:
+                    gate.movement(mrn).queue.read(note="9", photo=photo_of(mrn, 9), seals=[])
+                    accepted.add((mrn, 9))
+                assert (gate.flush(), gate.refused) == (True, ()), gate.last_error
+                streaming.result()
+                assert logged(world, streamed) == notes
+                for mrn in mrns:
+                    numbers = [int(each.payload["note"]) for each in logged(world, mrn)]
+                    assert numbers == sorted(set(numbers)), f"seed {SEED}"
+                    assert {number for each, number in accepted if each == mrn} <= set(numbers), f"seed {SEED}"
+                    for photo in (photo_of(mrn, number) for number in numbers):
+                        assert world.client(who).attachment(hashlib.sha256(photo).hexdigest()) == photo
+                asyncio.run(assert_a_lane_opens(world, tmp_path / "lane", streamed))
+                assert_typescript_follows(world, tmp_path / "typescript", streamed)
+
+
+async def assert_a_lane_opens(world, folder, mrn):
+    vehicle, barrier = world.client(OFFICER).movement(mrn)["record"]["vehicle"], Barrier()
+    async with connected(world, GATE, how=connect_async) as gate:
+        with closing(OnboardDevice(GATE, private_key(world.key(GATE)), folder, clock_s=time.time)) as device:
+            rules, trust, stop = LaneRules("1", ("offer",)), world.trust(KZ).read_bytes(), asyncio.Event()
+            lane = Lane(rules, device, gate.client, barrier, folder, trust, print, lambda *_: asyncio.sleep(0))
+            lane.take(read(PLATE, json.dumps({"plate": vehicle}).encode()))
+            lane.take(read(PHOTO, JPEG))
+            lane.weighed(TARE_G)
+            running = asyncio.create_task(lane.run(stop))
+            await until(lambda: barrier.opened and not device.batches_waiting)
+            stop.set()
+            await running
+        assert await gate.client.attachment(hashlib.sha256(JPEG).hexdigest()) == JPEG
+
+
+def assert_typescript_follows(world, folder, mrn):
+    folder.mkdir()
+    installed_typescript.project(folder, tools=False)
+    options = {"participant": OFFICER, "key": world.key(OFFICER).read_text(), "trust": world.trust(KZ).read_text()}
+    (folder / "note.mjs").write_text(
+        f'import {{ connect }} from "comity"; const officer = await connect("{world.urls[KZ]}", {json.dumps(options)});'
+        f'await officer.movement("{mrn}").note({{ kind: "remark", note: "under new keys" }});'
+    )
+    installed_typescript.run(folder, "node", "note.mjs")
