@@ -59,12 +59,15 @@ from comity.api.bridge._lane.rules import SEAL_CLASSES as SEAL_CLASSES
 from comity.api.bridge._lane.rules import LaneRules as LaneRules
 from comity.api.bridge._lane.statements import lane_payload
 from comity.api.bridge.alerts import ALERT_INTERVAL_S, AlertPublisher, Halt, LaneAlert, with_timeout
+from comity.api.client._sender.trust import FollowedTrust
+from comity.api.client._sender.verdicts import Verdict as SendVerdict
+from comity.api.client._sender.verdicts import classify
 from comity.api.client.exchange import ClientError, Overloaded, RejectedStatement, Unavailable, Unreachable
 from comity.api.client.http import AsyncClient
 from comity.api.client.onboard import Refusal, SendResult
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.proofs.file_verifier import Context
-from comity.contracts.proofs.proof_verifiers import check_pass, check_status_proof
+from comity.contracts.proofs.proof_verifiers import check_pass
 from comity.contracts.queries.lists import OVER, phase_of
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity.ledger.keys.token import KeyUnavailable
@@ -121,12 +124,12 @@ class Lane:
         self._device = device
         self._link = link
         self._barrier = barrier
-        self._policy = policy
+        self._trust = FollowedTrust(policy, folder)
         self._log = say
         self._clock_ms = clock_ms
         self._alerter = LaneAlerter(rules.name, rules.patience_s, say, tell)
         self._file = folder / "passage.json"
-        self._pictures = PhotoStore(folder / "photos", say, clock_ms)
+        self._pictures = PhotoStore(folder / "photos", say, clock_ms, device)
         self._let_through = OfflinePassageLog(folder / "let-through.jsonl", clock_ms())
         self._blocked = BlockedMovements(folder / "blocked.json")
         # The last known version of the contract `escort`, which decides the fields that a reading may have.
@@ -182,9 +185,7 @@ class Lane:
 
     def _sign(self, event: str, mrn: str, fields: Mapping[str, Any]) -> None:
         """Sign one event. Raises PayloadError, OSError or KeyUnavailable."""
-        if "photo_sha256" in fields:
-            self._pictures.name(fields["photo_sha256"])
-        self._device.sign(f"escort.{event}", mrn, fields)
+        self._pictures.sign(f"escort.{event}", mrn, fields)
 
     def weighed(self, mass_g: int, tare_g: int | None = None) -> None:
         """Record a stable mass from the weighbridge (0 if empty), and the tare that it includes. Raises OSError."""
@@ -268,6 +269,8 @@ class Lane:
         if not 0 <= self._clock_ms() - self._departed_alerted_ms < ALERT_INTERVAL_S * 1000:
             self._departed_alerted_ms = self._clock_ms()
             await self._alert_departed()
+            with suppress(ClientError):  # in an outage, passes are checked with the keys that are known by then
+                await with_timeout(self._trust.refresh_if_due(self._link))
 
     async def _alert_departed(self) -> None:
         """Repeat or clear the alerts for vehicles that were let through offline and whose statements were refused."""
@@ -355,7 +358,8 @@ class Lane:
             return None  # during the request, the vehicle has left, or was read as something else
         if isinstance(decision, Statement):
             return self._sign_once(decision, passage, unsent)
-        if unsent is not None and self._device.waiting:
+        # A statement that is too early holds up only its own movement.
+        if unsent is not None and self._device.waiting and classify(unsent) is not SendVerdict.TOO_EARLY:
             return Halt("no_answer", str(unsent))
         if decision is Action.OPEN:
             return await self._open_on_proof(passage)
@@ -426,7 +430,7 @@ class Lane:
         self._awaits_proof = True
         try:
             proof = await with_timeout(self._link.status_proof("movements", passage.movement))
-            proven = check_status_proof(proof, Context(self._policy, self._clock_ms() // 1000, present=True))
+            proven = await with_timeout(self._trust.status(self._link, proof, self._clock_ms() // 1000))
         except ClientError:
             return None  # not final yet, or no response: retry on the next step
         if not proven.holds or proven.facts["key"] != f"escort/{passage.movement}":
@@ -474,7 +478,7 @@ class Lane:
         seen = passage.seen
         intact = tuple(sorted(number for number, state in seen.seals.items() if state == "intact"))
         context = Context(
-            self._policy,
+            self._trust.data,
             now_ms // 1000,
             vehicle=seen.vehicle,
             containers=seen.containers or None,

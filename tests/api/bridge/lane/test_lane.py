@@ -278,8 +278,8 @@ async def test_a_gateway_working_through_a_backlog_does_not_count_as_offline(
     ledger = c.at("at_border", 3)
     link = Link(ledger)
     gate = Gate(tmp_path, link, ("offer",))
-    for number in (7, 8):  # let through while nobody answered
-        gate.device.sign("escort.reach_border", c.make_mrn(number), {})
+    for number in (7, 8):  # the ledger refuses these for good, so the backlog shrinks
+        gate.device.sign("escort.start", c.make_mrn(number), {})
     submit, taken = link.submit, []
 
     async def slowly(raw: bytes, *, wait: str = "committed") -> Answer:
@@ -299,6 +299,14 @@ async def test_a_gateway_working_through_a_backlog_does_not_count_as_offline(
     await gate.go()
     assert (link.said, gate.barrier.opened) == (["offer"], 1)
     assert not (tmp_path / "let-through.jsonl").exists()
+
+
+async def test_an_early_statement_about_another_vehicle_keeps_no_barrier_shut(tmp_path: Path) -> None:
+    gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
+    gate.device.sign("escort.reach_border", c.make_mrn(7), {})
+    gate.see_all()
+    await gate.go()
+    assert (gate.barrier.opened, gate.device.subjects()) == (1, [c.make_mrn(7)])
 
 
 def on_scale(mass_g: int | None) -> Weighing:
