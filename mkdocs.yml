@@ -107,6 +107,7 @@ nav:
           - reference/keys.md
           - reference/storage.md
           - reference/corridors.md
+          - reference/conditions.md
           - reference/alerts.md
           - reference/metrics.md
   - Contribute:

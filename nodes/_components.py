@@ -422,6 +422,7 @@ class ValidatorComponents(ABC):
             changes=self.changes,
             leader_side=self._leader_side,
             on_leader_side=self.handing_over.heard,
+            halt_reason=lambda: self.halted,
         )
         self.messages = PeerMessageRouter(handlers, self._disk_failed)
 
@@ -463,6 +464,8 @@ class ValidatorComponents(ABC):
             is_key_history_stale=lambda: self.key_history.is_stale,
             retired_signers=lambda: len(self._signers.pending),
             keys_to_do=self._keys_to_do,
+            peer_halts=self.messages._halts,
+            clock_ahead_ms=self.peer_clocks.ahead_ms,
             reachable=self.reachable,
             missing_authorities=self.missing_authorities,
         )
@@ -512,6 +515,7 @@ class ValidatorComponents(ABC):
             self.applying.list_waiting,
         )
         self.metrics.gauges(self.report.gauges, GAUGES)
+        self.metrics._conditions.read = self.report._conditions
         self.metrics.further(self.report.further)
         self.metrics.registry.register(PeerCollector(self.transport.statuses))
         self.metrics.endings(lambda: (self.expiry.endings(), self.clock.now_ms()))

@@ -11,6 +11,7 @@ from typing import Protocol
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, ProcessCollector, generate_latest
 
 from comity.api.gateway.expiry import ExpiryGauges, ExpiryTime
+from comity.api.runtime._condition_metric import ConditionGauge
 
 
 class _CosignerHealth(Protocol):
@@ -91,6 +92,7 @@ class Metrics:
         registry = self.registry
         # Includes open file descriptors and their limit: a store stalls if it cannot open a file.
         ProcessCollector(registry=registry)
+        self._conditions = ConditionGauge(registry)
         self._endings = ExpiryGauges("comity", registry)
         self._read_endings: Callable[[], tuple[Iterable[ExpiryTime], int]] = lambda: ((), 0)
         self._further = _ExtraCosignatureGauges(registry)
@@ -176,6 +178,7 @@ class Metrics:
         self._read_further = read
 
     def text(self) -> bytes:
+        self._conditions.update()
         self._further.set(self._read_further())
         self._endings.set(*self._read_endings())
         for name, value in self._read().items():

@@ -39,6 +39,8 @@ from comity.nodes.transport import codec as wire
 from comity.nodes.transport._interface import Transport
 from comity.nodes.transport.misbehaviour import MisbehaviourTracker
 
+_MAX_REASON_CHARS = 300
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MessageHandlers:
@@ -66,6 +68,7 @@ class MessageHandlers:
     # Returns the side that we want to lead, and records the side that a peer wants; see `LeadershipTransfer.heard`.
     leader_side: Callable[[], str] = str
     on_leader_side: Callable[[str, str], None] = lambda *_: None
+    halt_reason: Callable[[], str | None] = lambda: None
 
 
 class PeerMessageRouter:
@@ -74,6 +77,8 @@ class PeerMessageRouter:
     def __init__(self, handlers: MessageHandlers, on_disk_failed: Callable[[Exception, str], None]) -> None:
         self._handlers = handlers
         self._on_disk_failed = on_disk_failed
+        # Why each peer last said that it has halted, or an empty text. Only the status reads it.
+        self._halts: dict[str, str] = {}
 
     def deliver(self, peer: str, envelope: peer_pb2.Envelope) -> None:
         if self._handlers.offences.why(peer) is None:
@@ -111,6 +116,7 @@ class PeerMessageRouter:
         elif kind == "cosignature_query":
             query = envelope.cosignature_query
             handlers.peer_clocks.heard(peer, query.time_ms)
+            self._halts[peer] = "".join(filter(str.isprintable, query.halted[:_MAX_REASON_CHARS]))
             handlers.on_leader_side(peer, query.leader_side)
             handlers.changes.heard(peer, query.executed_size, lacks_entries=query.lacks_entries)
             handlers.changes.tell(peer, query.membership)
@@ -151,5 +157,6 @@ class PeerMessageRouter:
             time_ms=handlers.clock.now_ms(),
             leader_side=handlers.leader_side(),
             lacks_entries=handlers.changes.lacks_entries(),
+            halted=(handlers.halt_reason() or "")[:_MAX_REASON_CHARS],
         )
         handlers.transport.broadcast(peer_pb2.Envelope(cosignature_query=query))

@@ -13,11 +13,14 @@ import resource
 import signal
 import sys
 from collections.abc import Callable
+from functools import partial
 
 import structlog
 from prometheus_client import CollectorRegistry, Gauge, generate_latest
 
 from comity import consensus
+from comity.api._conditions import Condition, Observation
+from comity.api.runtime._condition_metric import ConditionGauge
 from comity.api.runtime._credentials import CredentialError, check_common_name
 from comity.api.runtime.gc import freeze_gc
 from comity.api.runtime.logs import capture_python_logs, configure_logs, flush_logs
@@ -134,7 +137,9 @@ async def _wait_for_key(config: ValidatorConfig, first: KeyUnavailable, stopping
     health = None
     if config.http_address is not None:
         words = f"has not started: {trouble}"
-        health = HealthServer(config.http_address, lambda: (False, words), _metrics_without_key, dict)
+        conditions = [Condition.of(Observation("key_unavailable", config.name, words))]
+        metrics = partial(_metrics_without_key, conditions)
+        health = HealthServer(config.http_address, lambda: (False, words), metrics, dict, conditions=conditions.copy)
         with contextlib.suppress(OSError):
             await health.start()
     try:
@@ -155,10 +160,11 @@ async def _wait_for_key(config: ValidatorConfig, first: KeyUnavailable, stopping
             await health.stop()
 
 
-def _metrics_without_key() -> bytes:
-    """Return the one metric that exists while the key is unavailable. An alert depends on it."""
+def _metrics_without_key(conditions: list[Condition]) -> bytes:
+    """Return the metrics that exist while the key is unavailable. Alerts depend on them."""
     registry = CollectorRegistry()
     Gauge("comity_key_unavailable", GAUGES["key_unavailable"], registry=registry).set(1)
+    ConditionGauge(registry, conditions.copy).update()
     return generate_latest(registry)
 
 

@@ -115,6 +115,7 @@ class Validator(ValidatorComponents):
                 self.metrics.text,
                 self.report.storage,
                 self.report.peers,
+                self.report._conditions,
             )
             await self._health.start()
         if self.further is not None:
@@ -255,6 +256,8 @@ class Validator(ValidatorComponents):
             with contextlib.suppress(StoreUnavailable):  # file descriptors may be exhausted temporarily
                 self.stores.check()
             self.messages.exchange()
+            if self._health is not None:  # otherwise only gateways ask, and they do so every second
+                self.report._conditions()
             self.changes.remind()
             self.concluding.retry()
             self._ends.record()

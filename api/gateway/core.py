@@ -27,6 +27,7 @@ from comity.api.gateway._access.capacity import RESERVE_DIVISOR, CustomsCheck, S
 from comity.api.gateway._backup_times import export_backup_times
 from comity.api.gateway._binding import LedgerBinding
 from comity.api.gateway._citations.checker import CitationChecker
+from comity.api.gateway._health import GatewayHealth
 from comity.api.gateway._queries import fetch_visible_statement, may_see_entry
 from comity.api.gateway._work_queues import MAX_CONCURRENT_DOCUMENTS, WorkQueues
 from comity.api.gateway.cache._reports import ReportCache
@@ -146,6 +147,8 @@ class Gateway:
             self.erasing.open_requests,
             self.attended.counts,
         )
+        self._health = GatewayHealth(config, pool, self.metrics, self.endings)
+        self.metrics._conditions.read = self._health.conditions
         stamps = folder if store is None or store.shared is None else store.shared
         self.metrics.read_backup_times = export_backup_times(stamps, self.metrics.registry)
         self.copier = self._create_copier(store)

@@ -7,16 +7,20 @@ only reports. An expired certificate or key is refused where it is used.
 from __future__ import annotations
 
 import datetime
-from collections.abc import Iterable
+import re
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 from cryptography import x509
 from prometheus_client import CollectorRegistry, Gauge
 
+from comity.api._conditions import Observation
+
 WARNING_DAYS = (7, 30, 90)
 DAY_MS = 86_400_000
 MAX_WARNINGS_SHOWN = 3
+_PERSONAL_KEY = re.compile(r"key of [^\s/]+/(?!registrar expire)\S+(?= expire)")
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,6 +73,22 @@ def warning(near: list[ExpiryTime], now_ms: int) -> str:
     """Format expiry warnings as one line, which is empty if there are none."""
     line = "; ".join(each.in_words(now_ms) for each in near[:MAX_WARNINGS_SHOWN])
     return line + (f"; and {len(near) - MAX_WARNINGS_SHOWN} more" if len(near) > MAX_WARNINGS_SHOWN else "")
+
+
+def _without_names(text: str) -> str:
+    """Remove from expiry warnings whose key it is. A founding registrar's id is public, and names no person."""
+    return _PERSONAL_KEY.sub("a participant's key", text)
+
+
+def _expiry_observations(endings: Iterable[ExpiryTime], now_ms: int) -> Iterator[Observation]:
+    for each in expiring_soon(endings, now_ms):
+        cause = each.in_words(now_ms)
+        if _PERSONAL_KEY.match(cause):  # never an error: the border does not depend on one officer
+            cause = f"{_without_names(cause)}: comity status with --as and --key lists whose keys expire"
+            yield Observation("expiry_near", "participants", cause)
+        else:
+            is_imminent = each.ends_ms - now_ms <= WARNING_DAYS[0] * DAY_MS
+            yield Observation("expiry_imminent" if is_imminent else "expiry_near", each.what, cause)
 
 
 class ExpiryGauges:

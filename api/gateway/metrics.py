@@ -18,6 +18,7 @@ from comity.api.gateway.files.store import AttachmentStore
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected
 from comity.api.problems import Problem
+from comity.api.runtime._condition_metric import ConditionGauge
 from comity.api.runtime.logs import dropped_lines
 
 _STORAGE_WAIT_S = 2.0
@@ -46,6 +47,7 @@ class GatewayMetrics:
         self._count_gate_alerts = gate_alerts
         self.read_backup_times: Callable[[], None] = lambda: None
         self.registry = CollectorRegistry()
+        self._conditions = ConditionGauge(self.registry)
         self._endings = endings
         self._ending_gauges = ExpiryGauges("comity_gateway", self.registry)
         self._requests = Counter(
@@ -180,6 +182,10 @@ class GatewayMetrics:
 
     async def scrape(self) -> bytes:
         """Return the `exposition`. If the storage is slow, its gauges keep their last values."""
+        await self._refresh()
+        return self._render()
+
+    async def _refresh(self) -> None:
         if self._reading is None or self._reading.done():
             self._reading = asyncio.ensure_future(asyncio.to_thread(self._read_storage))
         done, _ = await asyncio.wait([self._reading], timeout=_STORAGE_WAIT_S)
@@ -187,7 +193,6 @@ class GatewayMetrics:
             reading.result()
         if not done and self._is_shared:
             self._storage_up.labels(self._part_being_read).set(0)
-        return self._render()
 
     def _read_storage(self) -> None:
         """An error, which the storage has logged, must not cost the other metrics."""
@@ -221,6 +226,7 @@ class GatewayMetrics:
 
     def _render(self) -> bytes:
         pool = self._pool
+        self._conditions.update()
         self._ending_gauges.set(self._endings, time.time_ns() // 1_000_000)
         self._in_flight.set(pool.streams.in_flight)
         self._in_flight_bytes.set(pool.streams.in_flight_bytes)

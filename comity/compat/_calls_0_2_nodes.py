@@ -34,6 +34,14 @@ class _ValidatorView:
     def files(self) -> Any:
         return self._validator.environment.files
 
+    @property
+    def peer_halts(self) -> Any:
+        return self._validator.messages._halts
+
+    @property
+    def clock_ahead_ms(self) -> Any:
+        return self._validator.peer_clocks.ahead_ms
+
     def keys_to_do(self) -> Any:
         return self._validator._keys_to_do()
 

@@ -6,46 +6,20 @@ tests:
   - name: in order, nothing rings
     interval: 1m
     input_series:
+      - series: 'comity_condition{instance="v", code="binding_optional", severity="advice"}'
+        values: 1+0x180
       - series: 'up{job="comity-validator", instance="v"}'
         values: 1+0x180
       - series: 'up{job="comity-gateway", instance="g"}'
         values: 1+0x180
       - series: 'up{job="of-others", instance="o"}'
         values: 0+0x180
-      - series: 'comity_gateway_authority_reachable{job="comity-gateway", instance="g", authority="kz-kgd"}'
-        values: 1+0x180
-      - series: 'comity_gateway_authority_reachable{job="comity-gateway", instance="g", authority="cn-gacc"}'
-        values: 1+0x180
-      - series: 'comity_gateway_validator_up{job="comity-gateway", instance="g", validator="kz-kgd-1"}'
-        values: 1+0x180
-      - series: 'comity_gateway_validator_up{job="comity-gateway", instance="g", validator="kz-kgd-2"}'
-        values: 0+0x180
-      - series: 'comity_peers_unreachable{job="comity-validator", instance="v"}'
-        values: 0+0x180
-      - series: 'comity_halted{job="comity-validator", instance="v"}'
-        values: 0+0x180
-      - series: 'comity_final_lag_seconds{job="comity-validator", instance="v"}'
-        values: 0.2+0x180
       - series: 'comity_gateway_final_size{job="comity-gateway", instance="g"}'
         values: 100+20x180
       - series: 'comity_gateway_statements_total{job="comity-gateway", instance="g", answer="unavailable"}'
         values: 0+1x180
-      - series: 'comity_evidence_bundles{job="comity-validator", instance="v"}'
-        values: 0+0x180
-      - series: 'comity_divergences_total{job="comity-validator", instance="v"}'
-        values: 0+0x180
-      - series: 'comity_disk_trouble{job="comity-validator", instance="v"}'
-        values: 0+0x180
       - series: 'comity_scrub_faults{job="comity-validator", instance="v"}'
         values: 0+0x180
-      - series: 'comity_disk_slow{job="comity-validator", instance="v"}'
-        values: 0+0x180
-      - series: 'comity_raft_sync_seconds_bucket{job="comity-validator", instance="v", le="0.01"}'
-        values: 0+600x180
-      - series: 'comity_raft_sync_seconds_bucket{job="comity-validator", instance="v", le="0.5"}'
-        values: 0+600x180
-      - series: 'comity_raft_sync_seconds_bucket{job="comity-validator", instance="v", le="+Inf"}'
-        values: 0+600x180
       - series: 'comity_scrub_last_pass_seconds{job="comity-validator", instance="v"}'
         values: 0+60x180
       - series: 'process_start_time_seconds{job="comity-validator", instance="v"}'
@@ -60,16 +34,8 @@ tests:
         values: 4+0x180
       - series: 'comity_gateway_log_lines_dropped{job="comity-gateway", instance="g"}'
         values: 0+0x180
-      - series: 'comity_gateway_attachments_damaged{job="comity-gateway", instance="g"}'
-        values: 0+0x180
-      - series: 'comity_gateway_deletion_paused{job="comity-gateway", instance="g"}'
-        values: 0+0x180
       - series: 'comity_gateway_erasures_asked{job="comity-gateway", instance="g"}'
         values: 0+0x180
-      - series: 'comity_ends_timestamp_seconds{job="comity-validator", instance="v", what="certificate of kz-kgd-1"}'
-        values: 9000000+0x180
-      - series: 'comity_gateway_ends_timestamp_seconds{job="comity-gateway", instance="g", what="certificate of g"}'
-        values: 9000000+0x180
       - series: 'comity_pending_statements{job="comity-validator", instance="v"}'
         values: 150+0x180
       - series: 'comity_statements_refused_total{job="comity-validator", instance="v", reason="too_many_rejections"}'
@@ -82,14 +48,6 @@ tests:
         values: 0+20x180
       - series: 'comity_peer_offences{job="comity-validator", instance="v"}'
         values: 2+0x180
-      - series: 'comity_further_lag_seconds{job="comity-validator", instance="v"}'
-        values: 30+0x180
-      - series: 'comity_key_history_stale{job="comity-validator", instance="v"}'
-        values: 0+0x180
-      - series: 'comity_retired_signers{job="comity-validator", instance="v"}'
-        values: 0+0x180
-      - series: 'comity_gateway_reference_fault{job="comity-gateway", instance="g"}'
-        values: 0+0x180
       - series: 'comity_dwell_seconds_bucket{job="comity-validator", instance="v", interval="answer", le="900"}'
         values: 0+1x180
       - series: 'comity_dwell_seconds_bucket{job="comity-validator", instance="v", interval="answer", le="14400"}'
@@ -106,26 +64,10 @@ tests:
         values: 0+1x180
       - series: 'comity_dwell_seconds_bucket{job="comity-validator", instance="v", interval="border", le="+Inf"}'
         values: 0+1x180
-      - series: 'comity_key_unavailable{job="comity-validator", instance="v"}'
-        values: 0+0x180
-      - series: 'comity_catching_up_by_snapshot{job="comity-validator", instance="v"}'
-        values: 1+0x180
-      - series: 'comity_catch_up_entries{job="comity-validator", instance="v"}'
-        values: 0+100x180
-      - series: 'comity_catch_up_records{job="comity-validator", instance="v"}'
-        values: 0+0x180
-      - series: 'comity_snapshot_unconfirmed{job="comity-validator", instance="v"}'
-        values: 0+0x180
-      - series: 'comity_disk_free_bytes{job="comity-validator", instance="v"}'
-        values: 30000000+0x180
-      - series: 'comity_disk_size_bytes{job="comity-validator", instance="v"}'
-        values: 100000000+0x180
       - series: 'comity_participants_ended{job="comity-validator", instance="v"}'
         values: 3+0x180
       - series: 'comity_participants_ending_within_7_days{job="comity-validator", instance="v"}'
         values: 3+0x180
-      - series: 'comity_contracts_missing{job="comity-validator", instance="v"}'
-        values: 0+0x180
       - series: comity_gateway_requests_total{job="comity-gateway",instance="g",operation="addStatement",status="200"}
         values: 0+9x180
       - series: comity_gateway_requests_total{job="comity-gateway",instance="g",operation="addStatement",status="500"}
@@ -144,46 +86,24 @@ tests:
   - name: in every trouble, each alarm rings
     interval: 1m
     input_series:
+      - series: 'comity_condition{instance="v", code="halted", severity="error"}'
+        values: 1+0x180
+      - series: 'comity_condition{instance="g", code="halted", severity="error"}'
+        values: 1+0x180
+      - series: 'comity_condition{instance="v", code="disk_slow", severity="warning"}'
+        values: 1+0x180
       - series: 'up{job="comity-validator", instance="v"}'
         values: 0+0x180
       - series: 'up{job="comity-gateway", instance="g"}'
         values: 1+0x180
       - series: 'up{job="of-others", instance="o"}'
         values: 0+0x180
-      - series: 'comity_gateway_authority_reachable{job="comity-gateway", instance="g", authority="kz-kgd"}'
-        values: 1+0x180
-      - series: 'comity_gateway_authority_reachable{job="comity-gateway", instance="g", authority="cn-gacc"}'
-        values: 0+0x180
-      - series: 'comity_gateway_validator_up{job="comity-gateway", instance="g", validator="kz-kgd-1"}'
-        values: 0+0x180
-      - series: 'comity_gateway_validator_up{job="comity-gateway", instance="g", validator="kz-kgd-2"}'
-        values: 0+0x180
-      - series: 'comity_peers_unreachable{job="comity-validator", instance="v"}'
-        values: 1+0x180
-      - series: 'comity_halted{job="comity-validator", instance="v"}'
-        values: 1+0x180
-      - series: 'comity_final_lag_seconds{job="comity-validator", instance="v"}'
-        values: 9+60x180
       - series: 'comity_gateway_final_size{job="comity-gateway", instance="g"}'
         values: 100+0x180
       - series: 'comity_gateway_statements_total{job="comity-gateway", instance="g", answer="unavailable"}'
         values: 0+5x180
-      - series: 'comity_evidence_bundles{job="comity-validator", instance="v"}'
-        values: 1+0x180
-      - series: 'comity_divergences_total{job="comity-validator", instance="v"}'
-        values: 0+0x180
-      - series: 'comity_disk_trouble{job="comity-validator", instance="v"}'
-        values: 1+0x180
       - series: 'comity_scrub_faults{job="comity-validator", instance="v"}'
         values: 1+0x180
-      - series: 'comity_disk_slow{job="comity-validator", instance="v"}'
-        values: 0+0x180
-      - series: 'comity_raft_sync_seconds_bucket{job="comity-validator", instance="v", le="0.01"}'
-        values: 0+0x180
-      - series: 'comity_raft_sync_seconds_bucket{job="comity-validator", instance="v", le="0.5"}'
-        values: 0+600x180
-      - series: 'comity_raft_sync_seconds_bucket{job="comity-validator", instance="v", le="+Inf"}'
-        values: 0+600x180
       - series: 'comity_scrub_last_pass_seconds{job="comity-validator", instance="v"}'
         values: -700000+0x180
       - series: 'process_start_time_seconds{job="comity-validator", instance="v"}'
@@ -198,8 +118,6 @@ tests:
         values: 4+1x180
       - series: 'comity_gateway_log_lines_dropped{job="comity-gateway", instance="g"}'
         values: 0+0x180
-      - series: 'comity_gateway_attachments_damaged{job="comity-gateway", instance="g"}'
-        values: 1+0x180
       - series: 'comity_gateway_attachments_free_bytes{job="comity-gateway", instance="h", storage="folder"}'
         values: 1000+0x180
       - series: 'comity_gateway_attachments_free_bytes{job="comity-gateway", instance="g", storage="shared"}'
@@ -210,18 +128,12 @@ tests:
         values: 1+0x180
       - series: 'comity_gateway_database_id{job="comity-gateway", instance="g", storage="shared"}'
         values: 1+0x180
-      - series: 'comity_gateway_deletion_paused{job="comity-gateway", instance="g"}'
-        values: 1+0x180
       - series: 'comity_gateway_storage_up{job="comity-gateway", instance="i", part="database"}'
         values: 1+0x180
       - series: 'comity_gateway_database_id{job="comity-gateway", instance="i", storage="shared"}'
         values: 2+0x180
       - series: 'comity_gateway_erasures_asked{job="comity-gateway", instance="g"}'
         values: 1+0x180
-      - series: 'comity_ends_timestamp_seconds{job="comity-validator", instance="v", what="certificate of kz-kgd-1"}'
-        values: 500000+0x180
-      - series: 'comity_gateway_ends_timestamp_seconds{job="comity-gateway", instance="g", what="certificate of g"}'
-        values: 9000000+0x180
       - series: 'comity_pending_statements{job="comity-validator", instance="v"}'
         values: 100+10x180
       - series: 'comity_statements_refused_total{job="comity-validator", instance="v", reason="too_many_rejections"}'
@@ -236,17 +148,9 @@ tests:
         values: 0+20x180
       - series: 'comity_peer_offences{job="comity-validator", instance="v"}'
         values: 2+1x180
-      - series: 'comity_further_lag_seconds{job="comity-validator", instance="v"}'
-        values: 600+0x180
-      - series: 'comity_key_history_stale{job="comity-validator", instance="v"}'
-        values: 1+0x180
-      - series: 'comity_retired_signers{job="comity-validator", instance="v"}'
-        values: 1+0x180
       - series: 'comity_gateway_gate_alerts{job="comity-gateway", instance="g", kind="barrier"}'
         values: 1+0x180
       - series: 'comity_gateway_gate_alerts{job="comity-gateway", instance="g", kind="device"}'
-        values: 1+0x180
-      - series: 'comity_gateway_reference_fault{job="comity-gateway", instance="g"}'
         values: 1+0x180
       - series: 'comity_dwell_seconds_bucket{job="comity-validator", instance="v", interval="answer", le="900"}'
         values: 0+0x180
@@ -264,34 +168,16 @@ tests:
         values: 0+1x180
       - series: 'comity_dwell_seconds_bucket{job="comity-validator", instance="v", interval="border", le="+Inf"}'
         values: 0+1x180
-      - series: 'comity_key_unavailable{job="comity-validator", instance="v"}'
-        values: 1+0x180
-      - series: 'comity_catching_up_by_snapshot{job="comity-validator", instance="v"}'
-        values: 1+0x180
-      - series: 'comity_catch_up_entries{job="comity-validator", instance="v"}'
-        values: 900+0x180
-      - series: 'comity_catch_up_records{job="comity-validator", instance="v"}'
-        values: 0+0x180
-      - series: 'comity_snapshot_unconfirmed{job="comity-validator", instance="v"}'
-        values: 0+0x180
-      - series: 'comity_disk_free_bytes{job="comity-validator", instance="v"}'
-        values: 9000000+0x180
-      - series: 'comity_disk_size_bytes{job="comity-validator", instance="v"}'
-        values: 100000000+0x180
       - series: 'comity_participants_ended{job="comity-validator", instance="v"}'
         values: 3+0x180
       - series: 'comity_participants_ending_within_7_days{job="comity-validator", instance="v"}'
         values: 5+0x180
-      - series: 'comity_contracts_missing{job="comity-validator", instance="v"}'
-        values: 1+0x180
       - series: comity_gateway_requests_total{job="comity-gateway",instance="g",operation="addStatement",status="200"}
         values: 0+9x180
       - series: comity_gateway_requests_total{job="comity-gateway",instance="g",operation="addStatement",status="500"}
         values: 0+1x180
       - series: comity_gateway_requests_total{job="comity-gateway",instance="g",operation="addAttachment",status="507"}
         values: 0+1x180
-      - series: comity_gateway_copy_source_up{job="comity-gateway",instance="g",url="https://gateway.example"}
-        values: 0+0x180
       - series: comity_gateway_backup_last_success_seconds{job="comity-gateway",instance="g",what="archive"}
         values: -7200+0x180
     promql_expr_test:
@@ -300,31 +186,13 @@ tests:
         exp_samples:
           - labels: '{alertname="ComityNodeDown"}'
             value: 1
-          - labels: '{alertname="ComityAuthorityAway"}'
+          - labels: '{alertname="ComityError"}'
             value: 1
-          - labels: '{alertname="ComityGatewayCutOff"}'
-            value: 1
-          - labels: '{alertname="ComityPeerUnreachable"}'
-            value: 1
-          - labels: '{alertname="ComityHalted"}'
-            value: 1
-          - labels: '{alertname="ComityFinalLate"}'
+          - labels: '{alertname="ComityWarning"}'
             value: 1
           - labels: '{alertname="ComityNothingFinal"}'
             value: 1
-          - labels: '{alertname="ComityEvidence"}'
-            value: 1
-          - labels: '{alertname="ComityKeyUnavailable"}'
-            value: 1
-          - labels: '{alertname="ComityCatchUpStuck"}'
-            value: 1
-          - labels: '{alertname="ComityDiskTrouble"}'
-            value: 1
-          - labels: '{alertname="ComityDiskFillsUp"}'
-            value: 1
           - labels: '{alertname="ComityDamageFound"}'
-            value: 1
-          - labels: '{alertname="ComityDiskSlow"}'
             value: 1
           - labels: '{alertname="ComityScrubLate"}'
             value: 1
@@ -332,17 +200,9 @@ tests:
             value: 1
           - labels: '{alertname="ComityLogLost"}'
             value: 1
-          - labels: '{alertname="ComityAttachmentsDamaged"}'
-            value: 1
-          - labels: '{alertname="ComityAttachmentsNotCopied"}'
-            value: 1
           - labels: '{alertname="ComityAttachmentsFull"}'
             value: 1
           - labels: '{alertname="ComityAttachmentsFillUp"}'
-            value: 1
-          - labels: '{alertname="ComityStorageDown"}'
-            value: 1
-          - labels: '{alertname="ComityDeletionPaused"}'
             value: 1
           - labels: '{alertname="ComityStorageNotShared"}'
             value: 1
@@ -350,13 +210,7 @@ tests:
             value: 1
           - labels: '{alertname="ComityErasureAsked"}'
             value: 1
-          - labels: '{alertname="ComityEndsInAWeek"}'
-            value: 1
-          - labels: '{alertname="ComityEndsInAMonth"}'
-            value: 1
           - labels: '{alertname="ComityDevicesEnd"}'
-            value: 1
-          - labels: '{alertname="ComityReleaseNeeded"}'
             value: 1
           - labels: '{alertname="ComityStatementsPileUp"}'
             value: 1
@@ -371,14 +225,6 @@ tests:
           - labels: '{alertname="ComityClocksWrong"}'
             value: 1
           - labels: '{alertname="ComityPeerOffences"}'
-            value: 1
-          - labels: '{alertname="ComityFurtherLate"}'
-            value: 1
-          - labels: '{alertname="ComityKeyHistoryStale"}'
-            value: 1
-          - labels: '{alertname="ComityRetiredKeyTrusted"}'
-            value: 1
-          - labels: '{alertname="ComityReferenceFault"}'
             value: 1
           - labels: '{alertname="ComityBarrierStuck"}'
             value: 1
@@ -444,7 +290,7 @@ tests:
         exp_samples: [{labels: '{}', value: 2}]
       - expr: count(ALERTS{alertstate="firing", alertname="ComityPeerOffences"})
         eval_time: 9m
-        exp_samples: [{labels: '{}', value: 4}]
+        exp_samples: [{labels: '{}', value: 3}]
       - expr: count(ALERTS{alertstate="firing", alertname="ComityRefusals"})
         eval_time: 9m
         exp_samples: [{labels: '{}', value: 1}]
@@ -452,17 +298,9 @@ tests:
         eval_time: 80m
         exp_samples: []
 
-  - name: synced writes of 30 ms are not slow, and a vehicle that waits for an officer is no fault
+  - name: a vehicle that waits for an officer is no fault
     interval: 1m
     input_series:
-      - series: 'comity_raft_sync_seconds_bucket{instance="v", le="0.025"}'
-        values: 0+0x40
-      - series: 'comity_raft_sync_seconds_bucket{instance="v", le="0.05"}'
-        values: 0+100x40
-      - series: 'comity_raft_sync_seconds_bucket{instance="v", le="0.1"}'
-        values: 0+100x40
-      - series: 'comity_raft_sync_seconds_bucket{instance="v", le="+Inf"}'
-        values: 0+100x40
       - series: 'comity_gateway_gate_alerts{instance="g", kind="vehicle"}'
         values: 3x40
     promql_expr_test:
@@ -475,8 +313,6 @@ tests:
     input_series:
       - series: 'up{job="comity-validator", instance="v"}'
         values: 1 1 1 0 1 1 1 1
-      - series: 'comity_gateway_authority_reachable{job="comity-gateway", instance="g", authority="cn-gacc"}'
-        values: 1 1 1 0 1 1 1 1
     promql_expr_test:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 3m
@@ -487,39 +323,6 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 5m
         exp_samples: []
-
-  - name: the other authority is away, and the alarm says so
-    interval: 1m
-    input_series:
-      - series: 'comity_gateway_authority_reachable{job="comity-gateway", instance="g", authority="cn-gacc"}'
-        values: 1 0 0 0 0
-    alert_rule_test:
-      - alertname: ComityAuthorityAway
-        eval_time: 3m
-        exp_alerts:
-          - exp_labels: {severity: page, authority: cn-gacc}
-            exp_annotations:
-              summary: "No validator of cn-gacc can be reached: nothing is accepted"
-              description: >-
-                Run comity status: it names the reason for each validator. If the reason is not on this side, telephone
-                the other one. Nothing that trucks signed is lost.
-              runbook: docs/reference/nodes.md#when-the-other-authority-is-down
-
-  - name: a validator that was started while its token is away serves this metric alone
-    interval: 1m
-    input_series:
-      - series: 'up{job="comity-validator", instance="v"}'
-        values: 1 1 1 1
-      - series: 'comity_key_unavailable{job="comity-validator", instance="v"}'
-        values: 1 1 1 1
-    promql_expr_test:
-      - expr: ALERTS{alertstate="firing"}
-        eval_time: 3m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="ComityKeyUnavailable", alertstate="firing", instance="v", job="comity-validator",
-              severity="ticket"}
-            value: 1
 
   - name: a backup that has stopped is stale, and one that runs every hour at any gateway is not
     interval: 5m
@@ -542,21 +345,6 @@ tests:
               summary: No backup of the archive has succeeded for three hours
               description: Enable the timer comity-backup-archive@NAME, or read the journal of its service.
               runbook: docs/guides/repair.md#scheduled-backups
-
-  - name: an outage of the database or the bucket pages, and one failed scrape does not
-    interval: 1m
-    input_series:
-      - series: 'comity_gateway_storage_up{instance="g", part="database"}'
-        values: 1x9 0x9 1x20
-      - series: 'comity_gateway_storage_up{instance="g", part="bucket"}'
-        values: 1x9 0 1x8 0x20
-    promql_expr_test:
-      - expr: count by (part) (ALERTS{alertstate="firing", alertname="ComityStorageDown"})
-        eval_time: 14m
-        exp_samples: [{labels: '{part="database"}', value: 1}]
-      - expr: count by (part) (ALERTS{alertstate="firing", alertname="ComityStorageDown"})
-        eval_time: 25m
-        exp_samples: [{labels: '{part="bucket"}', value: 1}]
 
   - name: a gateway on its own folder pages only beside shared storage of the same corridor
     interval: 1m

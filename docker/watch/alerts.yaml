@@ -1,11 +1,12 @@
 # Alerts for operators of validators and gateways. Severity `page` wakes someone; `ticket` can wait
 # until morning. Each alert says what to do and links to the manual.
-# docs/reference/alerts.md is generated from them.
+# docs/reference/alerts.md is generated from them. The nodes judge their present state themselves, and report it as
+# comity_condition. The other rules are for what one node cannot see: its own absence, trends, and other nodes.
 #
 # A series with labels appears with its first event, and any counter may rise before the first scrape.
 # `increase` sees neither, so rules that count faults add `or (X > 0 unless X offset WINDOW)`.
 groups:
-  - name: comity, is the other side there
+  - name: comity, health
     rules:
       - alert: ComityNodeDown
         expr: up{job=~"comity-.*"} == 0
@@ -18,58 +19,28 @@ groups:
             Look at the last lines of its log and its exit status. After status 4 keep its data folder and do not
             start it again.
           runbook: docs/reference/nodes.md#exit-status-of-a-validator
-      - alert: ComityAuthorityAway
-        expr: max by (authority) (comity_gateway_authority_reachable) == 0
+      - alert: ComityError
+        # Several nodes report the same condition.
+        expr: max without (job, instance) (comity_condition{severity="error"})
         for: 1m
         labels: {severity: page}
         annotations:
           summary: >-
-            No validator of {{ $labels.authority }} can be reached: nothing is accepted
+            A node reports the error {{ $labels.code }} {{ $labels.subject }}
           description: >-
-            Run comity status: it names the reason for each validator. If the reason is not on this side, telephone
-            the other one. Nothing that trucks signed is lost.
-          runbook: docs/reference/nodes.md#when-the-other-authority-is-down
-      - alert: ComityGatewayCutOff
-        expr: max by (instance) (comity_gateway_validator_up) == 0
-        for: 1m
-        labels: {severity: page}
-        annotations:
-          summary: >-
-            Gateway {{ $labels.instance }} reaches no validator
-          description: >-
-            Look whether your validators run, and at the addresses under [[validators]] of gateway.toml.
-          runbook: docs/reference/nodes.md#when-a-validator-stops-or-halts
-      - alert: ComityPeerUnreachable
-        expr: comity_peers_unreachable > 0
+            Run comity status, or comity doctor at the node: both give the cause and the remedy.
+          runbook: docs/reference/conditions.md#all-conditions
+      - alert: ComityWarning
+        # Several nodes report the same condition.
+        expr: max without (job, instance) (comity_condition{severity="warning"})
         for: 10m
         labels: {severity: ticket}
         annotations:
           summary: >-
-            {{ $labels.instance }} does not reach {{ $value }} of the other validators
+            A node reports the warning {{ $labels.code }} {{ $labels.subject }}
           description: >-
-            Run comity status: it names them. If it gives no reason, read /readyz of this validator.
-          runbook: docs/reference/nodes.md#when-the-other-authority-is-down
-  - name: comity, is anything final
-    rules:
-      - alert: ComityHalted
-        expr: comity_halted == 1
-        labels: {severity: page}
-        annotations:
-          summary: >-
-            {{ $labels.instance }} has halted
-          description: >-
-            Leave it halted. Compare program versions on both sides, and look for evidence.
-          runbook: docs/reference/nodes.md#when-a-validator-stops-or-halts
-      - alert: ComityFinalLate
-        expr: comity_final_lag_seconds > 5
-        for: 1m
-        labels: {severity: page}
-        annotations:
-          summary: >-
-            What {{ $labels.instance }} executed has not been final for {{ $value | humanizeDuration }}
-          description: >-
-            Run comity status: it names whose cosignature is missing. Telephone them if they are the other side's.
-          runbook: docs/reference/nodes.md#when-the-other-authority-is-down
+            Run comity status, or comity doctor at the node: both give the cause and the remedy.
+          runbook: docs/reference/conditions.md#all-conditions
       - alert: ComityNothingFinal
         expr: |
           delta(comity_gateway_final_size[5m]) == 0
@@ -83,67 +54,8 @@ groups:
           description: >-
             Run comity status: it says what the validators are waiting for.
           runbook: docs/reference/nodes.md#when-the-other-authority-is-down
-      - alert: ComityEvidence
-        expr: comity_evidence_bundles > 0 or comity_divergences_total > 0
-        labels: {severity: page}
-        annotations:
-          summary: >-
-            {{ $labels.instance }} was shown a signature of another history
-          description: >-
-            Run comity evidence list on its data folder, verify what it names, and telephone the other authority.
-          runbook: docs/reference/nodes.md#when-there-is-evidence
-      - alert: ComityKeyUnavailable
-        expr: comity_key_unavailable == 1
-        for: 2m
-        labels: {severity: ticket}
-        annotations:
-          summary: >-
-            A hardware key of {{ $labels.instance }} cannot be reached: it cosigns nothing
-          description: >-
-            Run comity status: it names the key. Plug the token in, or look at the network of the HSM; the validator
-            goes on by itself. Meanwhile the authority's other validators cosign.
-          runbook: docs/reference/keys.md#when-the-token-is-offline
-      - alert: ComityCatchUpStuck
-        expr: |
-          (
-            comity_catching_up_by_snapshot == 1
-            and delta(comity_catch_up_entries[30m]) == 0
-            and delta(comity_catch_up_records[30m]) == 0
-          )
-          or comity_snapshot_unconfirmed == 1
-        for: 30m
-        labels: {severity: ticket}
-        annotations:
-          summary: >-
-            {{ $labels.instance }} does not get on with catching up, and cosigns nothing
-          description: >-
-            Run comity status: it says what the validator is waiting for. Look whether the authority's other
-            validators run.
-          runbook: docs/reference/nodes.md#when-a-validator-catches-up
   - name: comity, disk
     rules:
-      - alert: ComityDiskTrouble
-        expr: comity_disk_trouble == 1
-        for: 1m
-        labels: {severity: page}
-        annotations:
-          summary: >-
-            {{ $labels.instance }} cannot write to its disk, has no room there to catch up,
-            or has no file descriptor left
-          description: >-
-            Make room, or mount it for writing. The validator goes on by itself; /readyz has the reason.
-          runbook: docs/reference/nodes.md#when-a-validator-stops-or-halts
-      - alert: ComityDiskFillsUp
-        expr: comity_disk_free_bytes / comity_disk_size_bytes < 0.1
-        for: 10m
-        labels: {severity: ticket}
-        annotations:
-          summary: >-
-            The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} left
-          description: >-
-            Make room, or give it a larger disk. When it is full, the validator neither acknowledges nor cosigns. Delete
-            nothing in its data folder.
-          runbook: docs/reference/nodes.md#when-a-validator-stops-or-halts
       - alert: ComityDamageFound
         expr: comity_scrub_faults > 0
         labels: {severity: page}
@@ -152,19 +64,6 @@ groups:
             {{ $labels.instance }} found damage in what it has stored, and is ending
           description: >-
             Run comity storage check on its data folder, and do what its verdict says.
-          runbook: docs/guides/repair.md#check-and-repair-a-disk
-      - alert: ComityDiskSlow
-        expr: |
-          comity_disk_slow == 1
-          or
-          histogram_quantile(0.99, rate(comity_raft_sync_seconds_bucket[5m])) > 0.05
-        for: 5m
-        labels: {severity: ticket}
-        annotations:
-          summary: >-
-            Synced writes of {{ $labels.instance }} are slow
-          description: >-
-            Look what else uses this disk, and at its health.
           runbook: docs/guides/repair.md#check-and-repair-a-disk
       - alert: ComityScrubLate
         expr: |
@@ -201,26 +100,6 @@ groups:
           description: >-
             Its disk is full, or whoever reads it hangs. The node goes on.
           runbook: docs/reference/nodes.md#node-logs
-      - alert: ComityAttachmentsDamaged
-        expr: comity_gateway_attachments_damaged > 0
-        labels: {severity: ticket}
-        annotations:
-          summary: >-
-            Attachments at {{ $labels.instance }} have changed or vanished
-          description: >-
-            Run comity doctor, look at the disk, and fetch them again from the other authority's gateway.
-          runbook: docs/reference/storage.md#attachments
-      - alert: ComityAttachmentsNotCopied
-        expr: comity_gateway_copy_source_up == 0
-        for: 30m
-        labels: {severity: ticket}
-        annotations:
-          summary: >-
-            {{ $labels.instance }} cannot copy attachments from {{ $labels.url }}
-          description: >-
-            Officers lack the other side's documents. The log event copy_source_down has the reason: the source is
-            away, or the registrar has not enrolled this gateway's key.
-          runbook: docs/guides/gateways.md#copying-attachments
       - alert: ComityAttachmentsFull
         expr: |
           increase(comity_gateway_requests_total{status="507"}[15m]) > 0
@@ -251,27 +130,6 @@ groups:
           description: >-
             Raise quota_bytes under [attachments] in gateway.toml, and enlarge the disk or the bucket's store.
           runbook: docs/reference/storage.md#disk-space
-      - alert: ComityStorageDown
-        # An average, so that a server that answers only now and then counts too.
-        expr: avg_over_time(comity_gateway_storage_up[2m]) < 0.5
-        for: 1m
-        labels: {severity: page}
-        annotations:
-          summary: >-
-            {{ $labels.instance }} cannot use the shared {{ $labels.part }}
-          description: >-
-            Requests that need it get 503. The log event storage_unavailable has the reason; run comity doctor.
-          runbook: docs/reference/storage.md#outages
-      - alert: ComityDeletionPaused
-        expr: comity_gateway_deletion_paused == 1
-        labels: {severity: page}
-        annotations:
-          summary: >-
-            The database of {{ $labels.instance }} may lack legal holds, so it deletes nothing
-          description: >-
-            A store was rolled back, a gateway uses a copy of the database, or a restore is not confirmed. Run
-            comity doctor, which says what to do.
-          runbook: docs/reference/storage.md#when-the-stores-disagree
       - alert: ComityStorageNotShared
         # Any other label, such as a corridor's, separates groups of gateways.
         expr: |
@@ -311,28 +169,6 @@ groups:
           runbook: docs/guides/personal-data.md#erasing-what-is-about-a-person
   - name: comity, what ends soon
     rules:
-      - alert: ComityEndsInAWeek
-        expr: |
-          min by (what) (comity_ends_timestamp_seconds or comity_gateway_ends_timestamp_seconds) - time() < 7 *
-          86400
-        labels: {severity: page}
-        annotations:
-          summary: >-
-            The {{ $labels.what }} ends within a week, or has ended
-          description: >-
-            Renew it now, or have the other authority renew theirs: once it has ended, it is refused.
-          runbook: docs/guides/members.md#renew-a-certificate
-      - alert: ComityEndsInAMonth
-        expr: |
-          min by (what) (comity_ends_timestamp_seconds or comity_gateway_ends_timestamp_seconds) - time() < 30 *
-          86400
-        labels: {severity: ticket}
-        annotations:
-          summary: >-
-            The {{ $labels.what }} ends within a month
-          description: >-
-            Renew it, or tell the other authority if it is theirs.
-          runbook: docs/guides/members.md#renew-a-certificate
       - alert: ComityDevicesEnd
         expr: comity_participants_ending_within_7_days - comity_participants_ended > 0
         for: 1h
@@ -344,16 +180,6 @@ groups:
             These are trucks, terminals and people of this authority. GET /v1/participants lists them, and
             GET /v1/participants/ID says when the keys of one end. Enrol a new key in time.
           runbook: docs/reference/nodes.md#expiry-warnings
-      - alert: ComityReleaseNeeded
-        expr: comity_contracts_missing > 0
-        labels: {severity: ticket}
-        annotations:
-          summary: >-
-            {{ $labels.instance }} lacks {{ $value }} contracts that both authorities decide on, or have decided on
-          description: >-
-            Run comity governance list: it names the release and the height. Install the release before that height,
-            where the validator would halt.
-          runbook: docs/guides/governance.md#upgrade-a-contract
   - name: comity, lag and refusals
     rules:
       - alert: ComityStatementsPileUp
@@ -429,8 +255,6 @@ groups:
         expr: |
           delta(comity_peer_offences[1h]) > 0
           or (comity_peer_offences > 0 unless comity_peer_offences offset 1h)
-          or delta(comity_peer_refusals[1h]) > 0
-          or (comity_peer_refusals > 0 unless comity_peer_refusals offset 1h)
           or delta(comity_snapshots_refused[1h]) > 0
           or (comity_snapshots_refused > 0 unless comity_snapshots_refused offset 1h)
           or increase(comity_malformed_blocks_total[1h]) > 0
@@ -442,47 +266,6 @@ groups:
           description: >-
             The log and comity status name it. Tell its operator.
           runbook: docs/reference/nodes.md#when-a-validator-stops-or-halts
-      - alert: ComityFurtherLate
-        expr: comity_further_lag_seconds > 300
-        for: 5m
-        labels: {severity: ticket}
-        annotations:
-          summary: >-
-            Extra cosignatures are {{ $value | humanizeDuration }} behind
-          description: >-
-            Run comity status: it names who has not signed. Nothing else waits for them.
-          runbook: docs/reference/keys.md#extra-cosignatures
-      - alert: ComityKeyHistoryStale
-        expr: comity_key_history_stale == 1
-        for: 10m
-        labels: {severity: ticket}
-        annotations:
-          summary: >-
-            The key history at {{ $labels.instance }} lacks a change of validators or keys
-          description: >-
-            Trust files cannot be updated until a validator of each authority signs it. Run comity status: it says
-            what is missing.
-          runbook: docs/reference/keys.md#when-the-key-history-is-not-signed
-      - alert: ComityRetiredKeyTrusted
-        expr: comity_retired_signers > 0
-        for: 10m
-        labels: {severity: ticket}
-        annotations:
-          summary: >-
-            A key that the ledger has retired is still trusted for membership changes
-          description: >-
-            Both registrars must sign the change that comity membership propose --retire-keys writes.
-          runbook: docs/guides/repair.md#retire-the-old-key
-      - alert: ComityReferenceFault
-        expr: comity_gateway_reference_fault == 1
-        for: 5m
-        labels: {severity: ticket}
-        annotations:
-          summary: >-
-            A reference table of {{ $labels.instance }} cannot be read
-          description: >-
-            The log names the line. The table of before stays in force.
-          runbook: docs/reference/configuration.md#reference-tables
   - name: comity, gates and fleets
     rules:
       - alert: ComityBarrierStuck

@@ -22,7 +22,7 @@ from comity.api.gateway.upstream.channel import channel_to
 from comity.api.proto import validator_pb2, validator_pb2_grpc
 from comity.api.runtime.connection_errors import detail_of, explain_connection_error
 from comity.contracts._corridors.in_force import corridor_gaps, corridor_of
-from comity.nodes._doctor import attachments, certificates, link, machine, node_http
+from comity.nodes._doctor import attachments, certificates, conditions, link, machine, node_http
 from comity.nodes._doctor.findings import Finding, failed, ok, warning
 from comity.nodes.config import Address, load_gateway_config
 
@@ -49,15 +49,18 @@ async def check_gateway(path: Path, report: Callable[[Finding], None]) -> dict[s
         for finding in _check_storage(config.attachments, config.authority):
             report(finding)
     if status is not None:
-        report(node_http.judge_readiness(status.get("ready") is True, str(status.get("state"))))
-        for finding in _check_corridor(config, http, status):
+        listed = conditions.reported(
+            status.get("ready") is True, str(status.get("state")), status.get("conditions", ())
+        )
+        for finding in (*listed, *_check_corridor(config, http, status)):
             report(finding)
+    probed: list[Finding] = []
     if usable_tls is not None:
-        for finding in await asyncio.gather(*(_check_validator(each, usable_tls) for each in config.validators)):
-            report(finding)
+        probed += await asyncio.gather(*(_check_validator(each, usable_tls) for each in config.validators))
     for source in config.copying.sources if config.copying is not None else ():
-        for finding in await _check_source(source):
-            report(finding)
+        probed += await _check_source(source)
+    for finding in probed:
+        report(conditions.beside_conditions(finding) if "conditions" in (status or ()) else finding)
     return {"metrics.txt": metrics} if metrics else {}
 
 
@@ -75,7 +78,7 @@ def _check_certificates(config: GatewayConfig, report: Callable[[Finding], None]
     return None if own.verdict == "failed" else tls
 
 
-def _own_status(config: GatewayConfig, http: Address) -> dict[str, object] | None:
+def _own_status(config: GatewayConfig, http: Address) -> dict[str, Any] | None:
     page = node_http.fetch(http, "/v1/status", tls=config.public_tls is not None)
     try:
         status = json.loads(page[1]) if page is not None else None

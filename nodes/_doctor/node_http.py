@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import http.client
+import json
 import ssl
+from typing import Any
 
 from prometheus_client.parser import text_string_to_metric_families
 
-from comity.nodes._doctor.findings import Finding, failed, ok
 from comity.nodes._doctor.machine import local_address
 from comity.nodes.config import Address
 
@@ -46,11 +47,7 @@ def open_files_limit(metrics: str) -> int | None:
     return next((int(sample.value) for sample in samples if sample.name == "process_max_fds"), None)
 
 
-def judge_readiness(ready: bool, state: str) -> Finding:
-    # What follows the first clause may name participants or statements, which a support bundle must not contain.
-    first_clause = state.strip().partition(";")[0].partition(":")[0]
-    if ready:
-        return ok("readiness", "", first_clause)
-    return failed(
-        "readiness", "", first_clause, "comity status has the whole reason, and docs/reference/nodes.md the steps."
-    )
+def fetch_list(address: Address | None, path: str) -> list[dict[str, Any]] | None:
+    """Return a page that is a JSON array, or None if the node or its release does not serve it."""
+    page = fetch(address, path)
+    return json.loads(page[1]) if page is not None and page[0] == http.client.OK else None

@@ -40,12 +40,15 @@ class PeerChecker:
         self._network = identity.network
         self._cas = {party: b"".join(found.values()) for party, found in identity.cas.items()}
         self._key, self._certificate = config.certificate_key.read_bytes(), config.certificate.read_bytes()
-        # A neutral party's CA is known only from the ledger, so its validators cannot be probed.
-        self.peers = [peer for peer in config.peers if peer.authority in self._cas]
-        self._directory = PeerDirectory({peer.name: peer.authority for peer in self.peers}, self._cas)
+        self.choose(config.peers)
         self.callers: set[str] = set()
         self._last_probe_s = -QUIET_S
         self._results: dict[str, link.LinkMeasurement | str] = {}
+
+    def choose(self, peers: Iterable[PeerEntry]) -> None:
+        # A neutral party's CA is known only from the ledger, so its validators cannot be probed.
+        self.peers = [peer for peer in peers if peer.authority in self._cas]
+        self._directory = PeerDirectory({peer.name: peer.authority for peer in self.peers}, self._cas)
 
     def _channel(self, name: str, authority: str, address: Address) -> grpc.aio.Channel:
         credentials = grpc.ssl_channel_credentials(self._cas[authority], self._key, self._certificate)

@@ -20,6 +20,7 @@ from typing import Any
 
 from comity.ledger.parsing.text import UnparsableInput
 from comity.ledger.parsing.toml_text import TomlText
+from comity.nodes._doctor.conditions import CONDITION, READINESS
 
 LOG_LINES = 20_000
 WITHHELD = "(withheld)"
@@ -78,6 +79,7 @@ def _filtered_report(report: Mapping[str, Any], settings: Any) -> dict[str, Any]
     for finding in report["findings"]:
         is_unreadable = settings is None and finding["check"] == "configuration"
         may_quote = finding["verdict"] == "failed" and any(each in finding["detail"] for each in secret)
+        may_quote |= finding["check"] in (CONDITION, READINESS)  # a reason for halting may quote a statement
         findings.append({**finding, "detail": WITHHELD} if is_unreadable or may_quote else finding)
     return {**report, "findings": findings}
 

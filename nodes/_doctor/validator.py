@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable
 from pathlib import Path
 
 from comity.ledger.keys.token import KeyUnavailable
-from comity.nodes._doctor import certificates, machine, node_http
+from comity.nodes._doctor import certificates, conditions, machine, node_http
 from comity.nodes._doctor.findings import Finding, failed, ok
 from comity.nodes._doctor.peers import PeerChecker
-from comity.nodes.config import ConfigError, ValidatorConfig, load_validator_config
+from comity.nodes.config import ConfigError, PeerEntry, ValidatorConfig, load_validator_config, parse_address
 from comity.nodes.membership.identity import load_identity
+from comity.nodes.storage.open_stores import FIRST_START
 
 Report = Callable[[Finding], None]
 
@@ -33,11 +33,17 @@ async def check_validator(path: Path, wait_s: float, report: Report) -> dict[str
     report(machine.check_open_files(node_http.open_files_limit(metrics)))
     for finding in machine.check_disk(config.data):
         report(finding)
+    listed = node_http.fetch_list(config.http_address, "/conditions") if running else None
     if readiness is not None:
-        report(node_http.judge_readiness(readiness[0] == 200, readiness[1]))
-    if peers is not None:
-        for finding in peers.findings(await _probe(config, peers, wait_s, running=running)):
+        for finding in conditions.reported(readiness[0] == 200, readiness[1].partition("\n")[0], listed or ()):
             report(finding)
+    elif not running and not (config.data / FIRST_START).exists():
+        report(conditions.not_running(config.name))
+    if peers is not None:
+        if listed is not None:
+            peers.choose(_members(config))
+        for finding in peers.findings(await _probe(config, peers, wait_s, running=running)):
+            report(finding if listed is None else conditions.beside_conditions(finding))
     return {"metrics.txt": metrics} if metrics else {}
 
 
@@ -68,7 +74,17 @@ async def _probe(config: ValidatorConfig, peers: PeerChecker, wait_s: float, *, 
             await peers.probe(wait_s, await_callers=True)
         return peers.callers
     await peers.probe(wait_s, await_callers=False)
-    page = node_http.fetch(config.http_address, "/peers") if running else None
-    if page is None or page[0] != 200:
-        return None
-    return {each["validator"] for each in json.loads(page[1]) if each["direction"] in ("both", "incoming")}
+    listed = node_http.fetch_list(config.http_address, "/peers") if running else None
+    return (
+        None if listed is None else {each["validator"] for each in listed if each["direction"] in ("both", "incoming")}
+    )
+
+
+def _members(config: ValidatorConfig) -> list[PeerEntry]:
+    """Return a running validator's peers. Its configuration has only those of the day on which it was written."""
+    listed = node_http.fetch_list(config.http_address, "/peers") or ()
+    return [
+        PeerEntry(each["validator"], each["authority"], parse_address(each["address"]))
+        for each in listed
+        if each["address"]
+    ]

@@ -5,10 +5,12 @@ from __future__ import annotations
 import json
 import sys
 from pathlib import Path
+from textwrap import indent
 from typing import Any
 
 import click
 
+from comity.api._conditions import ERROR, Condition, of_earlier_release
 from comity.ledger import cbor
 from comity.ledger.atomic_files import PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError
@@ -371,18 +373,24 @@ def _describe_expiry(ending: dict[str, Any]) -> str:
 
 
 def _show_protocols(document: dict[str, Any]) -> None:
-    """Print the effective protocol version, and the validators that differ. Older gateways do not report it."""
+    """Print the validators' releases and the effective protocol version. Older gateways do not report them."""
     if not document.get("protocol_effective"):
         return
-    click.echo(f"  protocol version {document['protocol_effective']}")
+    by_release: dict[str, list[str]] = {}
     for spoken in document["protocols"]:
-        name, highest = spoken["validator"], spoken["highest"]
-        if spoken["refusal"]:
-            click.echo(f"  {name}: IGNORED: {spoken['refusal']}")
-        elif not highest:
-            click.echo(f"  {name}: has not reported its protocol version")
-        elif highest != document["protocol_effective"]:
-            click.echo(f"  {name}: supports protocol versions up to {highest}")
+        by_release.setdefault(spoken["release"] or "unknown", []).append(spoken["validator"])
+    for release, names in sorted(by_release.items()):
+        click.echo(f"  release {release}: {', '.join(names)}")
+    next_step = "; comity upgrade plan has the next step" if len(by_release.keys() - {"unknown"}) > 1 else ""
+    click.echo(f"  protocol version {document['protocol_effective']}{next_step}")
+
+
+def _conditions_in(document: dict[str, Any]) -> list[Condition]:
+    if "conditions" in document:
+        return [Condition.from_json(each) for each in document["conditions"]]
+    state = document.get("state_code", ""), document["state"]
+    seen = of_earlier_release("", *state, document.get("evidence", ()), document.get("releases_needed", ()))
+    return [Condition.of(each) for each in seen]
 
 
 def _show_further(document: dict[str, Any]) -> None:
@@ -411,16 +419,25 @@ def _describe_peer(peer: dict[str, Any]) -> str:
 @click.command()
 @gateway_option()
 @click.option("--json", "as_json", is_flag=True, help="Print the complete status as JSON.")
-def status(gateway: str, as_json: bool) -> None:
-    """Show the state of the network. Exit status: 0 ready, 3 not ready."""
-    with open_client(gateway) as client:
-        document = client.status()
+@signer_options
+def status(gateway: str, as_json: bool, participant_id: str | None = None, key: KeyLocation | None = None) -> None:
+    """Show the state of the network, what is wrong, and what to do about it.
+
+    With --as and --key of an officer, a registrar or an auditor, it also shows whose keys expire.
+
+    Exit status: 0 ready, 3 not ready, or a condition is an error.
+    """
+    with open_client(gateway, participant_id, key) as client:
+        document = client._run(client._driver.document("/v1/status", authenticated=True)) if key else client.status()
+    conditions = _conditions_in(document)
     if as_json:
         click.echo(json.dumps(document, indent=2))
     else:
         click.echo(
             f"{document['origin']} through {document['gateway']} of {document['authority']}: {document['state']}"
         )
+        for condition in conditions:
+            click.echo(indent(str(condition), "  "))
         click.echo(
             # The two sizes can come from different moments.
             f"  {max(document['size'], document['final_size'])} entries, {document['final_size']} of them final, "
@@ -438,9 +455,8 @@ def status(gateway: str, as_json: bool) -> None:
         states = [validator.get("state", "") for validator in document["validators"]]
         for validator, state in zip(document["validators"], states, strict=True):
             ready = "ready" if validator["ready"] else "not ready"
-            halted = f", HALTED: {validator['halted']}" if validator["halted"] else ""
-            click.echo(f"  {validator['name']}: {ready}, leader {validator['leader'] or 'none'}{halted}")
-            if state not in ("", "ready") and not halted and len(set(states)) > 1:
+            click.echo(f"  {validator['name']}: {ready}, leader {validator['leader'] or 'none'}")
+            if state not in ("", "ready") and len(set(states)) > 1:
                 click.echo(f"    {state}")
             for peer in validator.get("peers", ()):
                 click.echo(f"    {_describe_peer(peer)}")
@@ -450,10 +466,5 @@ def status(gateway: str, as_json: bool) -> None:
         _show_further(document)
         for ending in document.get("endings", ()):
             click.echo(f"  {_describe_expiry(ending)}")
-        for line in document.get("evidence", ()):
-            click.echo(f"  EVIDENCE: {line}; comity evidence export --gateway URL fetches it")
-        for line in document.get("releases_needed", ()):
-            click.echo(f"  RELEASE NEEDED: {line}")
-    # A gateway that waits for cosignatures still takes statements, but none of them becomes final.
-    is_ready = document["ready"] and document.get("state_code") != "waiting_for_cosignature"
-    raise SystemExit(0 if is_ready else EXIT_UNAVAILABLE)
+    has_error = any(each.severity == ERROR for each in conditions)
+    raise SystemExit(0 if document["ready"] and not has_error else EXIT_UNAVAILABLE)

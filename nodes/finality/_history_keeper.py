@@ -11,7 +11,7 @@ period. The history is on disk, beside the Raft log, before it is served. The le
 ### When the key history is not signed
 
 Trust files learn of a change of validators or keys once a validator of each authority has signed the key history. Until
-then the ledger goes on, but `comity trust update` fails, and `ComityKeyHistoryStale` fires. After 30 seconds,
+then the ledger goes on, but `comity trust update` fails, and `ComityWarning` fires. After 30 seconds,
 `comity status` gives the reason:
 
 - **A validator of each authority must sign it.** Check that both sides can be reached, and can use their keys.

@@ -12,7 +12,7 @@ The old key can still sign statements until that height, and the new key works o
 
 A key that the ledger has replaced, revoked or suspended, or whose role it has taken away, stays on
 [the membership's list](#the-membership) until [you retire it](docs/guides/repair.md#retire-the-old-key).
-`comity status` and `comity membership status` show that step as pending, and `ComityRetiredKeyTrusted` fires after ten
+`comity status` and `comity membership status` show that step as pending, and `ComityWarning` fires after ten
 minutes. Sign that change with a key that was trusted before: your deputy's, or the old key.
 
 Meanwhile the old key may only distrust retired keys, trust the registrar's key that both authorities have approved, and

@@ -9,7 +9,8 @@ A validator serves these paths at `listen.http`, without authentication:
 | path | returns |
 | --- | --- |
 | `/healthz` | 200 while the process runs |
-| `/readyz` | 200 when it takes part and its indexes are complete; otherwise 503 with the reason |
+| `/readyz` | 200 when it takes part and its indexes are complete; otherwise 503. Its state, then its conditions |
+| `/conditions` | its [conditions](docs/reference/conditions.md) as JSON |
 | `/storage` | the disk's speed and faults, and the progress of the scrub |
 | `/peers` | the round trip, bytes and direction of each connection to another validator |
 | `/metrics` | [Prometheus metrics](docs/reference/metrics.md) |
@@ -26,8 +27,10 @@ import asyncio
 import contextlib
 import json
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import asdict
 from typing import Any
 
+from comity.api._conditions import Condition
 from comity.nodes.config import Address
 
 MAX_REQUEST_LINE_BYTES = 4096
@@ -44,7 +47,9 @@ class HealthServer:
         metrics: Callable[[], bytes],
         storage: Callable[[], Mapping[str, Any]],
         peers: Callable[[], Sequence[Mapping[str, Any]]] = list,
+        conditions: Callable[[], Sequence[Condition]] = list,
     ) -> None:
+        self._conditions = conditions
         self._peers = peers
         self._address = address
         self._readiness = readiness
@@ -73,8 +78,11 @@ class HealthServer:
             return (
                 ("200 OK" if ready else "503 Service Unavailable"),
                 "text/plain; charset=utf-8",
-                f"{state}\n".encode(),
+                "".join(f"{each}\n" for each in (state, *self._conditions())).encode(),
             )
+        if path == "/conditions":
+            listed = [asdict(each) for each in self._conditions()]
+            return "200 OK", "application/json", json.dumps(listed, indent=2).encode() + b"\n"
         if path == "/storage":
             return "200 OK", "application/json", json.dumps(self._storage(), indent=2).encode() + b"\n"
         if path == "/peers":
@@ -84,7 +92,7 @@ class HealthServer:
         return (
             "404 Not Found",
             "text/plain; charset=utf-8",
-            b"there are /healthz, /readyz, /storage, /peers and /metrics\n",
+            b"there are /healthz, /readyz, /conditions, /storage, /peers and /metrics\n",
         )
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

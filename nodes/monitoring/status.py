@@ -2,48 +2,21 @@
 
 from __future__ import annotations
 
-import os
-from collections.abc import Callable
-from dataclasses import asdict, dataclass
-from pathlib import Path
+from dataclasses import asdict
 from typing import Any
 
-from comity.api.gateway.expiry import warning
+from comity.api._conditions import Condition, ConditionTracker
+from comity.api.gateway.expiry import _without_names, warning
 from comity.api.proto import validator_pb2
 from comity.api.runtime.logs import dropped_lines
-from comity.ledger.chain.chain import Chain
 from comity.ledger.tlog.membership import Role
-from comity.nodes.clock import Clock
-from comity.nodes.config import ValidatorConfig
-from comity.nodes.execution.apply_loop import ApplyLoop
-from comity.nodes.execution.executor import BlockProcessor
-from comity.nodes.execution.signature_checks import SignatureChecker
-from comity.nodes.finality.cosigning import FinalityTracker
-from comity.nodes.finality.divergence import DivergenceMonitor
-from comity.nodes.finality.evidence_store import EvidenceStore
-from comity.nodes.finality.extra_cosignature_exchange import ExtraCosignatureExchange
 from comity.nodes.finality.extra_cosignatures import ExtraCosignatureHealth
-from comity.nodes.finality.finaliser import Finaliser
-from comity.nodes.intake.pending import StatementQueue
-from comity.nodes.intake.rejection_limits import RejectionLimits
-from comity.nodes.membership.active_keys import ActiveKeys
-from comity.nodes.membership.identity import ValidatorIdentity
-from comity.nodes.membership.own_role import MembershipView
-from comity.nodes.membership.roster import Roster
-from comity.nodes.metrics import Metrics
-from comity.nodes.monitoring.expiry import ExpiryMonitor
-from comity.nodes.ordering.raft_ordering import RaftOrdering
-from comity.nodes.ordering.read_index import ReadBarrier
-from comity.nodes.protocol_versions import ProtocolVersions
-from comity.nodes.statesync.snapshots import SnapshotService
-from comity.nodes.storage.open_stores import Stores
-from comity.nodes.storage.scrub import Scrubber
-from comity.nodes.storage.signing_watermark import SigningWatermark
-from comity.nodes.transport._interface import Transport
-from comity.nodes.transport.misbehaviour import MisbehaviourTracker
+from comity.nodes.monitoring import _observations
+from comity.nodes.monitoring._sources import StatusSources as StatusSources
 
-CATCHING_UP_BLOCKS = 20
-LATE_FINAL_MS = 3000
+CATCHING_UP_BLOCKS = _observations.CATCHING_UP_BLOCKS
+LATE_FINAL_MS = _observations.LATE_FINAL_MS
+_SAID_AFTER_READY = ("signs_nothing_yet", "peer_cut_off", "place_not_confirmed", "peer_outvoted")
 # The most evidence summaries in a status. `comity evidence` lists all.
 EVIDENCE_WORDS_MAX = 16
 
@@ -107,66 +80,12 @@ GAUGES = {
 }
 
 
-def _progress(done: int, total: int | None, unit: str) -> str:
-    return f"{done:,} of {total:,} {unit} ({100 * done // total} %)" if total else f"{done:,} {unit} so far"
-
-
-def _disk_space(folder: Path) -> tuple[float, float]:
-    """Return the free and total bytes of the disk that contains a folder, or NaN if they are unknown."""
-    try:
-        room = os.statvfs(folder)
-    except OSError:
-        return float("nan"), float("nan")
-    return room.f_bavail * room.f_frsize, room.f_blocks * room.f_frsize
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class StatusSources:
-    """The components whose state a status report shows."""
-
-    config: ValidatorConfig
-    identity: ValidatorIdentity
-    clock: Clock
-    metrics: Metrics
-    stores: Stores
-    chain: Chain
-    promises: SigningWatermark
-    scrub: Scrubber
-    roster: Roster
-    participation: MembershipView
-    keys_in_force: ActiveKeys
-    versions: ProtocolVersions
-    transport: Transport
-    offences: MisbehaviourTracker
-    ordering: RaftOrdering
-    reads: ReadBarrier
-    snapshots: SnapshotService
-    proposals: StatementQueue
-    rejections: RejectionLimits
-    checks: SignatureChecker
-    execution: BlockProcessor
-    applying: ApplyLoop
-    finality: FinalityTracker
-    concluding: Finaliser
-    divergences: DivergenceMonitor
-    bundles: EvidenceStore
-    further: ExtraCosignatureExchange | None
-    expiry: ExpiryMonitor
-    # Returns why the validator has halted, or None.
-    halt_reason: Callable[[], str | None]
-    is_key_history_stale: Callable[[], bool]
-    reachable: Callable[[], set[str]]
-    missing_authorities: Callable[[], tuple[str, ...]]
-    retired_signers: Callable[[], int] = int
-    # Returns what the registrars or the operator must do about retired keys and the key history.
-    keys_to_do: Callable[[], list[str]] = list
-
-
 class StatusReport:
     """Builds status reports and gauges from a validator's components, and measures the finality lag."""
 
     def __init__(self, sources: StatusSources) -> None:
         self._sources = sources
+        self._tracker = ConditionTracker()
         self._waiting: list[tuple[int, float]] = []
 
     # --- finality lag ------------------------------------------------------------------------------------------------
@@ -196,104 +115,23 @@ class StatusReport:
         """
         ready, _, state = self._readiness()
         near = self._sources.expiry.nearing()
-        ahead = self._rebuilding() if ready else []
-        ahead += [str(each) for each in self._sources.expiry.releases_needed()]
-        ahead += self._sources.keys_in_force.to_do() + self._sources.keys_to_do()
-        ahead += self._sources.snapshots.backfill.to_do()
+        ahead = list(_observations.rebuilding(self._sources)) if ready else []
+        ahead += [each.cause for each in _observations.pending_work(self._sources)]
         if near:
-            ahead.append(warning(near, self._sources.clock.now_ms()))
+            ahead.append(_without_names(warning(near, self._sources.clock.now_ms())))
         return ready, "; ".join([state, *ahead])
-
-    def _rebuilding(self) -> list[str]:
-        """Describe the progress of each index that is being rebuilt."""
-        stores, found = self._sources.stores, []
-        index, lists = stores.log_index, stores.state_lists
-        if index.is_rebuilding:
-            found.append(f"rebuilding the look-up index: {_progress(index.covered, stores.chain.size, 'entries')}")
-        if not lists.complete:
-            found.append(f"rebuilding the lists: {_progress(lists.covered, lists.to_cover, 'records')}")
-        return found
 
     def _readiness(self) -> tuple[bool, str, str]:
         """Return whether the validator is ready, its state code (the gateway's `StateCode`), and a description."""
-        sources = self._sources
-        if sources.halt_reason() is not None:
-            return False, "halted", f"halted: {sources.halt_reason()}"
-        part = sources.participation
-        if part.removed() is not None:
-            return False, "removed", f"removed: {part.removed()}"
-        if part.objection() is not None:
-            return False, "not_admitted", f"{part.objection()}"
-        trouble = self._disk_trouble()
-        if trouble is not None:
-            return False, "disk_trouble", f"waiting for the disk: {trouble}"
-        if sources.snapshots.catch_up.wanted:
-            return False, "catching_up_by_snapshot", f"catching up by {sources.snapshots.catch_up}"
-        if part.role is None:
-            return False, "not_a_member", part.in_words()
-        missing = sources.missing_authorities()
-        refusals = [why for name, why in sources.versions.refusals.items() if name not in sources.reachable()]
-        if missing and refusals:
-            return False, "release_not_understood", refusals[0]
-        if missing:
-            verb = "it is" if len(missing) == 1 else "they are"
-            return (
-                False,
-                "waiting_for_authority",
-                f"waiting for {', '.join(missing)}: nothing is committed until {verb} back",
-            )
-        reachable = sources.reachable()
-        everybody = set(sources.ordering.electors)
-        if len(reachable & everybody) * 2 <= len(everybody):
-            absent = ", ".join(sorted(everybody - reachable))
-            return False, "waiting_for_majority", f"waiting for a majority: {absent} cannot be reached"
-        not_believed = sources.ordering.ignored_leader_reason()
-        if not_believed is not None:
-            return False, "leader_not_believed", not_believed
-        if sources.ordering.leader is None:
-            return False, "no_leader", "no leader: an election is under way"
-        behind = sources.ordering.waiting(sources.execution.applied)
-        if behind > CATCHING_UP_BLOCKS:
-            return False, "catching_up", f"catching up: {behind} blocks behind"
-        if sources.reads.missed:
-            return False, "catching_up", "catching up with what was ordered while it was away"
-        if sources.execution.key_trouble is not None:
-            return True, "key_unavailable", f"cosigns nothing until its key is back: {sources.execution.key_trouble}"
-        objection = sources.ordering.objection_to(sources.clock.now_ms())
-        if objection is not None:
-            return True, "clock_differs", objection
-        if sources.ordering.disk_health.slow:
-            return True, "disk_slow", str(sources.ordering.disk_health)
-        if sources.promises.floor >= sources.chain.size:
-            return (
-                True,
-                "signs_nothing_yet",
-                f"ready; its ledger was lost, so it signs nothing up to size {sources.promises.floor}",
-            )
-        lag_ms = self.final_lag_ms()
-        # An idle ledger has no lag, although its next entry could not become final.
-        too_few = sources.finality.absent_cosigners(reachable)
-        if too_few or lag_ms > LATE_FINAL_MS:
-            late = []
-            for name, names in (too_few or sources.finality.lacking()).items():
-                who = f"{', '.join(names)} missing" if names else "no signature of a valid log key"
-                late.append(f"{name} ({who})")
-            return (
-                True,
-                "waiting_for_cosignature",
-                f"waiting {lag_ms // 1000} s for the cosignature of {' and '.join(late) or 'the others'}",
-            )
-        for why in sources.offences.cut_off():
-            return True, "peer_cut_off", f"ready; {why}"
-        if sources.snapshots.corroboration.place is not None:
-            return True, "place_not_confirmed", f"ready; {sources.snapshots.corroboration}"
-        if sources.divergences.odd:
-            return (
-                True,
-                "peer_outvoted",
-                f"ready; {', '.join(sorted(sources.divergences.odd))} signed another root and was outvoted",
-            )
+        for each in _observations.obstacles(self._sources):
+            return False, each.code, each.cause
+        for each in _observations.impairments(self._sources, self.final_lag_ms()):
+            return True, each.code, f"ready; {each.cause}" if each.code in _SAID_AFTER_READY else each.cause
         return True, "ready", "ready"
+
+    def _conditions(self) -> list[Condition]:
+        seen = _observations.observe(self._sources, self.final_lag_ms())
+        return self._tracker.update(seen, self._sources.clock.monotonic_s())
 
     def for_operators(self) -> tuple[bool, str]:
         """Return `readiness`, extended with each unreachable validator and the reason.
@@ -302,7 +140,7 @@ class StatusReport:
         for its gateways, and not for an operator who is about to stop the next one.
         """
         ready, state = self.readiness()
-        ready = ready and not self._rebuilding()
+        ready = ready and not any(_observations.rebuilding(self._sources))
         unreachable = self._sources.transport.unreachable()
         return ready, "; ".join([state, *(f"{name}: {why}" for name, why in sorted(unreachable.items()))])
 
@@ -311,18 +149,16 @@ class StatusReport:
 
     def peers(self) -> list[dict[str, Any]]:
         """Return the state of the connection to each peer, for `/peers`."""
-        return [asdict(peer) for peer in self._sources.transport.statuses()]
-
-    def _disk_trouble(self) -> str | None:
-        sources = self._sources
-        return sources.ordering.disk_trouble or sources.applying.disk_trouble or sources.snapshots.catch_up.disk_trouble
+        sources, members = self._sources, self._sources.roster.members()
+        addresses = {each.name: str(each.address) for each in sources.participation.peers() if each.name in members}
+        return [asdict(peer) | {"address": addresses.get(peer.validator)} for peer in sources.transport.statuses()]
 
     def storage(self) -> dict[str, Any]:
         """Return the disk's health and the scrub's results, for `/storage`."""
         sources = self._sources
         scrub, disk = sources.scrub, sources.ordering.disk_health
         return {
-            "trouble": self._disk_trouble(),
+            "trouble": _observations.disk_trouble(sources),
             "slow": str(disk) if disk.slow else None,
             "sync_ms": round(disk.smoothed_s * 1000, 3),
             "scrub": {
@@ -404,6 +240,9 @@ class StatusReport:
             evidence=sources.bundles.words()[:EVIDENCE_WORDS_MAX],
             releases_needed=[str(each) for each in sources.expiry.releases_needed()],
             further=self._further(),
+            conditions=[validator_pb2.Condition(**asdict(each)) for each in self._conditions()],
+            time_ms=sources.clock.now_ms(),
+            contracts=_observations.contracts_in_force(sources),
             unreachable=[
                 validator_pb2.Unreachable(validator=name, reason=why)
                 for name, why in sorted(sources.transport.unreachable().items())
@@ -463,7 +302,7 @@ class StatusReport:
         progress = catch_up.progress()
         counted = sources.expiry.counted()
         index, lists = sources.stores.log_index, sources.stores.state_lists
-        free_bytes, size_bytes = _disk_space(sources.config.data)
+        free_bytes, size_bytes = _observations.disk_space(sources.config.data)
         return {
             "raft_term": sources.ordering.term,
             "raft_leading": sources.ordering.leading,
@@ -491,7 +330,7 @@ class StatusReport:
             "key_unavailable": sources.execution.key_trouble is not None,
             "key_history_stale": sources.is_key_history_stale(),
             "retired_signers": sources.retired_signers(),
-            "disk_trouble": self._disk_trouble() is not None,
+            "disk_trouble": _observations.disk_trouble(sources) is not None,
             "disk_slow": sources.ordering.disk_health.slow,
             "disk_free_bytes": free_bytes,
             "disk_size_bytes": size_bytes,

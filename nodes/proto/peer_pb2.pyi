@@ -194,7 +194,7 @@ class SignatureLine(_message.Message):
     def __init__(self, name: _Optional[str] = ..., key_id: _Optional[bytes] = ..., signature: _Optional[bytes] = ...) -> None: ...
 
 class CosignatureQuery(_message.Message):
-    __slots__ = ("final_size", "executed_size", "final_root", "membership", "time_ms", "leader_side", "lacks_entries")
+    __slots__ = ("final_size", "executed_size", "final_root", "membership", "time_ms", "leader_side", "lacks_entries", "halted")
     FINAL_SIZE_FIELD_NUMBER: _ClassVar[int]
     EXECUTED_SIZE_FIELD_NUMBER: _ClassVar[int]
     FINAL_ROOT_FIELD_NUMBER: _ClassVar[int]
@@ -202,6 +202,7 @@ class CosignatureQuery(_message.Message):
     TIME_MS_FIELD_NUMBER: _ClassVar[int]
     LEADER_SIDE_FIELD_NUMBER: _ClassVar[int]
     LACKS_ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    HALTED_FIELD_NUMBER: _ClassVar[int]
     final_size: int
     executed_size: int
     final_root: bytes
@@ -209,7 +210,8 @@ class CosignatureQuery(_message.Message):
     time_ms: int
     leader_side: str
     lacks_entries: bool
-    def __init__(self, final_size: _Optional[int] = ..., executed_size: _Optional[int] = ..., final_root: _Optional[bytes] = ..., membership: _Optional[int] = ..., time_ms: _Optional[int] = ..., leader_side: _Optional[str] = ..., lacks_entries: _Optional[bool] = ...) -> None: ...
+    halted: str
+    def __init__(self, final_size: _Optional[int] = ..., executed_size: _Optional[int] = ..., final_root: _Optional[bytes] = ..., membership: _Optional[int] = ..., time_ms: _Optional[int] = ..., leader_side: _Optional[str] = ..., lacks_entries: _Optional[bool] = ..., halted: _Optional[str] = ...) -> None: ...
 
 class MembershipNotes(_message.Message):
     __slots__ = ("notes",)

@@ -150,6 +150,7 @@ class FakeValidator(service.ValidatorServicer):
         self.ready = True
         self.silent = False  # takes statements, orders them, says nothing
         self.deaf = False  # answers no status
+        self.more_status: dict[str, Any] = {}
         self.ignored = 0  # the number of status queries that arrived while it was deaf
         self.keeps_finality_to_itself = False  # tells its followers nothing
         self.followers = 0
@@ -524,4 +525,5 @@ class FakeValidator(service.ValidatorServicer):
             authorities=authorities,
             ready=self.ready and not missing and not self.no_leader,
             state=state,
+            **self.more_status,
         )

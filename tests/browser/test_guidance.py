@@ -174,7 +174,7 @@ def test_only_registrars_see_whose_keys_expire(computers, corridor):
         status["endings"] = [
             {"code": "key", "whose": "kz-kgd/officer-9", "ends_ms": 1},
             {"code": "certificate", "whose": "kz-kgd-9", "ends_ms": 1},
-        ]
+        ][0 if "authorization" in route.request.headers else 1 :]
         route.fulfill(json=status)
 
     for role, shown in (("carrier", 0), ("customs.registrar", 1)):

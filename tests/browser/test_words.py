@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator
 from typing import Any, get_args
 
+from comity.api._conditions import CONDITION_TYPES
 from comity.api._messages import catalogue
 from comity.api.formats import _enrolment_list
 from comity.api.gateway._citations.certificates import REASONS
@@ -81,7 +82,9 @@ def test_advice_calls_a_button_by_its_name() -> None:
 
 
 def test_every_node_state_and_evidence_claim_has_a_translation() -> None:
-    expected = [f"node.state.{code}" for code in get_args(StateCode)] + [f"claim.{claim.value}" for claim in Claim]
+    expected = [f"node.state.{code}" for code in (*get_args(StateCode), *CONDITION_TYPES)] + [
+        f"claim.{claim.value}" for claim in Claim
+    ]
     assert [key for key in expected if key not in WORDS] == []
 
 

@@ -27,7 +27,9 @@ async def validator(tmp_path):
     validator.stores.ledger.close()
 
 
-async def test_a_status_report_follows_the_validator_that_it_was_given(validator):
+async def test_a_status_report_follows_the_validator_that_it_was_given(validator, monkeypatch):
+    now_ms = validator.clock.now_ms()
+    monkeypatch.setattr(type(validator.clock), "now_ms", lambda _: now_ms)
     report = released("monitoring.status:StatusReport")(validator=validator)
     assert report.status() == validator.report.status()
     validator.halt("a test")

@@ -143,3 +143,9 @@ def test_a_secret_pasted_into_the_configuration_is_not_quoted_in_the_support_arc
     assert faults(config, "--bundle", tmp_path / "b.zip", "--log", tmp_path / "log")
     with zipfile.ZipFile(tmp_path / "b.zip") as archive:
         assert not any(b"Zq9" in archive.read(name) for name in archive.namelist())
+
+
+def test_a_validator_that_has_run_and_is_stopped_fails(network):
+    config = network.validators[0].config
+    config.with_name("data").joinpath("first-start").unlink()
+    assert faults(config) == {"condition": "it has run before, and does not answer now"}

@@ -49,7 +49,7 @@ def exposed() -> set[str]:
 
 def test_every_metric_in_the_alerts_exists() -> None:
     named = {name for rule in alerts() for name in METRIC.findall(rule["expr"])}
-    assert len(named) > 25
+    assert len(named) > 20
     assert named - exposed() == set()
 
 
@@ -83,10 +83,9 @@ async def test_starting_a_validator_with_its_token_offline_fires_an_alert(
     monkeypatch.setattr(HealthServer, "start", start)
     away = KeyUnavailable("the token is not there")
     assert not await run._wait_for_key(load_validator_config(validator.config), away, told)
-    (family,) = text_string_to_metric_families(served[0].decode())
-    assert [(each.name, each.value) for each in family.samples] == [("comity_key_unavailable", 1.0)]
-    (rule,) = (rule for rule in alerts() if rule["alert"] == "ComityKeyUnavailable")
-    assert rule["expr"] == "comity_key_unavailable == 1"
+    released, condition = (each.samples[0] for each in text_string_to_metric_families(served[0].decode()))
+    assert (released.name, released.value) == ("comity_key_unavailable", 1.0)
+    assert condition.labels == {"code": "key_unavailable", "severity": "warning", "subject": validator.name}
 
 
 @pytest.mark.parametrize(

@@ -1,9 +1,12 @@
-"""The sections of docs/reference/alerts.md, from the rules that Prometheus loads."""
+"""The sections of docs/reference/alerts.md, from the rules that Prometheus loads, and the table of conditions."""
 
 import re
 from pathlib import Path
 
 import yaml
+
+from comity.api._conditions import CONDITION_TYPES
+from comity.api._messages import Message
 
 RULES = Path(__file__).resolve().parents[2] / "docker/watch/alerts.yaml"
 
@@ -15,6 +18,19 @@ def alerts():
         for rule in group["rules"]:
             lines += _section(rule)
     return lines[:-1]
+
+
+def conditions():
+    yield from (
+        "## All conditions",
+        "",
+        "| code | severity | after | meaning | remedy |",
+        "| --- | --- | --- | --- | --- |",
+    )
+    for code, (severity, after_s, remedy) in CONDITION_TYPES.items():
+        after = f"{after_s // 60} min" if after_s >= 60 else f"{after_s} s" if after_s else ""
+        remedy = re.sub(r"\[\[?\w+\]\]?", r"`\g<0>`", remedy)
+        yield f"| `{code}` | {severity} | {after} | {Message(f'node.state.{code}')} | {remedy} |"
 
 
 def _section(rule):

@@ -195,6 +195,12 @@ export async function getAll(path, member, values = {}, limit = Number.POSITIVE_
   return items;
 }
 
+/**
+ * Whether the gateway reports a condition that somebody must act on now.
+ * @param {{ conditions?: { severity: string }[] }} status
+ */
+export const isImpaired = ({ conditions = [] }) => conditions.some(({ severity }) => severity === "error");
+
 export async function refreshHealth() {
   try {
     const status = await get("v1/status", { anonymous: true });

@@ -3,7 +3,7 @@
 import { corridor } from "../core/corridor.js";
 import { STALE_AFTER_MS, staleSince } from "../core/data.js";
 import { dateTime, time } from "../core/format.js";
-import { authorities, health } from "../core/gateway.js";
+import { authorities, health, isImpaired } from "../core/gateway.js";
 import { language, t, word } from "../core/i18n.js";
 import { wrappedKeyOf } from "../core/keyring.js";
 import { namesLoaded } from "../core/names.js";
@@ -63,7 +63,7 @@ function listScreenOf(screen, params) {
 
 function healthState({ status, away }) {
   if (away || !status) return { tone: "danger", text: t("health.away") };
-  if (status.state_code === "ready") return { tone: "success", text: t("health.ready") };
+  if (status.ready && !isImpaired(status)) return { tone: "success", text: t("health.ready") };
   if (status.ready) return { tone: "warning", text: t("health.faulty") };
   const key = { waiting_for_authority: "health.waiting_for_authority", no_validator: "health.own" }[status.state_code];
   return { tone: "danger", text: t(key ?? "health.waiting") };

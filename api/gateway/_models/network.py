@@ -93,6 +93,16 @@ class UnreachableValidator(Model):
     reason: str
 
 
+class ConditionDocument(Model):
+    """Something that is wrong, and what to do about it. docs/reference/conditions.md lists the codes."""
+
+    code: str
+    severity: str = Field(description="`error`, `warning` or `advice`.")
+    subject: str = Field(description="The node or thing concerned; empty for the whole network.")
+    cause: str
+    remedy: str
+
+
 StateCode = Literal[
     "ready",
     "waiting_for_authority",
@@ -135,6 +145,7 @@ class NetworkStatus(Model):
     state: str
     state_code: StateCode = Field(description="Code of the sentence with which `state` begins, for translations.")
     ready: bool
+    conditions: list[ConditionDocument] = Field(default=[], description="What is wrong, the most severe first.")
     size: int
     height: int
     final_size: int
@@ -196,6 +207,7 @@ class Health(Model):
 
     status: Literal["ok", "unavailable"]
     detail: str
+    conditions: list[ConditionDocument] = Field(default=[], description="In `/readyz`: as in `/v1/status`.")
 
 
 class MemberDocument(Model):

@@ -139,6 +139,7 @@ async def serve_gateway(
             asyncio.create_task(keep_running(partial(sweep_notices, gateway, SWEEP_INTERVAL_S), "notices")),
             asyncio.create_task(keep_running(partial(load_cursor_key, gateway), "cursors")),
             asyncio.create_task(keep_running(watch_file_descriptors, "descriptors")),
+            asyncio.create_task(keep_running(gateway._health.run, "conditions")),
         ]
         if gateway.copier is not None:
             sweeping.append(asyncio.create_task(keep_running(gateway.copier.run, "copying")))

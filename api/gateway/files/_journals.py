@@ -25,7 +25,7 @@ a copy of the database, or the bucket was rolled back. If both were rolled back,
 its own folder notices at its start if an older `index.sqlite` or `holds` was put back.
 
 The gateways then bring back what is missing, and pause deletion. Erasures get 503, backups remove nothing,
-`comity doctor` fails, and `ComityDeletionPaused` fires. To resume:
+`comity doctor` fails, and `ComityError` fires. To resume:
 
 1. Make sure that all gateways use one database (`ComityDatabasesDiffer`).
 2. [Restore](#restore) the backup. If you have none, run `comity backup confirm`.

@@ -79,6 +79,8 @@ class ValidatorChannel:
         # Whether another validator had executed more at the last `ReadBarrier`.
         self.lags = False
         self.status: wire.ValidatorStatus | None = None
+        # How far the gateway's clock was from the validator's at the last health check, beyond the round trip.
+        self._clock_ahead_ms = 0
         self.queue: deque[InFlightStatement] = deque()
         self.wake = asyncio.Event()
         self.in_flight: dict[int, InFlightStatement] = {}

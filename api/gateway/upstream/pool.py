@@ -12,6 +12,7 @@ stores nothing. `api.gateway.upstream.submit_streams` submits statements.
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from contextlib import suppress
 from enum import Enum
@@ -149,10 +150,11 @@ class ValidatorPool:
 
     def best_status(self) -> wire.ValidatorStatus | None:
         """Return the latest status of the best responsive validator, or None if none responds."""
-        for lane in self._ranked():
-            if lane.status is not None and lane.misses < HEALTH_MISSES_MAX:
-                return lane.status
-        return None
+        return next((status for _, status in self._responding()), None)
+
+    def _responding(self) -> list[tuple[ValidatorChannel, wire.ValidatorStatus]]:
+        """Return the responsive validators with their latest status, the best first."""
+        return [(each, each.status) for each in self._ranked() if each.status and each.misses < HEALTH_MISSES_MAX]
 
     def reported_final_size(self) -> int | None:
         """Return the largest final size that a validator has reported, or None. Its checkpoint may not be here yet."""
@@ -175,7 +177,10 @@ class ValidatorPool:
         reported_size = 0
         while True:
             try:
+                asked_ms = time.time_ns() // 1_000_000
                 lane.status = await lane.stub.GetStatus(wire.StatusQuery(), timeout=HEALTH_TIMEOUT_S)
+                theirs_ms = lane.status.time_ms or asked_ms
+                lane._clock_ahead_ms = min(max(asked_ms, theirs_ms), time.time_ns() // 1_000_000) - theirs_ms
                 lane.misses = 0
                 self.unreachable.reached(lane.name)
                 if reported_size > self.finality.size:  # the followed validators should have reported this by now

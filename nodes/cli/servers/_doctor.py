@@ -42,6 +42,8 @@ def doctor(config_path: Path, wait_s: float, bundle_path: Path | None, log_path:
     a validator it checks both directions of dialling, round trip, rate and clock. For a gateway with shared storage it
     checks the database, the bucket, and that no version of an erased file is left. Each failure says what to do.
 
+    Of a running node it also shows the conditions, as comity status does. It fails for a node that has stopped.
+
     Before the first start, run it on all validators at about the same time, with --wait 300: the doctors answer each
     other. A support archive contains no keys and no personal data; it does name machines and addresses.
 

@@ -41,7 +41,11 @@ async def ask(port: int, request: bytes) -> bytes:
         (b"GET /metrics HTTP/1.0\r\n\r\n", b"200", b"comity_x 1\n"),
         (b"GET /storage HTTP/1.1\r\n\r\n", b"200", b'{\n  "trouble": null\n}\n'),
         (b"HEAD /healthz HTTP/1.1\r\n\r\n", b"200", b""),
-        (b"GET /else HTTP/1.1\r\n\r\n", b"404", b"there are /healthz, /readyz, /storage, /peers and /metrics\n"),
+        (
+            b"GET /else HTTP/1.1\r\n\r\n",
+            b"404",
+            b"there are /healthz, /readyz, /conditions, /storage, /peers and /metrics\n",
+        ),
         (b"POST /healthz HTTP/1.1\r\n\r\n", b"405", b"only GET\n"),
         (b"\x16\x03\x01\r\n\r\n", b"405", b"only GET\n"),
     ],

@@ -2,8 +2,8 @@
 
 import { useData } from "../../core/data.js";
 import { decimal } from "../../core/format.js";
-import { health } from "../../core/gateway.js";
-import { t, word } from "../../core/i18n.js";
+import { health, isImpaired } from "../../core/gateway.js";
+import { pair, t, word } from "../../core/i18n.js";
 import { useObservable } from "../../core/observable.js";
 import { authorityName } from "../../core/terms.js";
 import { Badge, Card, Empty, Facts, html, Notice, Page, Stat, Table, Time } from "../../ui/index.js";
@@ -56,19 +56,32 @@ function Evidence({ messages, caller }) {
   return html`<${Notice} tone="danger" icon="shield-alert" title=${t("network.evidence")}>${lines}<//>`;
 }
 
+const TONES = { error: "danger", warning: "warning", advice: "neutral" };
+
+function Condition({ condition: { code, severity, subject, cause, remedy } }) {
+  const title = subject ? pair(subject, word("node.state", code)) : word("node.state", code);
+  return html`
+    <div data-condition=${code} data-subject=${subject}>
+      <${Notice} tone=${TONES[severity] ?? "warning"} title=${title}><${Diagnostic} text=${`${code}: ${cause}`} /><${Diagnostic} text=${remedy} /><//>
+    </div>
+  `;
+}
+
 export function Network({ caller }) {
   const { status } = useObservable(health);
+  // The gateway says whose keys expire only for a token. Only a registrar can renew them.
+  const own = useData(caller.isRegistrar ? "v1/status" : null, { every_ms: 5_000 }).data;
   if (!status)
     return html`<${Page} title=${t("nav.network")}><${Card}><${Empty} icon="wifi-off" title=${t("health.away")} /><//><//>`;
-  const { state_code, size, final_size } = status;
-  // Only a registrar can renew a person's key, and nobody else needs to know whose is due.
-  const endings = status.endings.filter(({ code }) => code !== "key" || caller.isRegistrar);
-  const isWell = state_code === "ready";
+  const { state_code, size, final_size, conditions = [] } = status;
+  const { endings } = own ?? status;
+  const isWell = status.ready && !isImpaired(status);
+  const isUnexplained = state_code !== "ready" && !conditions.some(({ code }) => code === state_code);
   return html`
     <${Page} title=${t("nav.network")} badges=${isWell && html`<${Badge} tone="success">${word("node.state", "ready")}<//>`}>
-      ${!isWell && html`<${Notice} tone="warning" title=${word("node.state", state_code)}><${Diagnostic} text=${status.state} /><//>`}
+      ${isUnexplained && html`<${Notice} title=${word("node.state", state_code)}><${Diagnostic} text=${status.state} /><//>`}
+      ${conditions.map((condition) => html`<${Condition} condition=${condition} />`)}
       ${status.evidence.length > 0 && html`<${Evidence} messages=${status.evidence} caller=${caller} />`}
-      ${status.releases_needed.map((what) => html`<${Notice} tone="warning">${t("network.update", { what })}<//>`)}
       <div class="stats">
         <${Stat} icon="scroll-text" label=${t("network.entries")} value=${decimal(Math.max(size, final_size))} />
         <${Stat} icon="shield-check" label=${t("network.final")} value=${decimal(final_size)} />

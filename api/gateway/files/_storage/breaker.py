@@ -2,7 +2,7 @@
 
 ### Outages
 
-Without the database or the bucket, requests that need it get 503 `storage_unavailable`, and `ComityStorageDown` fires.
+Without the database or the bucket, requests that need it get 503 `storage_unavailable`, and `ComityError` fires.
 Proofs, passes and statements that name no files continue, so `/readyz` stays at 200. Gateways log the reason, and find
 the primary again by themselves.
 

@@ -2,31 +2,26 @@
 
 from __future__ import annotations
 
-import re
 import time
-from typing import Any
+from contextlib import suppress
+from dataclasses import asdict
+from typing import Annotated, Any
 
-from fastapi import APIRouter
+from fastapi import APIRouter, Header
 from fastapi.responses import Response
 
+from comity.api.gateway._health import redact_state as redact_state
 from comity.api.gateway._models.examples import EXAMPLE_STATUS
 from comity.api.gateway._models.network import Health, NetworkStatus
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.expiry import ExpiryTime, expiring_soon
 from comity.api.gateway.routes.common import NO_STORE, GatewayDep, example, json_response
 from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX
+from comity.api.problems import Problem
 from comity.api.proto import validator_pb2
 from comity.api.tokens import audience_of
 
 router = APIRouter(tags=["status"])
-
-# The query part of a PKCS#11 URI, which names the library and PIN files on the validator's machine.
-_FILES_OF_A_TOKEN = re.compile(r"(pkcs11:[^\s?]*)\?\S*?(?=:?(?:\s|$))")
-
-
-def redact_state(state: str) -> str:
-    """Remove PKCS#11 file paths from a validator's state text. Its own `/readyz` and log have the full text."""
-    return _FILES_OF_A_TOKEN.sub(r"\1", state)
 
 
 def network_status(gateway: Gateway) -> dict[str, Any]:
@@ -69,9 +64,10 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
         "authority": gateway.config.authority,
         "token_audience": audience_of(gateway.config.origin, gateway.config.authority),
         "genesis_sha256": None if genesis_sha256 is None else genesis_sha256.hex(),
-        "state": redact_state(best.state) if best else _no_validator_state(gateway),
+        "state": redact_state(best.state) if best else gateway._health.without_validators(),
         "state_code": (best.state_code or ("ready" if best.ready else "unknown")) if best else "no_validator",
         "ready": best is not None and best.ready and not best.halted,
+        "conditions": [asdict(each) for each in gateway._health.conditions()],
         "size": best.size if best else 0,
         "height": best.height if best else 0,
         "final_size": max(pool.finality.size, best.final_size if best else 0),
@@ -95,11 +91,6 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
         "further": _further(gateway),
         "unreachable": _unreachable(gateway),
     }
-
-
-def _no_validator_state(gateway: Gateway) -> str:
-    why = "; ".join(f"{name}: {reason}" for name, reason in sorted(gateway.pool.unreachable.reasons.items()))
-    return f"no validator of {gateway.config.authority} answers this gateway{' (' + why + ')' if why else ''}"
 
 
 def _peer(peer: validator_pb2.PeerConnection) -> dict[str, Any]:
@@ -164,11 +155,23 @@ def _named(what: str) -> dict[str, str]:
     "/v1/status",
     operation_id="getStatus",
     summary="The state of the network",
+    description="For everybody. `endings` has a participant's key only if a bearer token may read that participant.",
     response_model=NetworkStatus,
     responses={200: example(EXAMPLE_STATUS)},
 )
-async def get_status(gateway: GatewayDep) -> Response:
-    return json_response(network_status(gateway), 200, NO_STORE)
+async def get_status(
+    gateway: GatewayDep, authorization: Annotated[str | None, Header(include_in_schema=False)] = None
+) -> Response:
+    status = network_status(gateway)
+    hidden = [each for each in status["endings"] if each["code"] == "key"]
+    if hidden:
+        with suppress(Problem):  # the status must be readable when tokens cannot be checked
+            caller = await gateway.access.authenticate(authorization)
+            hidden = [
+                each for each in hidden if not await gateway.access.may_see_record(caller, "registry", each["whose"])
+            ]
+    status["endings"] = [each for each in status["endings"] if each not in hidden]
+    return json_response(status, 200, NO_STORE)
 
 
 @router.get(
@@ -194,8 +197,6 @@ async def get_health() -> Response:
 )
 async def get_readiness(gateway: GatewayDep) -> Response:
     status = network_status(gateway)
-    if gateway.stopping.is_set():
-        return json_response({"status": "unavailable", "detail": "stopping"}, 503, NO_STORE)
-    if not status["ready"]:
-        return json_response({"status": "unavailable", "detail": status["state"]}, 503, NO_STORE)
-    return json_response({"status": "ok", "detail": status["state"]}, 200, NO_STORE)
+    is_ready, detail = (False, "stopping") if gateway.stopping.is_set() else (status["ready"], status["state"])
+    document = {"status": "ok" if is_ready else "unavailable", "detail": detail, "conditions": status["conditions"]}
+    return json_response(document, 200 if is_ready else 503, NO_STORE)
