@@ -23,11 +23,10 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 from enum import Enum
-from functools import cache
-from importlib import metadata
 
 import structlog
 
+from comity.contracts._release_history import current_release
 from comity.ledger import cbor
 from comity.ledger.errors import Malformed
 from comity.ledger.store.interface import Store, StoreUnavailable
@@ -105,7 +104,7 @@ FEATURE_VERSIONS = {
 
 @dataclass(frozen=True, slots=True)
 class VersionAnnouncement:
-    """The protocol versions that a validator announces when a stream opens. `release` is only for display."""
+    """The protocol versions that a validator announces when a stream opens. `release` decides no feature."""
 
     versions: VersionRange
     release: str = ""
@@ -119,14 +118,8 @@ def announcement_of(lowest: int, highest: int, release: str) -> VersionAnnouncem
     return VersionAnnouncement(VersionRange(lowest, highest), shown)
 
 
-@cache
-def _own_release() -> str:
-    """Return the installed release. It is cached, because an upgrade on disk does not change a running process."""
-    return metadata.version("comity")
-
-
 def own_announcement(spoken: VersionRange = SUPPORTED_VERSIONS) -> VersionAnnouncement:
-    return VersionAnnouncement(spoken, _own_release())
+    return VersionAnnouncement(spoken, current_release())
 
 
 def check_compatible(own: str, spoken: VersionRange, peer: str, theirs: VersionRange) -> None:

@@ -54,6 +54,7 @@ from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submission import IncomingStatement
 from comity.api.problems import Problem, problem_from_malformed
 from comity.api.proto import validator_pb2 as wire
+from comity.contracts._release_history import current_release
 from comity.contracts.attachment_references import document_references
 from comity.ledger.errors import Malformed
 from comity.ledger.merkle import leaf_hash
@@ -137,6 +138,7 @@ class Gateway:
         )
         self.code_tables = CodeTables(config.code_tables)
         self.refusals = RejectionFilter(pool, access)
+        self._release = current_release()  # now, before an upgrade replaces it on disk
         # Read once at startup, as TLS does.
         self.endings = _own_expiries(config)
         self.metrics = GatewayMetrics(

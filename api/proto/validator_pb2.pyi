@@ -668,7 +668,7 @@ class StatusQuery(_message.Message):
     def __init__(self) -> None: ...
 
 class AuthorityStatus(_message.Message):
-    __slots__ = ("name", "country", "reachable", "validators_reachable", "validators_missing", "last_cosigned_size", "last_cosigned_at_s")
+    __slots__ = ("name", "country", "reachable", "validators_reachable", "validators_missing", "last_cosigned_size", "last_cosigned_at_s", "cosigners_needed")
     NAME_FIELD_NUMBER: _ClassVar[int]
     COUNTRY_FIELD_NUMBER: _ClassVar[int]
     REACHABLE_FIELD_NUMBER: _ClassVar[int]
@@ -676,6 +676,7 @@ class AuthorityStatus(_message.Message):
     VALIDATORS_MISSING_FIELD_NUMBER: _ClassVar[int]
     LAST_COSIGNED_SIZE_FIELD_NUMBER: _ClassVar[int]
     LAST_COSIGNED_AT_S_FIELD_NUMBER: _ClassVar[int]
+    COSIGNERS_NEEDED_FIELD_NUMBER: _ClassVar[int]
     name: str
     country: str
     reachable: bool
@@ -683,7 +684,8 @@ class AuthorityStatus(_message.Message):
     validators_missing: _containers.RepeatedScalarFieldContainer[str]
     last_cosigned_size: int
     last_cosigned_at_s: int
-    def __init__(self, name: _Optional[str] = ..., country: _Optional[str] = ..., reachable: _Optional[bool] = ..., validators_reachable: _Optional[_Iterable[str]] = ..., validators_missing: _Optional[_Iterable[str]] = ..., last_cosigned_size: _Optional[int] = ..., last_cosigned_at_s: _Optional[int] = ...) -> None: ...
+    cosigners_needed: int
+    def __init__(self, name: _Optional[str] = ..., country: _Optional[str] = ..., reachable: _Optional[bool] = ..., validators_reachable: _Optional[_Iterable[str]] = ..., validators_missing: _Optional[_Iterable[str]] = ..., last_cosigned_size: _Optional[int] = ..., last_cosigned_at_s: _Optional[int] = ..., cosigners_needed: _Optional[int] = ...) -> None: ...
 
 class ProtocolSpoken(_message.Message):
     __slots__ = ("validator", "lowest", "highest", "release", "refusal", "unknown_messages")

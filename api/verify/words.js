@@ -600,7 +600,6 @@ export const WORDS = {
   "network.final": ["Confirmed by both sides", "Подтверждено сторонами", "Оның екі тарап растағаны", "双方已确认"],
   "network.ends": ["Expiring soon", "Скоро истекает", "Жақында аяқталады", "即将到期"],
   "network.ended": ["expired", "истёк", "мерзімі өтті", "已到期"],
-  "network.update": ["A newer release is needed: {what}", "Нужна новая версия программы: {what}", "Бағдарламаның жаңа нұсқасы керек: {what}", "需要更新程序版本：{what}"],
   "network.evidence": ["Evidence against signers", "Доказательства нарушений подписавших", "Қол қойғандардың бұзушылық дәлелдері", "签名方违规证据"],
   "ending.certificate": ["Certificate", "Сертификат", "Сертификат", "证书"],
   "ending.ca_certificate": ["CA certificate", "Сертификат центра", "Орталық сертификаты", "CA 证书"],

@@ -86,6 +86,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "network": CommandEntry("servers.network:network", "Set up a new network."),
         "restore": CommandEntry("servers.restore:restore", "Restore the ledger from an archive into a new validator."),
         "storage": CommandEntry("servers.storage:storage", "Check or repair the data of a stopped validator."),
+        "upgrade": CommandEntry("servers._upgrade:upgrade", "Show the next step of an upgrade."),
         "validator": CommandEntry("servers.operator:validator", "Run a validator, or set up a new one."),
     },
     "Registrar commands": {

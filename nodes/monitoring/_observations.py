@@ -9,6 +9,7 @@ from pathlib import Path
 
 from comity.api._conditions import Observation
 from comity.api.gateway.expiry import _expiry_observations
+from comity.contracts._release_history import current_release, first_release, has_version, release_number
 from comity.contracts.catalogue import CONTRACT_NAMES
 from comity.contracts.governance.changes import contract_version
 from comity.contracts.kernel.working_set import UnreadableRecord, WorkingSet
@@ -32,6 +33,7 @@ def observe(sources: StatusSources, final_lag_ms: int) -> Iterator[Observation]:
     yield from _expiry_observations(sources.expiry.endings(), sources.clock.now_ms())
     if sources.participation.role is not None:  # the members refuse a newcomer until its admission
         yield from _peers(sources)
+        yield from _outdated_peers(sources)
     if evidence := sources.bundles.words():
         more = f", and {len(evidence) - 1} more" if len(evidence) > 1 else ""
         yield Observation("evidence", "", evidence[0] + more)
@@ -147,6 +149,17 @@ def _peers(sources: StatusSources) -> Iterator[Observation]:
         suspect = name if len(differing) == len(ahead_ms) else peer
         how = f"{abs(ahead_ms[peer]) / 1000:.0f} s {'ahead of' if ahead_ms[peer] > 0 else 'behind'}"
         yield Observation("clock_differs", suspect, f"the clock of {name} is {how} that of {peer}")
+
+
+def _outdated_peers(sources: StatusSources) -> Iterator[Observation]:
+    """Yield the peers that cannot execute the contracts in force. Before release 0.6.0, they halt without saying so."""
+    for peer in sorted(sources.roster.members()):
+        said = sources.versions.said(peer)
+        if said is not None and () < release_number(said.release) < release_number(current_release()):
+            for name, version in contracts_in_force(sources).items():
+                if (needed := first_release(name, version)) and not has_version(said.release, name, version):
+                    cause = f"it runs {said.release}, but {name} {version} is in force and needs {needed}"
+                    yield Observation("release_needed", peer, cause)
 
 
 def rebuilding(sources: StatusSources) -> Iterator[str]:

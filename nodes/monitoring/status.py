@@ -209,6 +209,7 @@ class StatusReport:
                     validators_missing=[name for name in names if name not in reachable],
                     last_cosigned_size=times.size,
                     last_cosigned_at_s=times.time_s,
+                    cosigners_needed=self._cosigners_needed(authority.name, names),
                 )
             )
         return validator_pb2.ValidatorStatus(
@@ -257,6 +258,12 @@ class StatusReport:
                 )
                 for peer in sources.transport.statuses()
             ],
+        )
+
+    def _cosigners_needed(self, authority: str, voters: list[str]) -> int:
+        absent = self._sources.finality.absent_cosigners
+        return next(
+            (count for count in range(1, len(voters)) if authority not in absent(set(voters[:count]))), len(voters)
         )
 
     def further(self) -> ExtraCosignatureHealth | None:

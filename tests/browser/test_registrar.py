@@ -11,9 +11,11 @@ from playwright.sync_api import expect
 
 from comity.api._messages import catalogue
 from comity.api.client.http import Unreachable
+from comity.contracts.catalogue import default_versions
 from comity.ledger.algorithms import ES256, PrivateKey
 from tests.browser.console_support import go, settled, sign, upload
 from tests.browser.corridor import CN, KZ
+from tests.browser.scenes import say
 from tests.waiting import PATIENCE_S
 
 REGISTRAR = "customs.registrar"
@@ -213,3 +215,22 @@ def test_a_registrar_compares_digits_enrols_adds_a_key_and_suspends_all(corridor
     page.fill("[name=reason]", "Found")
     sign(page)
     assert [key["state"] for key in corridor.do(client.participant(who))["record"]["keys"]] == ["suspended", "active"]
+
+
+def test_a_version_that_the_validators_lack_cannot_be_approved(corridor, computers):
+    version = default_versions()["trip"]
+    change = {"contract": {"name": "trip", "from": version, "to": version + 1, "release": "9.0.0"}}
+    say(corridor, f"{CN}/registrar", "governance.propose", f"{CN}/early", {"title": "Too early", "changes": [change]})
+    page = computers.enter(corridor, REGISTRAR, KZ)
+    go(page, f"#/proposal/{CN}/early")
+    page.click("[data-do=approve]")
+    expect(page.locator(".review")).to_contain_text(f"too few nodes have trip {version + 1}")
+    expect(page.locator("[data-sign]")).to_have_count(0)
+    upgraded = {"supported_versions": {"trip": version + 1}}
+    page.route("**/v1/governance", lambda route: route.fulfill(json=route.fetch().json() | upgraded))
+    expect(page.locator("[data-sign]")).to_have_count(1)
+    page.unroute_all(behavior="ignoreErrors")
+    page.click("[data-back]")
+    page.click("[data-do=reject]")
+    page.fill("[name=reason]", "Upgrade first")
+    sign(page)

@@ -1,4 +1,4 @@
-"""A network with the contracts of release 0.2.0 takes up today's by the proposals that docs/guides/upgrade.md names."""
+"""A network with the contracts of release 0.2.0 takes up today's by one proposal, as `comity upgrade plan` advises."""
 
 from comity.contracts.catalogue import default_versions
 from comity.contracts.execute import contract_key
@@ -7,7 +7,7 @@ from tests.contracts import timelines_support
 from tests.contracts.escort.v4.post_support import CN, CN_REGISTRAR, KZ_REGISTRAR
 
 RELEASED = {"registry": 3, "declaration": 2, "escort": 3, "governance": 3}
-PROPOSALS = (("declaration", "governance"), ("registry", "escort", "document", "trip"))
+PROPOSALS = (tuple(default_versions()),)
 
 
 def test_a_truck_under_way_finishes_and_documents_work_afterwards(monkeypatch):

@@ -13,6 +13,7 @@ import { isUnsettled, outbox, submit } from "../core/outbox.js";
 import { session } from "../core/session.js";
 import { actionName, errorText, fieldName } from "../core/terms.js";
 import { useLayoutEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
+import { useActivation } from "./activation.js";
 import { Badge, Button, ErrorNotice, Facts, Notice, Steps, useAction } from "./basics.js";
 import { Form, FormError } from "./form.js";
 import { KnownFiles, Payload } from "./payload.js";
@@ -83,8 +84,9 @@ export function Review({
   children,
 }) {
   const trial = useTrial(statements);
+  const { lacking, isSafe } = useActivation(statements);
   const { run, busy, error } = useAction(async () => {
-    const checks = await Promise.all([mayProceed?.() ?? true, trial.stillHolds()]);
+    const checks = await Promise.all([mayProceed?.() ?? true, trial.stillHolds(), isSafe()]);
     if (checks.every(Boolean)) await onSign();
   });
   const { person } = session.value;
@@ -93,11 +95,12 @@ export function Review({
     <div class="review" tabindex="-1" ref=${useFocus()} role="group" aria-label=${t("review.title")}>
       <p class="review-title">${t("review.title")}</p>
       <div class="review-content">${children}</div>
-      ${statements.length > 0 && html`<${Prediction} statements=${statements} trial=${trial} />`}
+      ${lacking.length > 0 && html`<${Notice} tone="danger" role="alert">${t("review.too_early", { versions: lacking.join(", ") })} <code>comity upgrade plan</code><//>`}
+      ${statements.length > 0 && !lacking.length && html`<${Prediction} statements=${statements} trial=${trial} />`}
       <p class="muted">${t("review.signer", { name: signer })}</p>
       <${ErrorNotice} error=${error} />
       <div class="actions">
-        ${trial.maySign && html`<${SignButton} onSign=${run} busy=${busy} danger=${danger} doubtful=${isRejected(trial)}>${t("sign.button", { do: action })}<//>`}
+        ${trial.maySign && !lacking.length && html`<${SignButton} onSign=${run} busy=${busy} danger=${danger} doubtful=${isRejected(trial)}>${t("sign.button", { do: action })}<//>`}
         <${Button} variant=${isRejected(trial) ? "primary" : undefined} data-back onClick=${onBack}>${back}<//>
       </div>
     </div>

@@ -19,6 +19,7 @@ class AuthorityHealth(Model):
     validators_missing: list[str]
     last_cosigned_size: int
     last_cosigned_at_s: int
+    cosigners_needed: int = Field(default=0, description="How many of its validators finality needs; 0 if unknown.")
 
 
 class PeerConnection(Model):
@@ -136,6 +137,7 @@ class NetworkStatus(Model):
     origin: str
     gateway: str
     authority: str
+    release: str = Field(default="", description="The release that this gateway runs.")
     token_audience: str = Field(description="The value of `aud` in a token for this gateway.")
     genesis_sha256: str | None = Field(
         default=None,
@@ -369,6 +371,9 @@ class GovernanceDocument(Model):
         default=None, description="null if none are agreed on, or the gateway runs an earlier release."
     )
     missing: list[str]
+    supported_versions: dict[str, int] = Field(
+        default={}, description="By contract, the highest version that the validators which finality needs all have."
+    )
 
 
 class ChangeReply(Model):

@@ -15,6 +15,9 @@ basis and validators. [The contract `governance`](docs/reference/contracts.md) h
   that parameter alone waits at most 10 blocks.
 - An idle ledger makes the last `effect_lead_blocks` blocks by itself, about one a second. A later stated height is
   reached only by accepted statements.
+- `propose`, `approve` and the console sign no contract version that the validators which finality needs lack. They go
+  by the releases that the validators announce. One that is unreachable, or whose release this program does not know,
+  counts as lacking. `--without-release` overrides this. `approve-ahead` is offline, and only warns.
 - To cancel an approved proposal, both sides must `withdraw` it before its height. Do so if the release for a new
   contract version cannot be obtained.
 - An unanswered proposal lapses after `proposal_lapse_s`. Each side can have 16 open proposals.
@@ -41,6 +44,7 @@ from comity.nodes.cli.connection import gateway_option, open_client, show_receip
 from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
 from comity.nodes.cli.registrar._document_proposals import define_document, require_documents
+from comity.nodes.cli.registrar._early_activation import refuse_early_activation, without_release_option
 from comity.nodes.cli.registrar._handover import announce_handover
 from comity.nodes.cli.registrar._require_binding import require_binding
 from comity.nodes.cli.registrar.proposed_changes import membership_signature, proposed_changes
@@ -97,7 +101,7 @@ governance.add_command(require_documents)
     metavar="NAME=VERSION",
     help="A contract and its new version; repeat for each.",
 )
-@click.option("--release", metavar="TEXT", help="The first release that can execute the contracts; with --contract.")
+@click.option("--release", metavar="TEXT", help="The first release with the contracts, if this program lacks them.")
 @click.option(
     "--registrar-key",
     multiple=True,
@@ -147,6 +151,7 @@ governance.add_command(require_documents)
 @click.option(
     "--out", type=_FILE, help="Write the signed proposal to this file instead of sending it, for `approve-ahead`."
 )
+@without_release_option
 @_JSON
 def propose(
     proposal_id: str,
@@ -157,6 +162,7 @@ def propose(
     height: int | None,
     out: Path | None,
     as_json: bool,
+    without_release: bool = False,
     **asked: Any,
 ) -> None:
     """Propose changes, which also approves them for your side. PROPOSAL is a new id such as kz-kgd/2026-014.
@@ -172,6 +178,8 @@ def propose(
             payload["height"] = height
         payload |= membership_signature(key, changes)
         statement = signed_statement(key, "governance.propose", registrar, proposal_id, payload, client=client)
+        # After the schema has checked the changes. The signature has not left this process yet.
+        refuse_early_activation(client, changes, is_overridden=without_release)
         if out is None:
             show_receipt(send_one(client, statement.raw), as_json)
     if out is not None:
@@ -194,9 +202,7 @@ def propose(
 @_KEY
 @_AS
 @_READ
-@click.option(
-    "--without-release", is_flag=True, help="Approve even if the gateway's release does not include the new contract."
-)
+@without_release_option
 @click.option(
     "--signed-by", type=_FILE, help="The .pub file of the registrar who proposed, if you do not trust the gateway."
 )
@@ -214,7 +220,7 @@ def approve(
     """Approve PROPOSAL for your side. Read it first: `comity governance show PROPOSAL`.
 
     The command refuses if the gateway shows anything other than what the proposer signed. It also refuses if the
-    gateway's release lacks a contract that the proposal introduces: the validators would stop at that height. Exit
+    gateway, or the validators that finality needs, lack a contract version that the proposal introduces. Exit
     status: 0 on the ledger, 1 refused, 2 usage error, 3 the gateway is unavailable.
     """
     key = private_key(key_path)
@@ -223,6 +229,7 @@ def approve(
         named = _proposal_reference(record, statement)
         _verify_proposal(client, proposal_id, record, signed_by)
         settings = client.governance()
+        refuse_early_activation(client, record["changes"], is_overridden=without_release)
         missing = [line for line in settings["missing"] if f"({proposal_id})" in line]
         if missing and not without_release:
             stop(f"{missing[0]}; to approve it anyway, add --without-release", EXIT_FAILED)
@@ -318,6 +325,8 @@ def approve_ahead(proposed: Path, key_path: KeyLocation, registrar: str, signed_
     write_new(out, signed.raw)
     click.echo(f"{statement.sub}, proposed by {statement.iss}, statement {statement.id.hex()}")
     _echo_changes(changes)
+    if any("contract" in change for change in changes):
+        click.echo("warning: the validators' releases were not checked: run comity upgrade plan first", err=True)
     click.echo(f"written to {out}; submit both together: {command('submit', proposed, out)}")
     announce_handover(changes, "URL")
 

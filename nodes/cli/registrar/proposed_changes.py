@@ -113,17 +113,24 @@ def _corridor_change(client: Any, text: str) -> dict[str, Any]:
 def _contract_changes(client: Any, asked: tuple[str, ...], release: str | None) -> list[dict[str, Any]]:
     if not asked:
         return []
-    if release is None:
-        stop("--contract: expected --release, the first release that can execute it", EXIT_USAGE)
-    present = {each["name"]: each["version"] for each in client.governance()["contracts"]}
-    changes = []
+    from comity.contracts._release_history import first_release
+
+    wanted = []
     for text in asked:
         name, version = _pair(text, "contract")
         if not version.isascii() or not version.isdigit():
             stop(f"--contract {name}: expected a version, got {version!r}", EXIT_USAGE)
-        fields = {"name": name, "from": present.get(name, 0), "to": int(version), "release": release}
-        changes.append({"contract": fields})
-    return changes
+        first = first_release(name, int(version)) if release is None else release
+        if first is None:
+            stop(
+                f"--contract {text}: this program does not have it: expected --release, the first that does", EXIT_USAGE
+            )
+        wanted.append((name, int(version), first))
+    present = {each["name"]: each["version"] for each in client.governance()["contracts"]}
+    return [
+        {"contract": {"name": name, "from": present.get(name, 0), "to": to, "release": first}}
+        for name, to, first in wanted
+    ]
 
 
 def _registrar_change(text: str, replaces: str | None, overlap_s: int) -> dict[str, Any]:

@@ -98,7 +98,12 @@ def test_the_status_shows_which_validator_has_a_problem(
         validators.append(validator | {"state": state})
         if state is None:
             del validators[-1]["state"]
-    document = EXAMPLE_STATUS | {"state": states[0] or "ready", "ready": True, "validators": validators}
+    document = EXAMPLE_STATUS | {
+        "conditions": [],
+        "state": states[0] or "ready",
+        "ready": True,
+        "validators": validators,
+    }
     client = SimpleNamespace(status=lambda: document)
     monkeypatch.setattr("comity.nodes.cli.participant.open_client", lambda *_: nullcontext(client))
     lines = run_command("status", "--gateway", "http://gateway.x.invalid").output.splitlines()

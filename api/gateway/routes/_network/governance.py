@@ -10,11 +10,13 @@ from typing import Annotated, Any
 from fastapi import APIRouter, Path
 from fastapi.responses import Response
 
+from comity.api._activation import supported_versions
 from comity.api.gateway._models.examples import EXAMPLE_ID
 from comity.api.gateway._models.network import CorridorDocument, GovernanceDocument, ParametersDocument
 from comity.api.gateway._models.records import RecordDocument
 from comity.api.gateway._queries import fetch_corridor
 from comity.api.gateway.core import Gateway
+from comity.api.gateway.routes._network.status import network_status
 from comity.api.gateway.routes.common import (
     LINEARIZABLE,
     NO_STORE,
@@ -162,6 +164,7 @@ async def get_governance(gateway: GatewayDep, consistency: Consistency = "local"
         "keys": governed_settings.authority_keys_view(keys),
         "further_cosigners": governed_settings.extra_cosigners_view(records),
         "missing": [str(each) for each in upcoming_unsupported_versions({**records, **proposals})],
+        "supported_versions": supported_versions(network_status(gateway)),
     }
     return json_response(document, 200, NO_STORE)
 

@@ -55,6 +55,7 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
             "validators_missing": list(authority.validators_missing),
             "last_cosigned_size": authority.last_cosigned_size,
             "last_cosigned_at_s": authority.last_cosigned_at_s,
+            "cosigners_needed": authority.cosigners_needed,
         }
         for authority in (best.authorities if best is not None else ())
     ]
@@ -62,6 +63,7 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
         "origin": gateway.config.origin,
         "gateway": gateway.config.name,
         "authority": gateway.config.authority,
+        "release": gateway._release,
         "token_audience": audience_of(gateway.config.origin, gateway.config.authority),
         "genesis_sha256": None if genesis_sha256 is None else genesis_sha256.hex(),
         "state": redact_state(best.state) if best else gateway._health.without_validators(),

@@ -46,7 +46,7 @@ def test_invalid_options_are_a_usage_error_that_names_what_is_expected(signer: l
         ([], "nothing to change"),
         (["--registrar-key", "kz-kgd"], "expected NAME=VALUE"),
         (["--registrar-key", f"kz-kgd={tmp_path / 'new.pub'}"], "--replaces: expected the thumbprint"),
-        (["--contract", "escort=2"], "expected --release"),
+        (["--contract", "escort=99"], "expected --release"),
         (["--changes", str(changes)], "expected an array of changes"),
         (["--membership", str(changes)], "change"),
     ):
