@@ -69,6 +69,11 @@ CONDITION_TYPES = {
     "gateway_too_old": ConditionType(ERROR, 0, "Install your validators' release at this gateway, and restart it."),
     "gateway_clock_wrong": ConditionType(ERROR, 3, _NTP),
     "storage_unavailable": ConditionType(ERROR, _ELECTION_S, "Run comity doctor at the gateway: it names the reason."),
+    "store_missing": ConditionType(
+        ERROR,
+        0,
+        "Mount its disk, or run comity backup restore. Without a backup: comity backup confirm --accept-store.",
+    ),
     "deletion_paused": ConditionType(
         ERROR, 0, "Run comity backup restore, or place the legal holds again and run comity backup confirm."
     ),
@@ -90,6 +95,9 @@ CONDITION_TYPES = {
     "attachments_damaged": ConditionType(WARNING, 0, "Check the disk, and run comity backup restore."),
     "attachments_not_copied": ConditionType(
         WARNING, 600, "Read copy_source_down in the log: the source is down, or this gateway's key is not enrolled."
+    ),
+    "store_unrecorded": ConditionType(
+        WARNING, 0, "Let the gateway write to store-ids beside gateway.toml, as this release's systemd unit does."
     ),
     "reference_fault": ConditionType(
         WARNING, 0, "Correct the line that the log names. The earlier table still applies."

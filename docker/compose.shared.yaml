@@ -41,7 +41,9 @@ services:
     ulimits:
       nofile: 65536
     command: [gateway, run, --config, /network/gateway.toml]
-    volumes: ["./network/gateways/kz-kgd-gateway-2:/network:ro"]
+    volumes:
+      - ./network/gateways/kz-kgd-gateway-2:/network:ro
+      - ./network/gateways/kz-kgd-gateway-2/store-ids:/network/store-ids
     networks: [kz-kgd, gateways, kz-kgd-storage]
     depends_on: [kz-kgd-1, kz-kgd-2]
   kz-kgd-balancer:

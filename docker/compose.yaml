@@ -79,6 +79,7 @@ services:
     volumes:
       - ./network/gateways/kz-kgd-gateway-1:/network:ro
       - ./network/gateways/kz-kgd-gateway-1/attachments:/network/attachments
+      - ./network/gateways/kz-kgd-gateway-1/store-ids:/network/store-ids
     networks: [kz-kgd, gateways]
     ports: ["127.0.0.1:8080:7006", "127.0.0.1:8081:7007"]
     healthcheck:
@@ -91,6 +92,7 @@ services:
     volumes:
       - ./network/gateways/cn-gacc-gateway-1:/network:ro
       - ./network/gateways/cn-gacc-gateway-1/attachments:/network/attachments
+      - ./network/gateways/cn-gacc-gateway-1/store-ids:/network/store-ids
     networks: [cn-gacc, gateways]
     ports: ["127.0.0.1:8082:7014", "127.0.0.1:8083:7015"]
     healthcheck:

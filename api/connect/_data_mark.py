@@ -8,6 +8,8 @@ The mark is never ahead of the store, so a crash is not taken for a restore. It 
 SQLite tables. To back it up, stop the connector and copy the folder, or take a snapshot of its file system. The backup
 has the readable prices of waiting messages.
 
+Without its folder, the connector [does not start](docs/reference/storage.md#a-missing-store) until you confirm.
+
 Every five seconds, the connector notes its progress in the file `.data.mark` beside the folder. Do not restore that
 file. By it, the connector notices a folder that was lost or restored, and says so in the log, `status`, `reconcile` and
 the metric `data_loss`. After a loss or a restore:

@@ -12,6 +12,7 @@ from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.expiry import ExpiryTime, _expiry_observations, _without_names
 from comity.api.gateway.metrics import GatewayMetrics
 from comity.api.gateway.upstream.pool import HEALTH_INTERVAL_S, ValidatorPool
+from comity.api.runtime._store_record import StoreRecord
 from comity.contracts.catalogue import CONTRACTS
 
 _CLOCK_TOLERANCE_MS = 10_000
@@ -37,8 +38,14 @@ def redact_state(state: str) -> str:
 
 class GatewayHealth:
     def __init__(
-        self, config: GatewayConfig, pool: ValidatorPool, metrics: GatewayMetrics, endings: Sequence[ExpiryTime]
+        self,
+        config: GatewayConfig,
+        pool: ValidatorPool,
+        metrics: GatewayMetrics,
+        endings: Sequence[ExpiryTime],
+        record: StoreRecord | None,
     ) -> None:
+        self._record = record
         self._config = config
         self._pool = pool
         self._metrics = metrics
@@ -96,6 +103,8 @@ class GatewayHealth:
     def _own(self) -> Iterator[Observation]:
         name = self._config.name
         yield from _expiry_observations(self._endings, time.time_ns() // 1_000_000)
+        if self._record is not None and self._record.trouble:
+            yield Observation("store_unrecorded", name, self._record.trouble)
         for metric in self._metrics.registry.restricted_registry(_GAUGES).collect():
             is_positive, code, cause = _GAUGES[metric.name]
             for sample in metric.samples:

@@ -54,6 +54,7 @@ from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submission import IncomingStatement
 from comity.api.problems import Problem, problem_from_malformed
 from comity.api.proto import validator_pb2 as wire
+from comity.api.runtime._store_record import StoreRecord
 from comity.contracts._release_history import current_release
 from comity.contracts.attachment_references import document_references
 from comity.ledger.errors import Malformed
@@ -99,7 +100,12 @@ class Gateway:
     """One authority's gateway: creates its components and provides the operations that HTTP and gRPC share."""
 
     def __init__(
-        self, config: GatewayConfig, pool: ValidatorPool, *, wall_clock: Callable[[], float] = time.time
+        self,
+        config: GatewayConfig,
+        pool: ValidatorPool,
+        *,
+        wall_clock: Callable[[], float] = time.time,
+        _store_record: StoreRecord | None = None,
     ) -> None:
         self.config = config
         self.pool = pool
@@ -124,7 +130,7 @@ class Gateway:
         self.counts = StateCountCache(pool)
         self.reports = ReportCache()
         # The store comes first: it creates the folder and locks other gateways out.
-        store = _open_store(config)
+        store = _open_store(config, _store_record)
         self._barrier = None if store is None or store.shared is None else ReadBarrier(pool)
         folder = None if config.attachments is None else config.attachments.directory
         self._assigned_cursors: SecretBox | None = None
@@ -149,7 +155,7 @@ class Gateway:
             self.erasing.open_requests,
             self.attended.counts,
         )
-        self._health = GatewayHealth(config, pool, self.metrics, self.endings)
+        self._health = GatewayHealth(config, pool, self.metrics, self.endings, _store_record)
         self.metrics._conditions.read = self._health.conditions
         stamps = folder if store is None or store.shared is None else store.shared
         self.metrics.read_backup_times = export_backup_times(stamps, self.metrics.registry)
@@ -483,17 +489,20 @@ class Gateway:
         self.attaching.close()
 
 
-def _open_store(config: GatewayConfig) -> AttachmentStore | None:
+def _open_store(config: GatewayConfig, record: StoreRecord | None = None) -> AttachmentStore | None:
     limits = config.attachments
     if limits is None:
         return None
     if limits.shared is None:
-        return AttachmentStore(limits, time.time)
+        store = AttachmentStore(limits, time.time)
+        if record is not None:  # the command has checked it
+            record.adopt(limits.directory)
+        return store
     # These need the extra `storage`.
     from comity.api.gateway.files._transfer.preconditions import check_preconditions
     from comity.api.gateway.files._transfer.shared_state import SharedState
 
-    check = partial(check_preconditions, SharedState(limits.shared), limits.directory, config.authority)
+    check = partial(check_preconditions, SharedState(limits.shared), limits.directory, config.authority, record)
     return AttachmentStore(limits, time.time, check)
 
 

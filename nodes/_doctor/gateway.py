@@ -15,11 +15,13 @@ from typing import Any
 import grpc
 import httpx
 
+from comity.api._conditions import Condition, Observation
 from comity.api.gateway._backup_times import BACKUPS
 from comity.api.gateway.config import AttachmentLimits, CopySource, GatewayConfig, TlsPaths, ValidatorEndpoint
 from comity.api.gateway.files._transfer.source_folder import SourceFolder
 from comity.api.gateway.upstream.channel import channel_to
 from comity.api.proto import validator_pb2, validator_pb2_grpc
+from comity.api.runtime._store_record import StoreRecord
 from comity.api.runtime.connection_errors import detail_of, explain_connection_error
 from comity.contracts._corridors.in_force import corridor_gaps, corridor_of
 from comity.nodes._doctor import attachments, certificates, conditions, link, machine, node_http
@@ -45,6 +47,8 @@ async def check_gateway(path: Path, report: Callable[[Finding], None]) -> dict[s
         if address is not None:
             report(machine.check_port(f"listen.{setting}", address, running=running))
     report(machine.check_open_files(node_http.open_files_limit(metrics)))
+    for finding in _check_record(config, StoreRecord.beside(path), running=running):
+        report(finding)
     if config.attachments is not None:
         for finding in _check_storage(config.attachments, config.authority):
             report(finding)
@@ -97,6 +101,18 @@ def _check_corridor(config: GatewayConfig, http: Address, status: dict[str, Any]
     gaps = corridor_gaps(corridor, (each["country"] for each in status["authorities"]))
     detail = "; ".join(f"{name} {value}" for name, value in corridor.derived_parameters().items())
     return [warning("corridor", "", gap, advice) for gap in gaps] or [ok("corridor", "", detail)]
+
+
+def _check_record(config: GatewayConfig, record: StoreRecord, *, running: bool) -> Iterator[Finding]:
+    """Report what a gateway cannot report itself, because it does not run."""
+    limits = config.attachments
+    try:
+        if limits is not None and limits.shared is None and (why := record.mismatch(limits.directory)):
+            yield conditions.finding_of(Condition.of(Observation("store_missing", config.name, why)))
+        elif record.read() and not running:
+            yield conditions.not_running(config.name)
+    except OSError as error:
+        yield failed("files", "", f"{error.filename}: {error.strerror}", "Run this as the gateway's user.")
 
 
 def _check_storage(limits: AttachmentLimits, authority: str) -> Iterator[Finding]:

@@ -17,6 +17,7 @@ from pathlib import Path
 from types import MappingProxyType
 from typing import Any, TypeAlias
 
+from comity.api.runtime._store_record import RECORDS
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.atomic_files import PUBLIC_FILE_MODE, sync, write_new_file
 from comity.ledger.keys.loader import format_key_file
@@ -215,8 +216,9 @@ def gateway_keys(directory: Path, name: str, ca: certificates.CertificateAuthori
         directory / "certificate.pem": certificate,
         directory / "certificate.key": key_pem,
         directory / "ca.pem": ca.certificate_pem,
-        # Created now, so that it has the same owner as the other files when the folder is mounted.
+        # Created now, so that they have the same owner as the other files when the folder is mounted.
         directory / "attachments": None,
+        directory / RECORDS: None,
     }
 
 

@@ -58,8 +58,12 @@ def test_a_service_mounts_the_folder_of_its_own_node_and_no_other(compose: dict[
         folder, *inside = (volume.split(":") for volume in compose["services"][node.name]["volumes"])
         source = f"./{node.config.parent.relative_to(network.directory.parent)}"
         assert folder[:2] == [source, "/network"]
-        kept = [[f"{source}/attachments", "/network/attachments"]] if node in network.gateways else []
-        assert inside == kept, "a gateway writes where its attachments are, and nowhere else"
+        kept = [
+            [f"{source}/{each}", f"/network/{each}"]
+            for each in ("attachments", "store-ids")
+            if node in network.gateways
+        ]
+        assert inside == kept, "a gateway writes its attachments and their record, and nothing else"
         assert compose["services"][node.name]["command"][-1] == f"/network/{node.config.name}"
 
 

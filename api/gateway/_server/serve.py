@@ -45,6 +45,7 @@ from comity.api.gateway.supervisor import keep_running
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.proto import gateway_pb2
 from comity.api.runtime._bounded_protobuf import add_bounded_service
+from comity.api.runtime._store_record import StoreRecord
 from comity.api.runtime.gc import freeze_gc
 from comity.api.runtime.stop_signals import stop_signals
 from comity.api.runtime.tracing import tracer_of
@@ -96,6 +97,7 @@ async def serve_gateway(
     stop: asyncio.Event | None = None,
     on_listening: Callable[[ListenAddresses], None] | None = None,
     handle_signals: bool = True,
+    _store_record: StoreRecord | None = None,
 ) -> None:
     """Run one gateway until a stop signal arrives or `stop` is set.
 
@@ -113,7 +115,7 @@ async def serve_gateway(
         request_timeout_s=limits.request_timeout_ms / 1000,
         tracer=tracer,
     )
-    gateway = Gateway(config, pool)
+    gateway = Gateway(config, pool, _store_record=_store_record)
     fronts = _http_listeners(config, gateway)
     try:
         grpc_server, grpc_port = await _grpc_server(config, gateway)
@@ -175,12 +177,12 @@ async def serve_gateway(
     log.info("gateway_stopped", gateway=config.name)
 
 
-def run_gateway(config: GatewayConfig) -> None:
+def run_gateway(config: GatewayConfig, *, _store_record: StoreRecord | None = None) -> None:
     """Run one gateway in this process, on uvloop, until a signal stops it."""
     # The usual soft limit of 1,024 open files is less than the gateway's own limits allow.
     with suppress(ValueError, OSError):
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    uvloop.run(serve_gateway(config, on_listening=lambda _: freeze_gc()))
+    uvloop.run(serve_gateway(config, on_listening=lambda _: freeze_gc(), _store_record=_store_record))
 
 
 def _bind(host: str, port: int) -> socket.socket:

@@ -40,6 +40,8 @@ Progress = Callable[[int, int], None]
 # Written last, so that an interrupted first backup is never restored as if it were whole. It lists what the backup
 # had then, as JSON. Earlier releases left it empty.
 COMPLETE = "backup-complete"
+# The names of the files, in one list for each first byte. Releases before 0.6.0 only counted them.
+FILE_LISTS = "backup-files"
 # The same random text in a folder and in its backups. A folder that was started anew lacks it.
 IDENTITY = "backup-identity"
 BACKUP_LOCK = "backup-lock"
@@ -103,20 +105,41 @@ def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
 
 def mark_complete(backup: Path) -> None:
     """Record what the backup contains, so that a later loss of a part of it is noticed."""
-    inventory = {"databases": [path.name for path in _databases(backup)], "files": _count_files(backup)}
+    (backup / FILE_LISTS).mkdir(mode=PRIVATE_FOLDER_MODE, exist_ok=True)
+    count = 0
+    for prefix in _PREFIXES:
+        _write_list(backup, prefix, names := _names(backup, prefix))
+        count += len(names)
+    inventory = {"databases": [path.name for path in _databases(backup)], "files": count, "listed": True}
     replace_file(backup / COMPLETE, json.dumps(inventory).encode(), PRIVATE_FILE_MODE)
+
+
+def _read_list(backup: Path, prefix: str) -> set[str]:
+    path = backup / FILE_LISTS / prefix
+    return set(filter(_is_hash, path.read_text("ascii", "replace").split())) if path.exists() else set()
+
+
+def _write_list(backup: Path, prefix: str, names: set[str]) -> None:
+    if names != _read_list(backup, prefix):
+        replace_file(
+            backup / FILE_LISTS / prefix, "".join(f"{each}\n" for each in sorted(names)).encode(), PRIVATE_FILE_MODE
+        )
 
 
 def _count_files(root: Path) -> int:
     return sum(len(_names(root, prefix)) for prefix in _PREFIXES)
 
 
-def _inventory(backup: Path) -> tuple[list[str], int]:
-    """Return the databases and the number of files that the last complete run left. Raises Misuse."""
+def _inventory(backup: Path) -> tuple[list[str], int, bool]:
+    """Return the databases and the number of files of the last complete run, and whether it listed them."""
     try:
         marker = backup / COMPLETE
         inventory = json.loads(marker.read_bytes() or "{}") if marker.exists() else {}
-        return [str(name) for name in inventory.get("databases", ())], int(inventory.get("files", 0))
+        return (
+            [str(name) for name in inventory.get("databases", ())],
+            int(inventory.get("files", 0)),
+            "listed" in inventory,
+        )
     except (ValueError, TypeError, AttributeError) as error:
         raise Misuse(f"{backup / COMPLETE}: is damaged: back up again, or empty this file to restore") from error
 
@@ -127,9 +150,13 @@ def _ruined_databases(backup: Path) -> list[str]:
     return sorted(name for name in {*_inventory(backup)[0], *present} if not _is_database(backup / name))
 
 
-def count_missing_files(backup: Path) -> int:
-    """Return how many files the backup has lost since its last complete run."""
-    return max(0, _inventory(backup)[1] - _count_files(backup))
+def missing_files(backup: Path) -> tuple[int, list[str]]:
+    """Return how many files the backup has lost since its last complete run, and their names if it listed them."""
+    _, count, is_listed = _inventory(backup)
+    names = [
+        name for each in _PREFIXES if is_listed for name in sorted(_read_list(backup, each) - _names(backup, each))
+    ]
+    return max(len(names), count - _count_files(backup)), names  # a list may be lost with its files
 
 
 def _lacks_holds(folder: Path, backup: Path) -> bool:

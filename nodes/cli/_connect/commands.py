@@ -21,6 +21,7 @@ from comity.api.runtime.stop_signals import stop_signals
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.errors import LedgerError, Misuse
 from comity.ledger.time_format import time_text
+from comity.nodes.cli._stores import check_store, claim_store
 from comity.nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
 from comity.nodes.cli.keys import private_key, read_pem, write_new
 from comity.nodes.cli.offline import progress_bar, read_policy, stop
@@ -108,6 +109,7 @@ def _exit_on_failure(config: ConnectorConfig) -> Iterator[None]:
 def _existing_store(config: ConnectorConfig) -> Store:
     from comity.api.connect._store import FILE_NAME, Store
 
+    check_store(config.path, config.data)
     if not (config.data / FILE_NAME).exists():
         stop(f"{config.data}: this connector has not run yet", EXIT_UNAVAILABLE)
     return Store(config.data)
@@ -147,6 +149,7 @@ def run(file: Path, once: bool, dry_run: bool, as_json: bool) -> None:
     with _exit_on_failure(config):
         if dry_run:
             raise SystemExit(_dry_run(config, loaded, as_json))
+        claim_store(file, config.data)
         connector = Connector(config, loaded)
         dead_before = _dead_count(connector.store)
         with _logging(), _stopping_on_signals(connector.request_stop):

@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
+from comity.nodes.cli._stores import check_store, claim_store
 from comity.nodes.cli.offline import stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
@@ -74,6 +75,7 @@ def check(file: Path, as_json: bool) -> None:
     from comity.nodes.config._lane import load_bridge_config
 
     config = _load_config(load_bridge_config, file)
+    check_store(file, config.data)
     found = check_lane(config) if isinstance(config, LaneConfig) else check_fleet(config)
     if as_json:
         click.echo(
@@ -188,10 +190,7 @@ def fleet(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None
         asyncio.run(_dry_run(config, output, for_s))
         return
     _raise_file_limit(FILES_PER_TRUCK * len(config.trucks) + OTHER_FILES)
-    try:
-        config.data.mkdir(parents=True, exist_ok=True)
-    except OSError as error:
-        stop(f"{config.data}: {error.strerror or error}", EXIT_UNAVAILABLE)
+    claim_store(file, config.data)
     with _devices(config) as devices:
         asyncio.run(_run(config, devices, output, for_s))
 
@@ -214,6 +213,8 @@ def lane(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None:
     from comity.nodes.config._lane import load_lane_config
 
     config = _load_config(load_lane_config, file)
+    if not dry_run:
+        claim_store(file, config.data)
 
     async def run() -> None:
         await run_lane(config, await _stop_event(for_s), _BridgeOutput(as_json), dry_run=dry_run)

@@ -11,6 +11,7 @@ public name.
 **The attachments** are copied with their legal holds, erasures and log of openings. The copy queue, waiting vehicles
 and enrolment requests are not copied from shared storage.
 
+- The backup lists its files in `backup-files`. A drill or a restore names each one that has gone since.
 - Erased and expired files leave the backup at its next run, unless a legal hold stands on their subject or sender.
 - A file that the gateway has merely lost stays in the backup, and the run fails.
 - The run also fails for a folder or a database that was started anew, which would replace the saved legal holds.
@@ -63,6 +64,8 @@ from typing import TYPE_CHECKING
 
 import click
 
+from comity.api._conditions import CONDITION_TYPES
+from comity.api.runtime._store_record import StoreRecord
 from comity.ledger.errors import Misuse
 from comity.ledger.keys.loader import KeyLocation
 from comity.nodes.cli.archives.mirror import _Mirror, _recheck_option, _StopRequest
@@ -299,6 +302,7 @@ def backup_restore(
                 report = _backup.restore(directory, place, progress)
             _print(report, as_json)
             _index_restored_folder(place)
+            StoreRecord.beside(config_path).adopt(place)
             _offer_to_resume(place, is_attended)
             advice = "The other authority may have the attachments (comity attachment mirror), but no database of yours"
             _exit_if_damaged(report, directory, advice)
@@ -353,10 +357,13 @@ def _finish_drill(directory: Path, plan: RestorePlan, as_json: bool) -> None:
 
 
 def _exit_if_incomplete(directory: Path, advice: str) -> None:
-    from comity.api.gateway.files._backup import count_missing_files
+    from comity.api.gateway.files._backup import missing_files
 
-    if missing := count_missing_files(directory):
-        stop(f"{directory}: {missing} files of the last complete backup are missing. {advice}", EXIT_FAILED)
+    count, names = missing_files(directory)
+    for name in names:
+        click.echo(f"missing: {name}", err=True)
+    if count:
+        stop(f"{directory}: {count} files of the last complete backup are missing. {advice}", EXIT_FAILED)
 
 
 def _offer_to_resume(place: Path | SharedState, is_attended: bool) -> None:
@@ -371,14 +378,26 @@ def _offer_to_resume(place: Path | SharedState, is_attended: bool) -> None:
 @click.option("--keep-missing", is_flag=True, help="Keep the files that a restore found missing. This is the default.")
 @click.option("--erase-missing", is_flag=True, help="Delete those files for ever, except the ones under a legal hold.")
 @click.option("--accept-loss", is_flag=True, help="Only give up the files that have vanished, so that checks pass.")
-def backup_confirm(config_path: Path, keep_missing: bool, erase_missing: bool, accept_loss: bool = False) -> None:
+@click.option("--accept-store", is_flag=True, help="Only let the gateway start on an empty or another store.")
+def backup_confirm(
+    config_path: Path, keep_missing: bool, erase_missing: bool, accept_loss: bool = False, accept_store: bool = False
+) -> None:
     """Let the gateways delete files again, after a restore or after their database and files have disagreed.
 
     This is the last question of `comity backup restore`, for scripts and for a gateway that keeps running.
     """
     with exit_on_error(), _opened(config_path) as (_, place):
-        if keep_missing + erase_missing + accept_loss > 1:
-            raise Misuse("expected at most one of --keep-missing and --erase-missing, or --accept-loss alone")
+        if keep_missing + erase_missing + accept_loss + accept_store > 1:
+            raise Misuse("expected at most one of --keep-missing and --erase-missing, or an --accept option alone")
+        record = StoreRecord.beside(config_path)
+        if (why := _missing_store(place, record)) is not None:
+            if not accept_store:
+                raise Misuse(f"{why}. {CONDITION_TYPES['store_missing'].remedy}")
+            _accept_store(place, record)
+            return
+        if accept_store:
+            click.echo("no store is missing")
+            return
         if accept_loss:
             if lost := _losses(place):
                 _accept_losses(place, lost)
@@ -391,6 +410,32 @@ def backup_confirm(config_path: Path, keep_missing: bool, erase_missing: bool, a
             click.echo("no restore awaits confirmation")
         else:
             _confirm(place, erase_missing=erase_missing)
+
+
+def _missing_store(place: Path | SharedState, record: StoreRecord) -> str | None:
+    if isinstance(place, Path):
+        return record.mismatch(place)
+    from comity.api.gateway.files._transfer.preconditions import describe_lost
+
+    return describe_lost(place, record)
+
+
+def _accept_store(place: Path | SharedState, record: StoreRecord) -> None:
+    """Pause deletion first, because this store may lack any legal hold that was ever placed."""
+    from comity.api.gateway.files._storage.settings import RESTORED_S, set_default
+
+    if isinstance(place, Path):
+        _index_restored_folder(place)
+    with _index_database(place) as database, database.transaction() as db:
+        set_default(db, RESTORED_S, "0")
+    if isinstance(place, Path):
+        record.adopt(place)
+    else:
+        place.blobs.check()
+    click.echo(
+        "accepted. Start the gateway without [attachments.copy], or erased files come back. Place every legal hold "
+        "again, run comity backup confirm, and repeat every erasure. Nothing is deleted until that confirmation."
+    )
 
 
 def _confirm(place: Path | SharedState, *, erase_missing: bool) -> None:

@@ -10,7 +10,10 @@ from typing import TYPE_CHECKING, NoReturn
 
 import click
 
+from comity.api._conditions import CONDITION_TYPES
+from comity.api.runtime._store_record import StoreRecord
 from comity.ledger.algorithms import PrivateKey
+from comity.nodes.cli._stores import check_store
 from comity.nodes.cli.keys import token_option
 from comity.nodes.cli.servers._move_in import gateway_move_in
 from comity.nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
@@ -342,10 +345,12 @@ def gateway_run(path: Path) -> None:
         check_credentials(config)
     except (ConfigError, CredentialError) as error:
         _usage_error(str(error))
+    if config.attachments is not None and config.attachments.shared is None:
+        check_store(path, config.attachments.directory, CONDITION_TYPES["store_missing"].remedy)
     configure_logs(config.log_level, gateway=config.name)
     try:
         with capture_python_logs():
-            run_gateway(config)
+            run_gateway(config, _store_record=StoreRecord.beside(path))
     except TableError as error:
         _usage_error(f"{config.name} cannot read its reference tables: {error}")
     except DirectoryLocked as error:

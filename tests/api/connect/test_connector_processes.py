@@ -207,6 +207,7 @@ def test_early_answers_wait_and_late_or_bad_ones_stop_nothing(world, tmp_path):
     world.say("declaration.reopen", f"{KZ}/officer", ucr, {"reason": "released by mistake"})
     # Nor is the first one decided again by a connector that has lost its data.
     shutil.rmtree(home.folder / "data")
+    shutil.rmtree(home.folder / "store-ids")
     home.drop("0.json", steps[0])
     assert home.once()["system"]["done"] == 1
     assert world.record(ucr)["status"] == "accepted"
@@ -431,6 +432,8 @@ def test_a_lost_or_restored_data_folder_is_noticed_and_now_does_not_move(world, 
     assert [event.get_subject() for event in cloud_events(home.take())] == [first]
 
     shutil.rmtree(data)
+    assert "Mount its disk" in home.command("run", "--once", status=3).stderr
+    shutil.rmtree(tmp_path / "store-ids")
     second = world.lodged()[0]
     assert "was lost or replaced" in home.command("run", "--once").stdout
     assert [event.get_subject() for event in cloud_events(home.take())] == [second]

@@ -9,7 +9,7 @@ import pytest
 
 from comity.api.attachments.kinds import PHOTO
 from comity.api.gateway.config import AttachmentLimits
-from comity.api.gateway.files._backup import back_up, restore
+from comity.api.gateway.files._backup import back_up, missing_files, restore
 from comity.api.gateway.files.store import AttachmentDeleted, AttachmentStore
 from comity.ledger.errors import Misuse
 
@@ -194,3 +194,10 @@ def test_an_erasure_removes_the_unfinished_copy_of_a_killed_run(folder, backup):
         store.delete(FIRST)
     back_up(folder, backup, quiet)
     assert not any(PHOTOS[FIRST] in path.read_bytes() for path in backup.rglob("*") if path.is_file())
+
+
+def test_a_lost_file_is_named_although_another_has_taken_its_place(backup):
+    path_of(backup, FIRST).rename(path_of(backup, FIRST[:1] + bytes(31)))
+    assert missing_files(backup) == (1, [FIRST.hex()])
+    (backup / "backup-complete").write_text('{"databases": [], "files": 5}')  # as release 0.5.0 writes it
+    assert missing_files(backup) == (1, [])

@@ -109,6 +109,7 @@ def test_a_running_network_is_checked_backed_up_and_restored(network, processes,
     running.terminate()
     running.wait(PATIENCE_S)
     shutil.rmtree(gateway.config.with_name("attachments"))
+    assert "store_missing" in run_command("doctor", "--config", gateway.config).output
     assert (
         run_command("backup", "restore", backups / f"{gateway.name}-attachments", "--config", gateway.config).exit_code
         == 0

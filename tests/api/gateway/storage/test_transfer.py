@@ -16,12 +16,14 @@ from prometheus_client import CollectorRegistry
 from comity.api.attachments.erasure import sign_done, sign_request
 from comity.api.gateway._backup_times import export_backup_times
 from comity.api.gateway.config import AttachmentLimits
+from comity.api.gateway.core import _open_store
 from comity.api.gateway.enrolments import EnrolmentQueue
 from comity.api.gateway.files._storage.interfaces import DeletionPaused
 from comity.api.gateway.files._storage.postgres import _PostgresTransaction
 from comity.api.gateway.files._storage.s3 import S3BlobStore
 from comity.api.gateway.files._transfer import backup, move_in
 from comity.api.gateway.files.notices import NoticeStore
+from comity.api.runtime._store_record import StoreRecord
 from comity.nodes._doctor import gateway as doctor
 from comity.nodes._doctor import shared_storage as checks
 from comity.nodes.cli.servers import _backup as commands
@@ -830,3 +832,20 @@ def test_a_backup_without_its_index_still_returns_its_files(folder):
     assert "such as index.sqlite" in comity("backup", "restore", "saved", "--yes", status=1)
     with gateway() as one:
         assert one.state()["files"] == {A, B}
+
+
+@quick
+@pytest.mark.parametrize("remedy", ["restore saved --yes", "confirm --accept-store"])
+def test_a_gateway_does_not_use_a_new_database_and_bucket_by_itself(remedy):
+    def is_paused():
+        with closing(_open_store(load_gateway_config(CONFIG), StoreRecord.beside(CONFIG))) as store:
+            return store._journals.is_paused()
+
+    assert not is_paused()
+    comity("backup", "attachments", "saved")
+    lose_everything(None)
+    for _ in range(2):
+        with pytest.raises(OSError, match="the database is new"):
+            is_paused()
+    comity("backup", *remedy.split())
+    assert is_paused()

@@ -1,0 +1,86 @@
+"""No program takes a missing store for an empty one."""
+
+import asyncio
+import time
+from pathlib import Path
+from types import SimpleNamespace
+
+import click
+import pytest
+
+from comity.api.gateway.config import AttachmentLimits
+from comity.api.gateway.core import Gateway
+from comity.api.gateway.files.store import AttachmentStore
+from comity.api.gateway.upstream.pool import ValidatorPool
+from comity.nodes.cli._stores import claim_store
+from tests.commands import run_command
+from tests.nodes.network import make_network
+
+
+@pytest.fixture
+def config(tmp_path, monkeypatch):
+    """A gateway's file. Its command opens the gateway, prints the codes of its conditions, and ends."""
+
+    async def start(config, **options):
+        gateway = Gateway(config, ValidatorPool((), None), **options)
+        gateway.metrics.exposition()
+        click.echo([each.code for each in gateway._health.conditions()])
+        await gateway.close()
+
+    monkeypatch.setattr("comity.api.gateway._server.serve.run_gateway", lambda *a, **k: asyncio.run(start(*a, **k)))
+    monkeypatch.setattr("comity.api.runtime.logs.configure_logs", lambda *_, **__: None)
+    return make_network(tmp_path / "n").network.gateways[0].config
+
+
+def comity(config, words, status=0):
+    result = run_command(*words.split(), "--config", config)
+    assert result.exit_code == status, result.output
+    return result.output
+
+
+@pytest.mark.parametrize("has_mount_point", [False, True])
+def test_an_adopted_folder_is_needed_from_then_on(config, has_mount_point):
+    folder = config.with_name("attachments")
+    AttachmentStore(AttachmentLimits(folder), time.time).close()  # as an earlier release left it
+    comity(config, "gateway run")
+    disk = folder.rename(config.with_name("disk"))
+    if has_mount_point:
+        folder.mkdir()
+    assert "Mount its disk" in comity(config, "gateway run", 3)
+    assert "--accept-store" in comity(config, "backup confirm", 2)
+    assert list(folder.glob("*")) == []
+    disk.rename(folder)
+    assert "deletion_paused" not in comity(config, "gateway run")
+
+
+def test_an_accepted_store_deletes_nothing_until_the_holds_are_confirmed(config):
+    folder = config.with_name("attachments")
+    comity(config, "gateway run")
+    disk = folder.rename(config.with_name("disk"))
+    for _ in range(2):  # a repeat is not the confirmation
+        comity(config, "backup confirm --accept-store")
+        assert "deletion_paused" in comity(config, "gateway run")
+    comity(config, "backup confirm")
+    assert "deletion_paused" not in comity(config, "gateway run")
+    folder.rename(config.with_name("hidden"))
+    disk.rename(folder)
+    assert "is not the store" in comity(config, "gateway run", 3)
+
+
+def test_a_gateway_that_cannot_write_its_record_runs_and_warns(config):
+    config.with_name("store-ids").rmdir()
+    config.with_name("store-ids").touch()
+    assert "store_unrecorded" in comity(config, "gateway run")
+
+
+@pytest.mark.parametrize("words", ["bridge fleet", "bridge lane", "bridge check", "connect run", "connect status"])
+def test_bridges_and_connectors_need_their_folders(tmp_path, monkeypatch, words):
+    config = SimpleNamespace(path=tmp_path / "a.toml", data=tmp_path / "disk/data", trucks=())
+    for name in ("bridges.bridge._load_config", "_connect.commands._load_config", "_connect.commands._load_secrets"):
+        monkeypatch.setattr(f"comity.nodes.cli.{name}", lambda *_: config)
+    claim_store(config.path, config.data)
+    config.data.parent.rename(tmp_path / "unmounted")
+    result = run_command(*words.split(), config.path)
+    assert (result.exit_code, config.data.exists()) == (3, False)
+    Path(result.output.rpartition("remove ")[2].strip()).unlink()
+    claim_store(config.path, config.data)
