@@ -102,6 +102,19 @@ CONDITION_TYPES = {
     "reference_fault": ConditionType(
         WARNING, 0, "Correct the line that the log names. The earlier table still applies."
     ),
+    "single_cosigner": ConditionType(
+        ADVICE, 0, "With three validators a side, adopt the majority policy (docs/reference/keys.md)."
+    ),
+    "binding_optional": ConditionType(
+        ADVICE, 0, "Once all programs bind their statements, run comity governance require-binding PROPOSAL all."
+    ),
+    "decisions_unnamed": ConditionType(
+        ADVICE, 0, "Once all deciding programs name the version, propose --parameter named_decisions=1."
+    ),
+    "unbound_tokens": ConditionType(
+        ADVICE, 0, "Once comity_gateway_unbound_tokens stops growing, set unbound_tokens = false in gateway.toml."
+    ),
+    "metrics_off": ConditionType(ADVICE, 0, "Set listen.metrics in gateway.toml, or listen.http in validator.toml."),
 }
 
 

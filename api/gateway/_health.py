@@ -103,6 +103,12 @@ class GatewayHealth:
     def _own(self) -> Iterator[Observation]:
         name = self._config.name
         yield from _expiry_observations(self._endings, time.time_ns() // 1_000_000)
+        if self._config.unbound_tokens:
+            yield Observation(
+                "unbound_tokens", name, "it accepts read tokens that the other side's gateway could reuse"
+            )
+        if self._config.metrics_port is None:
+            yield Observation("metrics_off", name, "it serves no metrics, so no alert covers it")
         if self._record is not None and self._record.trouble:
             yield Observation("store_unrecorded", name, self._record.trouble)
         for metric in self._metrics.registry.restricted_registry(_GAUGES).collect():

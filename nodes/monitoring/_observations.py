@@ -12,8 +12,10 @@ from comity.api.gateway.expiry import _expiry_observations
 from comity.contracts._release_history import current_release, first_release, has_version, release_number
 from comity.contracts.catalogue import CONTRACT_NAMES
 from comity.contracts.governance.changes import contract_version
+from comity.contracts.kernel.parameters import parameter_value
 from comity.contracts.kernel.working_set import UnreadableRecord, WorkingSet
 from comity.ledger.errors import LedgerError
+from comity.nodes import _production
 from comity.nodes.monitoring._sources import StatusSources
 from comity.nodes.ordering.raft_ordering import MAX_AHEAD_MS
 
@@ -34,6 +36,7 @@ def observe(sources: StatusSources, final_lag_ms: int) -> Iterator[Observation]:
     if sources.participation.role is not None:  # the members refuse a newcomer until its admission
         yield from _peers(sources)
         yield from _outdated_peers(sources)
+    yield from _lax_settings(sources)
     if evidence := sources.bundles.words():
         more = f", and {len(evidence) - 1} more" if len(evidence) > 1 else ""
         yield Observation("evidence", "", evidence[0] + more)
@@ -160,6 +163,18 @@ def _outdated_peers(sources: StatusSources) -> Iterator[Observation]:
                 if (needed := first_release(name, version)) and not has_version(said.release, name, version):
                     cause = f"it runs {said.release}, but {name} {version} is in force and needs {needed}"
                     yield Observation("release_needed", peer, cause)
+
+
+def _lax_settings(sources: StatusSources) -> Iterator[Observation]:
+    _, needs_several = sources.participation.trust_terms()
+    if not needs_several:
+        yield Observation("single_cosigner", "", "one validator of each side can make an entry final")
+    with suppress(LedgerError, UnreadableRecord):
+        for name, (wanted, code) in _production.PARAMETERS.items():
+            if (value := parameter_value(sources.chain.state.get, name)) != wanted:
+                yield Observation(code, "", f"the parameter {name} is {value}, and should be {wanted}")
+    if sources.config.http_address is None:
+        yield Observation("metrics_off", sources.config.name, "it serves no metrics, so no alert covers it")
 
 
 def rebuilding(sources: StatusSources) -> Iterator[str]:

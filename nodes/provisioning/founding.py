@@ -139,6 +139,21 @@ def _consecutive_ports(first: Address, count: int) -> list[Address]:
     return [Address(first.host, first.port + number) for number in range(count)]
 
 
+def _metrics_ports(network: Network) -> dict[str, int]:
+    """Give each gateway the first port after its own that no node of this authority has on the same host."""
+    used = {at for each in network.validators for at in (each.peer_address, each.service_address, each.http_address)}
+    used |= {at for each in network.gateways for at in (each.http_address, each.grpc_address)}
+    ports = {}
+    for gateway in network.gateways:
+        address = gateway.grpc_address
+        while address in used:
+            address = Address(address.host, address.port + 1)
+        _check_unused({}, address, gateway.name)
+        used.add(address)
+        ports[gateway.name] = address.port
+    return ports
+
+
 def _check_addresses(network: Network) -> None:
     used: dict[Address, str] = {}
     for validator in network.validators:
@@ -220,7 +235,10 @@ class FoundingCeremony:
         ]
         peers = [Peer(each.name, part.name, each.address) for part in agreement.parts for each in part.validators]
         network = replace(self.network, origin=agreement.terms.origin)
-        files = setting_files(network, agreement.genesis, parties, peers, majority=agreement.terms.majority)
+        ports = _metrics_ports(network) if agreement.terms.production else None
+        files = setting_files(
+            network, agreement.genesis, parties, peers, majority=agreement.terms.majority, metrics_ports=ports
+        )
         for source in copy_from:
             if source["authority"] not in (part.name for part in agreement.parts):
                 raise ConfigError(f"--copy-from: {source['authority']} is not an authority of this network")

@@ -49,6 +49,7 @@ from comity.nodes.provisioning.rehearsal_network import MAX_NODES_PER_AUTHORITY
 from comity.nodes.transport.certificates import check_ca
 
 PART_HEADER = "comity network part v1"
+_PRODUCTION = "gateways production"
 TERMS_HEADER = "comity network terms v1"
 AGREEMENT_HEADER = "comity network agreement v1"
 MAX_PART_BYTES = 32 * 1024
@@ -240,6 +241,7 @@ class NetworkTerms:
     majority: bool  # finality needs more than half of each authority's validators, instead of any one
     contracts: dict[str, int]
     parameters: dict[str, int | str]  # only those that differ from their defaults
+    production: bool = False  # gateways serve metrics, and refuse unbound tokens
 
     def text(self) -> str:
         """Return the canonical text."""
@@ -248,6 +250,7 @@ class NetworkTerms:
             f"origin {self.origin}",
             f"time {self.time_ms}",
             f"cosigners {'majority' if self.majority else 'any'}",
+            *([_PRODUCTION] if self.production else []),
             *(f"contract {name} {version}" for name, version in sorted(self.contracts.items())),
             *(f"parameter {name} {value}" for name, value in sorted(self.parameters.items())),
         ]
@@ -280,7 +283,7 @@ def parse_terms(data: bytes) -> NetworkTerms:
             contracts[name] = _version(name, value)
         elif what == "parameter":
             parameters[name] = _parameter(name, value)
-        else:
+        elif line != _PRODUCTION:
             raise _bad_terms(f"expected 'contract NAME VERSION' or 'parameter NAME VALUE', got {line[:80]!r}")
     terms = NetworkTerms(
         origin,
@@ -288,6 +291,7 @@ def parse_terms(data: bytes) -> NetworkTerms:
         lines[3] == "cosigners majority",
         contracts,
         parameters,
+        _PRODUCTION in lines,
     )
     if terms.text() != text:
         raise _bad_terms("terms are not in their canonical form")

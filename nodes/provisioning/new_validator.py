@@ -14,8 +14,9 @@ from __future__ import annotations
 
 import datetime
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import Any
 
 from comity.api.runtime.proxies import is_loopback
 from comity.ledger._folders import is_vacant
@@ -25,7 +26,9 @@ from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.membership import MembershipRegister, Step, add_step, ca_credential
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, format_vkey
 from comity.ledger.tlog.signed_changes import split_chain, verify_chain
-from comity.nodes.config import Address, AuthorityEntry, ConfigError, ValidatorConfig, parse_address
+from comity.nodes.config import Address, AuthorityEntry, ConfigError, Tuning, ValidatorConfig, parse_address
+from comity.nodes.config._declared import as_table, settings_of
+from comity.nodes.provisioning.additional_gateway import _CopiedFiles
 from comity.nodes.provisioning.node_folders import (
     FileContents,
     ListenAddresses,
@@ -47,6 +50,20 @@ from comity.nodes.transport import certificates
 
 WILDCARD_HOSTS = ("0.0.0.0", "::")
 MEMBER = "member"
+# The fields of `ValidatorConfig` that `validator_settings` writes, besides the tables of addresses and keys.
+_NOT_COPIED = (
+    "path",
+    "name",
+    "authority",
+    "origin",
+    "genesis",
+    "policy",
+    "membership",
+    "data",
+    "gateways",
+    "authorities",
+    "peers",
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -152,6 +169,7 @@ def make_new_validator(
         b"".join(notes),
     )
     files |= validator_keys(directory, name, ca, None if neutral else key, log_key)
+    copies = _CopiedFiles(directory)
     files[directory / MEMBER] = step.line()
     files |= validator_settings(
         directory,
@@ -163,8 +181,9 @@ def make_new_validator(
         ),
         gateways=() if neutral else like.gateways if gateways is None else gateways,
         signs=() if neutral else ("cosigner",) if observer else ("cosigner", "log"),
+        chosen=_copied_settings(like, copies, neutral=neutral),
     )
-    write_files(files, durable=True)
+    write_files(files | copies.files, durable=True)
     return NewValidator(
         name,
         owner,
@@ -174,6 +193,18 @@ def make_new_validator(
         addresses.at(addresses.http_port),
         step,
     )
+
+
+def _copied_settings(like: ValidatorConfig, copies: _CopiedFiles, *, neutral: bool) -> dict[str, Any]:
+    """Return every setting that does not belong to one machine, so that a new setting is copied too."""
+    if neutral:  # another party has its own firewall and collector, and cosigns nothing
+        like = replace(like, line=replace(like.line, dial=True), tracing=None, further=None)
+    own = [each.name for each in settings_of(ValidatorConfig) if each.key.startswith(("listen.", "keys."))]
+    # This default depends on the machine.
+    threads = ["signature_threads"] if like.tuning.signature_threads == Tuning().signature_threads else []
+    tuning = as_table(like.tuning, copies.copy, without=threads)
+    table = as_table(like, copies.copy, without=(*_NOT_COPIED, *own), tuning=tuning)
+    return table if like.further is None else {"further": {}} | table  # even an empty table switches them on
 
 
 def _check_place(directory: Path, name: str, like: ValidatorConfig, like_address: Address | None) -> None:

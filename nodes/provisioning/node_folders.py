@@ -176,8 +176,12 @@ def validator_settings(
     listen: ListenAddresses,
     gateways: Sequence[str],
     signs: Sequence[str] = ("cosigner", "log"),
+    chosen: Mapping[str, Any] = MappingProxyType({}),
 ) -> FileContents:
-    """Return a validator's configuration and network files. `signs` names the signing keys that it has."""
+    """Return a validator's configuration and network files.
+
+    `signs` names the signing keys that it has, and `chosen` has additional settings and tables.
+    """
     files: FileContents = {directory / "genesis.cbor": around.genesis, directory / "network.policy": around.policy}
     if around.membership is not None:
         files[directory / MEMBERSHIP] = around.membership
@@ -192,6 +196,7 @@ def validator_settings(
         toml_text({"genesis": "genesis.cbor", "policy": "network.policy"}),
         toml_text({} if around.membership is None else {"membership": MEMBERSHIP}),
         toml_text({"data": "data", "gateways": list(gateways)}),
+        *_toml_table(chosen),
         "\n[listen]\n",
         toml_text({"peers": str(listen.peers), "gateways": str(listen.gateways), "http": str(listen.http)}),
         "\n[keys]\n",
@@ -233,6 +238,7 @@ def gateway_settings(
     validators: Iterable[tuple[str, Address]],
     policy: str | bytes | None = None,
     chosen: Mapping[str, Mapping[str, Any]] = MappingProxyType({}),
+    metrics: Address | None = None,
 ) -> FileContents:
     """Return a gateway's configuration and policy files.
 
@@ -249,6 +255,7 @@ def gateway_settings(
         *(() if policy is None else (toml_text({"policy": "network.policy"}),)),
         "\n[listen]\n",
         toml_text({"http": str(http), "grpc": str(grpc)}),
+        toml_text({} if metrics is None else {"metrics": str(metrics)}),
         "\n[keys]\n",
         toml_text({"certificate": "certificate.pem", "certificate_key": "certificate.key", "ca_certificate": "ca.pem"}),
         "\n# Telemetry and envelopes: what statements refer to by hash. The one thing of a gateway to be backed up.\n",

@@ -49,6 +49,7 @@ from comity.ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator
 from comity.ledger.tlog.membership import MembershipRegister, Role
 from comity.ledger.tlog.note import NoteSigner
 from comity.ledger.tlog.trust import TrustFile
+from comity.nodes._production import METRICS_HOST, with_production_values
 from comity.nodes.config import Address, ConfigError, parse_address
 from comity.nodes.membership.member_policy import policy_of_members
 from comity.nodes.provisioning._founding_corridor import corridor_refusal
@@ -193,6 +194,7 @@ def init_network(
     witness: str | None = None,
     majority: bool = False,
     documents: bool = False,
+    production: bool = False,
 ) -> Network:
     """Create a network in an empty or absent directory. On ConfigError, nothing has been written.
 
@@ -205,7 +207,10 @@ def init_network(
     - `documents`: the gateways copy each other's attachments, and have their authority's envelope key. The registrars
       then
       send `document_statements`.
+    - `production`: the settings for real goods, which include `majority`.
     """
+    if production:
+        majority, parameters = True, with_production_values(dict(parameters or {}))
     root = Path(directory).resolve()
     _check(root, origin, authorities, validators_per_authority, gateways_per_authority)
     if witness is not None and (not _NAME.fullmatch(witness) or witness in dict(authorities)):
@@ -262,7 +267,8 @@ def init_network(
         files |= validator_keys(node.config.parent, node.name, neutral)
     parties = [Party(each.name, each.country, each.ca.certificate_pem) for each in made]
     peers = [Peer(each.name, each.authority, str(each.peer_address)) for each in validators]
-    files |= setting_files(network, genesis, parties, peers, majority=majority)
+    metrics_ports = {each.name: next(ports) for each in gateways} if production else None
+    files |= setting_files(network, genesis, parties, peers, majority=majority, metrics_ports=metrics_ports)
     if documents:
         files = _with_documents(files, network)
     write_files(files | {root / "network.toml": network_toml(network)})
@@ -327,10 +333,16 @@ def key_files(network: Network, keys: AuthorityKeys) -> FileContents:
 
 
 def setting_files(
-    network: Network, genesis: Genesis, parties: Sequence[Party], peers: Sequence[Peer], *, majority: bool
+    network: Network,
+    genesis: Genesis,
+    parties: Sequence[Party],
+    peers: Sequence[Peer],
+    *,
+    majority: bool,
+    metrics_ports: Mapping[str, int] | None = None,
 ) -> FileContents:
     """Return the files that follow from the agreement: the genesis record, the policies and the nodes'
-    configuration.
+    configuration. With `metrics_ports`, by gateway, the gateways get the settings for production.
     """
     raw = genesis.encode()
     policies = {each.name: policy_text(genesis, each.name, majority=majority) for each in genesis.authorities}
@@ -377,6 +389,8 @@ def setting_files(
                 (each.name, each.service_address) for each in network.validators if each.authority == gateway.authority
             ],
             policy=policies[gateway.authority],
+            chosen={"": {"unbound_tokens": False}} if metrics_ports else {},
+            metrics=Address(METRICS_HOST, metrics_ports[gateway.name]) if metrics_ports else None,
         )
     return files
 

@@ -21,7 +21,7 @@ from comity.ledger.tlog.signed_changes import sign_change
 from comity.nodes.cli.registrar.membership import RETRYABLE_REFUSALS
 from comity.nodes.config import load_validator_config
 from comity.nodes.provisioning.new_validator import NewValidator, ValidatorAddresses, make_new_validator
-from tests.chaos.cluster import BASE_PORT, TUNING, Cluster
+from tests.chaos.cluster import BASE_PORT, Cluster
 from tests.nodes.network import Client
 
 CHANGE_TIMEOUT_S: Final = 60.0
@@ -61,8 +61,6 @@ class Operators:
             notes=self._notes,
             like_address=next(item.peer_address for item in network.validators if item.name == like),
         )
-        with made.config.open("a") as file:
-            file.write(TUNING)
         cluster.add_newcomer(made, to_stay=to_stay)
         return made
 

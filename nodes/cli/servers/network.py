@@ -10,6 +10,7 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Callable
+from dataclasses import replace
 from datetime import UTC, datetime
 from hashlib import sha256
 from pathlib import Path
@@ -37,6 +38,12 @@ _MAJORITY = click.option(
     "--majority",
     is_flag=True,
     help="An entry is final only when more than half of each authority's validators have cosigned it.",
+)
+_PRODUCTION = click.option(
+    "--production",
+    is_flag=True,
+    help="The settings for real goods: --majority, bound_roles=all, named_decisions=1, and gateways that serve metrics "
+    "and refuse unbound tokens.",
 )
 _PARAMETER = click.option(
     "--parameter",
@@ -99,6 +106,7 @@ def network() -> None:
     help="Let the gateways copy each other's attachments, and give each its authority's envelope key.",
 )
 @_CORRIDOR
+@_PRODUCTION
 @_MAJORITY
 @_PARAMETER
 @_CONTRACT
@@ -119,6 +127,7 @@ def network_init(
     as_json: bool,
     documents: bool = False,
     corridor: Corridor | None = None,
+    production: bool = False,
 ) -> None:
     """Create keys, certificates, genesis record, policies and configuration in DIRECTORY.
 
@@ -146,21 +155,28 @@ def network_init(
             contracts=contracts_of(contracts),
             parameters=_parameters(parameters, corridor),
             documents=documents,
+            production=production,
         )
     except ConfigError as error:
         _usage_error(str(error))
-    _warn(Genesis.decode(made.genesis.read_bytes()))
+    _warn(Genesis.decode(made.genesis.read_bytes()), production)
     if as_json:
         click.echo(json.dumps(_network_json(made), indent=2))
     else:
         _show_network(made)
 
 
-def _warn(genesis: Genesis) -> None:
+def _warn(genesis: Genesis, production: bool) -> None:
+    from comity.nodes._production import MIN_VALIDATORS
     from comity.nodes.provisioning._founding_corridor import founding_warnings
 
     for line in founding_warnings(genesis):
         click.echo(f"warning: {line}", err=True)
+    for each in genesis.authorities:
+        if production and len(each.validators) < MIN_VALIDATORS:
+            click.echo(
+                f"warning: {each.name} needs {MIN_VALIDATORS} validators, or one restart stops the border", err=True
+            )
 
 
 def _authority(text: str) -> tuple[str, str]:
@@ -318,6 +334,7 @@ def network_part(
     "--origin", required=True, help="Name of the log: a domain and a path, without https://. It can never be changed."
 )
 @_CORRIDOR
+@_PRODUCTION
 @_MAJORITY
 @_PARAMETER
 @_CONTRACT
@@ -328,12 +345,14 @@ def network_terms(
     parameters: tuple[str, ...],
     contracts: tuple[str, ...],
     corridor: Corridor | None = None,
+    production: bool = False,
 ) -> None:
     """Write the terms on which both sides agree: name, corridor, contracts, parameters.
 
     One side runs this command, and sends FILE to the other.
     """
     from comity.ledger.errors import LedgerError
+    from comity.nodes._production import with_production_values
     from comity.nodes.cli.keys import write_new
     from comity.nodes.config import ConfigError
     from comity.nodes.provisioning.founding_documents import NetworkTerms, parse_terms
@@ -342,6 +361,8 @@ def network_terms(
     try:
         now_ms = time.time_ns() // 1_000_000
         terms = NetworkTerms(origin, now_ms, majority, contracts_of(contracts), _parameters(parameters, corridor))
+        if production:
+            terms = replace(terms, majority=True, parameters=with_production_values(terms.parameters), production=True)
         data = terms.text().encode()
         parse_terms(data)
     except (ConfigError, LedgerError, UnicodeEncodeError) as error:
@@ -403,7 +424,7 @@ def network_agree(
         click.echo(f"error: {error}", err=True)
         raise SystemExit(EXIT_FAILED) from error
     own = ceremony.part.name
-    _warn(agreement.genesis)
+    _warn(agreement.genesis, agreement.terms.production)
     if as_json:
         document = _agreement_json(agreement) | {
             "read_out": agreement.codes[own],
@@ -457,6 +478,8 @@ def _show_agreement(agreement: Agreement, own: str) -> None:
     click.echo(f"{terms.origin}, from {begins} UTC")
     click.echo(f"  final with {cosigners} of each authority")
     click.echo(f"  contracts  {', '.join(f'{name} {version}' for name, version in sorted(terms.contracts.items()))}")
+    if terms.production:
+        click.echo("  gateways serve metrics, and refuse unbound tokens")
     changed = ", ".join(f"{name} = {value}" for name, value in sorted(terms.parameters.items()) if name != "corridor")
     click.echo(f"  parameters {changed or 'all default'}")
     for line in corridor_lines(corridor_of(terms.parameters)):
@@ -476,6 +499,7 @@ def _agreement_json(agreement: Agreement) -> dict[str, Any]:
         "origin": terms.origin,
         "time_ms": terms.time_ms,
         "majority": terms.majority,
+        "production": terms.production,
         "contracts": terms.contracts,
         "parameters": terms.parameters,
         "authorities": [

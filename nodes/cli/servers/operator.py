@@ -40,7 +40,7 @@ def validator() -> None:
     "--like",
     required=True,
     type=click.Path(path_type=Path, dir_okay=False),
-    help="validator.toml of an existing validator. Members and addresses are copied from it.",
+    help="validator.toml of an existing validator. Every setting is copied, except its name, addresses and keys.",
 )
 @click.option("--like-address", metavar="HOST:PORT", help="Address of that validator, if it listens at 0.0.0.0.")
 @click.option(
@@ -109,6 +109,10 @@ def validator_init(
         )
     except (ConfigError, LedgerError) as error:
         _usage_error(str(error))
+    keys = {"ml_dsa": other.ml_dsa_key, "sm2": other.sm2_key, "gost": other.gost_key, "log_next": other.log_key_next}
+    for setting, key in keys.items():
+        if key is not None and made.party == other.authority:
+            click.echo(f"note: {other.name} has keys.{setting}, and keys are not copied: set it for {name}", err=True)
     if as_json:
         document = {
             "name": made.name,

@@ -59,3 +59,14 @@ async def test_an_officers_key_only_warns_and_names_nobody(validator, monkeypatc
     assert list(seen(validator, "expiry_near")) == ["participants"]
     status = validator.report.status()
     assert "aigerim" not in f"{status.state}{status.conditions}"
+
+
+@pytest.mark.parametrize("production", [False, True])
+async def test_a_network_is_advised_unless_it_was_founded_for_production(tmp_path, production):
+    config = load_validator_config(make_network(tmp_path / "n", production=production).network.validators[0].config)
+    validator = Validator(config, load_identity(config))
+    status = validator.report.status()
+    validator.stores.ledger.close()
+    advice = [each.code for each in status.conditions if each.severity == "advice"]
+    assert advice == ([] if production else ["single_cosigner", "binding_optional", "decisions_unnamed"])
+    assert [each.cosigners_needed for each in status.authorities] == [2 if production else 1] * 2

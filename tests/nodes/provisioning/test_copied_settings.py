@@ -4,20 +4,21 @@ from __future__ import annotations
 
 import shutil
 import tomllib
-from dataclasses import replace
+from dataclasses import asdict, replace
 from pathlib import Path
 
 import pytest
 
 from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.gateway.config import AttachmentLimits, RequestLimits
-from comity.nodes.config import Address, load_gateway_config
+from comity.nodes.config import Address, Tuning, load_gateway_config
 from comity.nodes.config._declared import settings_of
 from comity.nodes.exit_status import EXIT_OK
 from comity.nodes.provisioning.additional_gateway import make_gateway
 from comity.nodes.provisioning.rehearsal_network import init_network
 from tests.commands import run_command
 from tests.nodes.config.keys_support import known_keys
+from tests.nodes.network import make_network
 
 
 def other_numbers(kind):
@@ -154,3 +155,23 @@ def test_a_configuration_that_a_program_has_changed_is_copied_as_changed(like, t
     path = make_gateway(tmp_path / "g2", name="g2", like=changed, ca_directory=ca, http=place, grpc=place, listen="::1")
     second = load_gateway_config(path)
     assert (second.log_level, second.code_tables, second.copying.sources) == ("error", path.with_name("codes"), ())
+
+
+@pytest.mark.parametrize("further", ["", 'policy = "network.policy"\ninterval_s = 7'])
+def test_a_new_validator_differs_only_in_its_name_addresses_and_files(tmp_path, further):
+    network = make_network(tmp_path / "n").network
+    like = network.validators[0].config
+    tuning = "\n".join(f"{name} = {value + 1}" for name, value in asdict(Tuning()).items())
+    tables = f'[tuning]\n{tuning}\n[further]\n{further}\n[line]\ndial = false\nleader = "cn-gacc"\n'
+    tables += '[tracing]\nendpoint = "http://127.0.0.1:1/"\none_in = 3\n'
+    like.write_text(f'log_level = "debug"\nestimate_ends_up_to = 2\n{like.read_text()}{tables}')
+    ca = network.authorities[0].directory
+    assert (
+        run_command("validator", "init", tmp_path / "v", "--name", "kz-kgd-9", "--like", like, "--ca", ca).exit_code
+        == 0
+    )
+    old, new = (tomllib.loads(each.read_text()) for each in (like, tmp_path / "v/validator.toml"))
+    if further:
+        copy, original = tmp_path / "v" / new["further"].pop("policy"), like.with_name(old["further"].pop("policy"))
+        assert copy.read_bytes() == original.read_bytes()
+    assert {key for key in old | new if old.get(key) != new.get(key)} == {"name", "listen", "peers", "membership"}
