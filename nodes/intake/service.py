@@ -25,6 +25,7 @@ from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.statement import parse_statement
 from comity.ledger.tlog.entry import BlockRecord
 from comity.nodes.config import ValidatorConfig
+from comity.nodes.execution._recent import RecentMovements, history_start
 from comity.nodes.execution.dwell_index import DwellRange, TooManyIntervals, complete_blocks
 from comity.nodes.execution.log_index import PAGE_MAX_FOUND, IndexIncomplete, LogIndex, LookupMatch
 from comity.nodes.execution.record_index import RecordIndex
@@ -124,6 +125,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         self._chain = chain
         self._reading = reading
         self._state_pages = StatePages(chain, reading)
+        self._recent = RecentMovements(chain)
         self._changes = changes
         self._reads = reads
         self._proving = proving
@@ -326,7 +328,13 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             return self._chain.size, found
 
         try:
-            size, (found, more) = await self._read_consistently(read, context)
+            if request.recent:
+                size, more, loop = self._chain.size, False, asyncio.get_running_loop()
+                found = (await loop.run_in_executor(self._reading, self._recent.find, request.identifier))[
+                    :PAGE_MAX_FOUND
+                ]
+            else:
+                size, (found, more) = await self._read_consistently(read, context)
         except IndexIncomplete as error:
             return validator_pb2.FindReply(size=error.size, complete=False, covered=error.covered)
         reply = validator_pb2.FindReply(size=size, complete=True, covered=size, more=more)
@@ -520,7 +528,9 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         end = chain.size if not request.final_only else final[0] if final is not None else 0
         first = min(request.first, end)
         if request.subject:
-            indexes = chain.subject_entries(request.subject, first - 1, limit)
+            indexes = chain.subject_entries(
+                request.subject, max(first, history_start(chain, request.subject)) - 1, limit
+            )
             indexes = [index for index in indexes if index < end]
             more = len(indexes) == limit
         else:

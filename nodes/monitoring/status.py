@@ -242,6 +242,7 @@ class StatusReport:
             releases_needed=[str(each) for each in sources.expiry.releases_needed()],
             further=self._further(),
             conditions=[validator_pb2.Condition(**asdict(each)) for each in self._conditions()],
+            indexing=sources.stores.log_index.is_rebuilding,
             time_ms=sources.clock.now_ms(),
             contracts=_observations.contracts_in_force(sources),
             unreachable=[

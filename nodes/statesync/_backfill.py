@@ -12,7 +12,10 @@ summary, it fetches all entries first.
 The old entries follow in the background. `comity status` shows the progress, and `comity_old_entries_missing` falls to
 0. Until then:
 
-- Look-ups, dwell times, a record's history and exports go to your other validator, or get 503.
+- Lanes work. A plate finds the vehicle's current movement, and those that the recent entries name.
+- A record that began within the recent entries has its page. A crossing has its certificate if its declarations began
+  there too, as soon as the first 256 old entries have arrived.
+- Other look-ups, dwell times, the history of an older record and exports go to your other validator, or get 503.
 - So do the proof of an old statement, and the reply to a repeat of one. That entry is then fetched first, so try again.
 - The authority's last running validator with all entries cannot be removed (`not_caught_up`). That lasts until the new
   one has also [built its index](#rebuilding-an-index). Keep the archive, and the data of stopped validators.

@@ -204,6 +204,7 @@ def measure_recovery_of(post):
     for name, cost in (("until it cosigns", found.until_cosigning), ("until it is complete", found.until_complete)):
         post.seconds[f"new validator, {name}"].append(cost.processor_s)
         post.facts[f"bytes {name}"] = cost.bytes
+    post.seconds["new validator, first look-up by plate"].append(found.first_lookup_s)
 
 
 def build(folder, crossings):

@@ -25,6 +25,7 @@ from comity.ledger.tlog.cosignature import cosign, cosigner_verifier
 from comity.ledger.tlog.note import Note, NoteSignature, NoteSigner, format_note
 from comity.ledger.tlog.policy import Log, Policy, Witness
 from comity.nodes.environment import Environment
+from comity.nodes.execution._recent import RecentMovements
 from comity.nodes.execution.record_index import index_keys
 from comity.nodes.ordering.raft_store import membership_from_bytes, membership_to_bytes
 from comity.nodes.proto import peer_pb2
@@ -51,6 +52,8 @@ class Recovery:
     old_entries: int
     # What every validator spends once, in the background, to summarise the ledger.
     summarising_s: float
+    # The first look-up by plate, which reads the recent entries. Lanes work this much later than it cosigns.
+    first_lookup_s: float
 
 
 def measure_recovery(store: Store, folder: Path, *, recent_entries: int = 0, summaries: bool = True) -> Recovery:
@@ -149,4 +152,8 @@ async def _measure(
         old_entries = 0 if chain._gap is None else chain._gap.missing_entries
         await _backfill.Backfill(store, chain, executor, fetch=sender.fetch, peers=lambda: [SENDER]).run()
         until_complete = Cost(time.process_time() - began_s, sender.sent_bytes)
-    return Recovery(until_cosigning, until_complete, old_entries, summarising_s)
+        # Measured last, so that it reads a full 100,000 entries whatever `recent_entries` is.
+        began_s = time.process_time()
+        RecentMovements(chain).find("KZ/501ABC18")
+        first_lookup_s = time.process_time() - began_s
+    return Recovery(until_cosigning, until_complete, old_entries, summarising_s, first_lookup_s)

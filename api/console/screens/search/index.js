@@ -34,6 +34,8 @@ async function lookUp(question, wanted) {
     });
     for (const each of page.found) if (!found.has(each.key)) found.set(each.key, each);
     cursor = page.next;
+    // While the index is being built, the rest would fail, and hide the truck that has been found.
+    if (page.partial && found.size && wanted === STEP) break;
   } while (cursor && found.size < wanted);
   return { rows: [...found.values()], hasMore: Boolean(cursor) };
 }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Annotated
 
 from fastapi import APIRouter, Query
@@ -20,8 +21,10 @@ from comity.api.gateway.routes.common import (
     problems,
 )
 from comity.api.gateway.routes.paging import Limit, decode_cursor, encode_cursor, page_size
+from comity.api.gateway.upstream._recent import RecentMovementSource, lacks_index
 from comity.api.problems import Problem
 from comity.contracts.identify import MAX_TEXT_CHARS
+from comity.contracts.kernel.machine import TERMINAL
 from comity.contracts.queries._fingerprints import FINGERPRINT
 
 router = APIRouter(tags=["records"])
@@ -119,7 +122,16 @@ async def get_lookup(
     start = (
         LookupPosition() if cursor is None else LookupPosition.decode(decode_cursor(cursor, filters, gateway.cursors))
     )
-    page = await look_up(gateway.pool, gateway.access, caller, questions, start, page_size(gateway, limit))
+    vehicles = [each for each in questions if each.kind == "vehicle"]
+    is_partial = bool(vehicles) and cursor is None and lacks_index(gateway.pool)
+    if is_partial:
+        page = await look_up(
+            RecentMovementSource(gateway.pool), gateway.access, caller, vehicles, start, page_size(gateway, limit)
+        )
+        # A lane reads to the end, and wants only today's movements. Nobody else may take these for the whole history.
+        page = replace(page, next=None if TERMINAL in caller.roles and page.next is None else start)
+    else:
+        page = await look_up(gateway.pool, gateway.access, caller, questions, start, page_size(gateway, limit))
     identified = [each for each in questions if each.kind in INDEX_KINDS.values()]
     document = {
         "looked_for": [each.document() for each in identified or questions[-1:]],
@@ -127,4 +139,4 @@ async def get_lookup(
         "next": None if page.next is None else encode_cursor(page.next.encode(), filters, gateway.cursors),
         "size": page.size,
     }
-    return json_response(document, 200, NO_STORE)
+    return json_response(document | ({"partial": True} if is_partial else {}), 200, NO_STORE)
