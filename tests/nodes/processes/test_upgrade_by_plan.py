@@ -1,0 +1,150 @@
+"""The real previous release is upgraded under traffic, one side first, by doing only what the plan prints."""
+
+import json
+import re
+import shlex
+import subprocess
+import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+
+import httpx
+import pytest
+
+from comity.contracts._release_history import PAST_RELEASES, current_release, has_version, release_number
+from comity.contracts.catalogue import default_versions
+from tests.benchmarks.workload import STEPS_PER_PASS, Workload
+from tests.commands import run_command
+from tests.nodes.network import sources_in
+from tests.nodes.releases_support import network_made_by, sources
+from tests.releases import RELEASES
+from tests.waiting import PATIENCE_S, wait_until
+
+KZ, CN = "kz-kgd", "cn-gacc"
+PREVIOUS = max(PAST_RELEASES.keys() - {current_release()}, key=release_number)
+NEW_VERSIONS = {name: to for name, to in default_versions().items() if not has_version(PREVIOUS, name, to)}
+COMITY = [sys.executable, "-m", "comity.nodes.cli"]
+
+
+class Border:
+    def __init__(self, folder):
+        self.earlier = sources(RELEASES[PREVIOUS], folder / "earlier", "comity")
+        # What its installation adds: the import hook, and the number that it announces.
+        (self.earlier / "sitecustomize.py").write_text("import comity")
+        (metadata := self.earlier / f"comity-{PREVIOUS}.dist-info").mkdir()
+        (metadata / "METADATA").write_text(f"Name: comity\nVersion: {PREVIOUS}\n")
+        self.network = network = network_made_by(self.earlier, folder / "net")
+        self.configs = {each.name: each.config for each in (*network.validators, *network.gateways)}
+        self.urls = {each.authority: f"http://{each.http_address}" for each in network.gateways}
+        self.keys = {each.name: str(each.key("registrar")) for each in network.authorities}
+        self.running, self.final, self.stopping = {}, 0, threading.Event()
+
+    def start(self, name, program=None):
+        if name in self.running:
+            self.running[name].terminate()
+            assert self.running[name].wait(PATIENCE_S) == 0
+        config = self.configs[name]
+        with config.with_name("log.jsonl").open("ab") as log:
+            command = [*COMITY, config.stem, "run", "--config", config]
+            self.running[name] = subprocess.Popen(command, stderr=log, **sources_in(program))
+
+    def wait_ready(self, name):
+        (node,) = (each for each in (*self.network.validators, *self.network.gateways) if each.name == name)
+        wait_until(
+            lambda: httpx.get(f"http://{node.http_address}/readyz").is_success, name, retry_on=httpx.TransportError
+        )
+
+    def drive(self):
+        """Take trucks across in both directions. Each statement is final before the next is sent."""
+        workload = Workload(self.network, 2, seed=1)
+        waiting = workload.enrolments()[0]
+        with httpx.Client(timeout=PATIENCE_S, headers={"content-type": "application/cose"}) as http:
+            while not self.stopping.wait(0.1):
+                waiting = waiting or workload.rounds(1)
+                for url in self.urls.values():
+                    with suppress(httpx.TransportError):
+                        response = http.post(f"{url}/v1/statements?wait=final", content=waiting[0])
+                        assert response.status_code in (200, 202, 503), response.text
+                        if response.status_code == 200:
+                            waiting, self.final = waiting[1:], self.final + 1
+                            break
+
+    def goes_on(self, blocks):
+        goal = self.final + blocks
+        wait_until(lambda: (self.traffic.done() and self.traffic.result()) or self.final >= goal, "traffic")
+
+    def registrar(self, side):
+        return "--gateway", self.urls[side], "--as", f"{side}/registrar", "--key", self.keys[side]
+
+    def follow_plan(self, side, until):
+        """Take each step that the plan prints, until it says `until`. Return the steps."""
+        taken = []
+
+        def step():
+            text = run_command("upgrade", "plan", "--gateway", self.urls[side], status=0).stdout.partition("Next: ")[2]
+            if node := re.match(r"Install release \S+ at (\S+),", text):
+                taken.append(node[1])
+                self.start(node[1])
+                self.wait_ready(node[1])
+                self.goes_on(3)
+            elif command := re.search(r"(?m)^  comity (.*)", text):
+                words = shlex.split(command[1].replace("REGISTRAR_KEY", shlex.quote(self.keys[side])))
+                taken.append(words[1])
+                run_command(*words, status=0)
+            return text.startswith(until)
+
+        wait_until(step, until)
+        return taken
+
+
+@pytest.fixture
+def border(tmp_path):
+    border = Border(tmp_path)
+    with ThreadPoolExecutor(1) as pool:
+        try:
+            for name in border.configs:
+                border.start(name, border.earlier)
+            for name in border.configs:
+                border.wait_ready(name)
+            border.traffic = pool.submit(border.drive)
+            yield border
+        finally:
+            border.stopping.set()
+            for process in border.running.values():
+                process.kill()
+                process.wait()
+
+
+def try_too_early(border):
+    """Only Kazakhstan has upgraded. China's release knows no better than to propose."""
+    options = ["--title", "too early", *(f"--contract={name}={to}" for name, to in NEW_VERSIONS.items())]
+
+    def china(*words):
+        command = [*COMITY, "governance", *words, *border.registrar(CN)]
+        subprocess.run(command, **sources_in(border.earlier), check=True, timeout=PATIENCE_S)
+
+    china("propose", f"{CN}/early", *options, "--release", current_release())
+    border.goes_on(2)
+    for words in (("approve", f"{CN}/early"), ("propose", f"{KZ}/early", *options)):
+        assert f"{CN}-1 runs {PREVIOUS}" in run_command("governance", *words, *border.registrar(KZ), status=1).output
+    assert border.follow_plan(KZ, "Wait until release") == []
+    border.goes_on(15)  # more than an approved proposal waits
+    china("withdraw", f"{CN}/early", "--reason", "too early")
+
+
+@pytest.mark.processes
+def test_both_sides_follow_the_plan_and_the_border_never_stops(border):
+    border.goes_on(STEPS_PER_PASS)
+    assert sorted(border.follow_plan(KZ, "Wait until release")) == [f"{KZ}-1", f"{KZ}-2", f"{KZ}-gateway-1"]
+    assert f"release {PREVIOUS}: {CN}-1, {CN}-2" in run_command("status", "--gateway", border.urls[KZ]).stdout
+    if NEW_VERSIONS:
+        try_too_early(border)
+        assert border.follow_plan(CN, "Wait until the other side has approved")[2:] == [f"{CN}-gateway-1", "propose"]
+        border.goes_on(2)
+        assert border.follow_plan(KZ, "Nothing") == ["approve"]
+    border.follow_plan(CN, "Nothing")
+    border.goes_on(2 * STEPS_PER_PASS)
+    listed = json.loads(run_command("governance", "list", "--gateway", border.urls[CN], "--json").stdout)
+    assert {each["name"]: each["version"] for each in listed["contracts"]} == default_versions()
+    assert not any('"event": "halted"' in each.with_name("log.jsonl").read_text() for each in border.configs.values())
