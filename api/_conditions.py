@@ -84,6 +84,9 @@ CONDITION_TYPES = {
     "key_unavailable": ConditionType(WARNING, 0, "Reconnect the token or the HSM. The validator resumes by itself."),
     "disk_slow": ConditionType(WARNING, _ELECTION_S, "Check the disk's health, and what else uses it."),
     "disk_filling": ConditionType(WARNING, 0, "Enlarge the disk. Delete nothing in the validator's folder."),
+    "open_files_low": ConditionType(
+        WARNING, _ELECTION_S, "Raise LimitNOFILE in its systemd unit, and see who connects so often."
+    ),
     "catching_up": ConditionType(WARNING, _STUCK_S, _LOG),
     "catching_up_by_snapshot": ConditionType(WARNING, _STUCK_S, _LOG),
     "old_entries_missing": ConditionType(WARNING, _STUCK_S, _LOG),

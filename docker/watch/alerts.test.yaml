@@ -26,10 +26,6 @@ tests:
         values: 0+0x180
       - series: 'process_start_time_seconds{job="of-others", instance="o"}'
         values: -700000+0x180
-      - series: 'process_open_fds{job="comity-validator", instance="v"}'
-        values: 300+0x180
-      - series: 'process_max_fds{job="comity-validator", instance="v"}'
-        values: 65536+0x180
       - series: 'comity_log_lines_dropped{job="comity-validator", instance="v"}'
         values: 4+0x180
       - series: 'comity_gateway_log_lines_dropped{job="comity-gateway", instance="g"}'
@@ -110,10 +106,6 @@ tests:
         values: -700000+0x180
       - series: 'process_start_time_seconds{job="of-others", instance="o"}'
         values: -700000+0x180
-      - series: 'process_open_fds{job="comity-validator", instance="v"}'
-        values: 60000+0x180
-      - series: 'process_max_fds{job="comity-validator", instance="v"}'
-        values: 65536+0x180
       - series: 'comity_log_lines_dropped{job="comity-validator", instance="v"}'
         values: 4+1x180
       - series: 'comity_gateway_log_lines_dropped{job="comity-gateway", instance="g"}'
@@ -195,8 +187,6 @@ tests:
           - labels: '{alertname="ComityDamageFound"}'
             value: 1
           - labels: '{alertname="ComityScrubLate"}'
-            value: 1
-          - labels: '{alertname="ComityFilesRunOut"}'
             value: 1
           - labels: '{alertname="ComityLogLost"}'
             value: 1

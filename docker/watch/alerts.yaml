@@ -77,16 +77,6 @@ groups:
           description: >-
             Look at /storage of the validator, and at scrub_bytes_per_s in its configuration.
           runbook: docs/guides/repair.md#check-and-repair-a-disk
-      - alert: ComityFilesRunOut
-        expr: process_open_fds{job="comity-validator"} / process_max_fds > 0.8
-        for: 5m
-        labels: {severity: ticket}
-        annotations:
-          summary: >-
-            {{ $labels.instance }} has {{ $value | humanizePercentage }} of its file descriptors open
-          description: >-
-            Raise the limit, LimitNOFILE in the unit of systemd, and start it again; look at who connects so often.
-          runbook: docs/reference/nodes.md#when-a-validator-stops-or-halts
       - alert: ComityLogLost
         expr: |
           delta(comity_log_lines_dropped[1h]) > 0

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import errno
 import os
+import resource
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
@@ -23,6 +25,7 @@ CATCHING_UP_BLOCKS = 20
 LATE_FINAL_MS = 3000
 _LATE_EXTRA_MS = 300_000
 _FREE_SHARE_WARNING = 0.1
+_OPEN_FILES_WARNING = 0.8
 
 
 def observe(sources: StatusSources, final_lag_ms: int) -> Iterator[Observation]:
@@ -43,6 +46,8 @@ def observe(sources: StatusSources, final_lag_ms: int) -> Iterator[Observation]:
     free_bytes, size_bytes = disk_space(sources.config.data)
     if free_bytes < size_bytes * _FREE_SHARE_WARNING:
         yield Observation("disk_filling", sources.config.name, f"{free_bytes / size_bytes:.0%} of its disk is free")
+    if _open_files_share() > _OPEN_FILES_WARNING:
+        yield Observation("open_files_low", sources.config.name, "it has almost as many files open as it may")
     if sources.further is not None and sources.further.further.asked:
         lag_ms = sources.further.further.health(sources.clock.now_ms()).lag_ms
         if lag_ms > _LATE_EXTRA_MS:
@@ -195,6 +200,13 @@ def contracts_in_force(sources: StatusSources) -> dict[str, int]:
 
 def disk_trouble(sources: StatusSources) -> str | None:
     return sources.ordering.disk_trouble or sources.applying.disk_trouble or sources.snapshots.catch_up.disk_trouble
+
+
+def _open_files_share() -> float:
+    try:
+        return len(os.listdir("/proc/self/fd")) / resource.getrlimit(resource.RLIMIT_NOFILE)[0]
+    except OSError as error:
+        return float(error.errno == errno.EMFILE)
 
 
 def _progress(done: int, total: int | None, unit: str) -> str:

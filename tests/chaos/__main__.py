@@ -36,6 +36,7 @@ def _arguments(given: list[str]) -> argparse.Namespace:
     parser.add_argument(
         "--plant", choices=sorted(BUGS), default="", help="a bug in every validator, which has to be found"
     )
+    parser.add_argument("--lasting", action="store_true", help="hold each fault until its condition shows everywhere")
     parser.add_argument("--no-namespaces", action="store_true", help="loopback and processes only")
     parser.add_argument("--check", type=Path, help="check again what an earlier run left in this folder, and end")
     parser.add_argument("--kinds", action="store_true", help="list the kinds of fault and end")
@@ -83,7 +84,7 @@ def _run(arguments: argparse.Namespace, seed: int, only: frozenset[str], why_not
     directory: Path = arguments.out.resolve()
     shutil.rmtree(directory, ignore_errors=True)
     directory.mkdir(parents=True)
-    outcome = Outcome(seed, arguments.minutes, arguments.plant)
+    outcome = Outcome(seed, arguments.minutes, arguments.plant, arguments.lasting)
     status = EXIT_NO_NETWORK
     try:
         perform(directory, outcome, abilities, only, arguments.rate, _say)

@@ -33,6 +33,7 @@ from tests.benchmarks.unlimited import UNLIMITED_BUDGETS
 from tests.chaos.disks import Disk
 from tests.chaos.link import Link
 from tests.chaos.machine import CLOCK, DISKS, SWITCH, Ability
+from tests.ports import free_port
 
 SUBNET: Final = "10.77.0"
 CLIENT: Final = "client"
@@ -104,6 +105,7 @@ class Cluster:
         try:
             self._init_network()
             self._keep_a_short_order()
+            self._serve_metrics()
             if self.isolated:
                 self._make_namespaces()
             if self._abilities[DISKS].there:
@@ -153,6 +155,11 @@ class Cluster:
         for validator in self.network.validators:
             with validator.config.open("a") as file:
                 file.write(TUNING)
+
+    def _serve_metrics(self) -> None:
+        for each in self.network.gateways:
+            address = f"{each.http_address.host}:{BASE_PORT - 1 if self.isolated else free_port()}"
+            each.config.write_text(each.config.read_text().replace("[listen]\n", f'[listen]\nmetrics = "{address}"\n'))
 
     def _make_namespaces(self) -> None:
         names = self._machines

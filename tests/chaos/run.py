@@ -7,11 +7,11 @@ import itertools
 import random
 import time
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final
 
-from tests.chaos import faults
+from tests.chaos import conditions, faults
 from tests.chaos.archives import entries_of, export_all, read_archive
 from tests.chaos.checker import ArchiveView, Evidence, Violation, check
 from tests.chaos.cluster import Cluster, ClusterFailed
@@ -59,6 +59,8 @@ class Outcome:
     seed: int
     minutes: float
     plant: str = ""
+    # Whether each fault is held, by itself, until its condition has been seen.
+    lasting: bool = False
     records: list[FaultRecord] = field(default_factory=list)
     skipped: dict[str, str] = field(default_factory=dict)
     verdicts: dict[str, list[Violation]] = field(default_factory=dict)
@@ -118,6 +120,8 @@ class Run:
 
     async def _schedule(self, working: asyncio.Task[None]) -> None:
         kinds = [fault.kind for fault in self._faults.values()]
+        if self._outcome.lasting:  # one fault could hide another
+            kinds = [replace(kind, exclusive=True) for kind in kinds]
         ends_s = self._load.now_s() + self._outcome.minutes * 60
         for planned in rounds(self._outcome.seed, kinds):
             if self._load.now_s() >= ends_s:
@@ -149,6 +153,8 @@ class Run:
             held.append((record, done, injection))
         await asyncio.sleep(max(injection.held_s for _, _, injection in held))
         for record, done, _ in reversed(held):
+            if self._outcome.lasting and record.kind in conditions.EXPECTED and not done.is_tolerated:
+                done.notes.append(await asyncio.to_thread(conditions.await_condition, self._cluster, record.kind))
             await asyncio.to_thread(done.heal)
             record.healed_s = self._load.now_s()
             record.notes = done.notes
@@ -182,6 +188,9 @@ class Run:
                 f"nothing was acknowledged within {ACKNOWLEDGED_TIMEOUT_S:.0f} s after round {planned.number}"
             )
             self._say("           NOTHING IS ACKNOWLEDGED ANY MORE")
+            return False
+        if left := await asyncio.to_thread(conditions.remaining, self._cluster):
+            self._outcome.unwell["conditions"] = f"remain after round {planned.number}: {', '.join(left)}"
             return False
         for record in records:
             record.ready_after_s = ready_s - healed_s

@@ -12,7 +12,10 @@ def clock_step(hands: Hands, victim: str, rng: random.Random) -> Held:
     offset_ms = rng.choice((-3_600_000, -30_000, -2_000, 2_000, 4_000, 30_000, 3_600_000))
     hands.cluster.set_clock(victim, offset_ms)
     return Held(
-        f"clock of {victim} stepped by {offset_ms / 1000:+g} s", (victim,), lambda: hands.cluster.set_clock(victim, 0)
+        f"clock of {victim} stepped by {offset_ms / 1000:+g} s",
+        (victim,),
+        lambda: hands.cluster.set_clock(victim, 0),
+        is_tolerated=abs(offset_ms) < 5_000,
     )
 
 

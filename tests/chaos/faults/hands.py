@@ -30,6 +30,8 @@ class Held:
     touched: tuple[str, ...]
     heal: Callable[[], None]
     notes: list[str] = field(default_factory=list)
+    # It is within what the nodes tolerate, so it raises no condition.
+    is_tolerated: bool = False
 
 
 class Hands:
