@@ -196,6 +196,7 @@ def audit(
     if kept is not None and kept.written:
         # Printed on standard error, so that the report is the same with and without --states.
         click.echo(f"{states_path}: saved the states for the next audit", err=True)
+    _exit_if_release_needed(report)
     bundles = []
     if evidence_path is not None:
         bundles = _write_evidence(evidence_path, directory, policy, report, since, unwritten)
@@ -227,6 +228,15 @@ def audit(
         click.echo(f"error: {line}", err=True)
     held = EXIT_UNAVAILABLE if unwritten else EXIT_OK
     raise SystemExit(held if report.holds else EXIT_FAILED)
+
+
+def _exit_if_release_needed(report: AuditReport) -> None:
+    """Give no verdict if all that is wrong is this program's age. With any other fault, the archive fails."""
+    from comity.contracts.releases import ReleaseNeeded
+
+    prefix = f"execution failed: {ReleaseNeeded.__name__}: "
+    if report.faults and all(each.message.startswith(prefix) for each in report.faults):
+        stop(f"this archive needs a newer release: {report.faults[0].message.removeprefix(prefix)}", EXIT_UNAVAILABLE)
 
 
 def _has_its_entries(directory: Path, policy: bytes) -> bool:

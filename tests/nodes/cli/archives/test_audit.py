@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from click.testing import Result
 
+from comity.contracts.releases import ReleaseNeeded
 from comity.ledger.archive.export import export_archive
 from comity.ledger.evidence.bundle import Claim, decode_evidence
 from comity.ledger.tlog.checkpoint import Checkpoint
@@ -366,3 +367,15 @@ def test_the_result_is_printed_even_if_the_disk_is_full(
         bundle.seek(9000)
         bundle.write(b"\0\0")
     assert run(tmp_path, world, option, tmp_path / "file").exit_code == 1
+
+
+def test_an_archive_that_needs_a_newer_release_fails_only_for_another_fault(tmp_path, world, monkeypatch):
+    def too_old(*_):
+        raise ReleaseNeeded("install release 9.0.0")
+
+    exported(world, tmp_path)
+    monkeypatch.setattr(Replay, "begin_block", too_old)
+    result = run(tmp_path, world)
+    assert (result.exit_code, "needs a newer release: install release 9.0.0" in result.output) == (3, True)
+    _last_bundle(tmp_path / "archive").write_bytes(b"")
+    assert run(tmp_path, world).exit_code == 1
