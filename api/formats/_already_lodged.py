@@ -17,6 +17,8 @@ goods prove nothing. A file is compared with each lodged declaration as follows:
 - If the load is equal and nothing readable tells them apart, the command fails with `possibly_already_lodged`. So it
   does if a spreadsheet has the same seller's invoice on another truck. Give the earlier `--ucr`, with `--amend` for a
   correction, or a new one for another truckload.
+- It fails likewise if nobody has confirmed where a spreadsheet has its invoice number, and the lodged file, once
+  opened, has other numbers above its table.
 
 Sealed values are compared if `--out` still has the file's `.openings`, or if the gateway opens them for you. Otherwise
 the report says that they were not, and a spreadsheet that names a truck gives `possibly_already_lodged`.
@@ -183,7 +185,26 @@ def compare(result: ImportResult, candidate: Candidate, secret: bytes, *, is_der
     verdict = _by_identifiers(result, candidate, is_derived=is_derived)
     # Sealed parties and vehicles may be others.
     is_hidden = not is_derived and COMMITMENTS in candidate.content
-    return Verdict.UNKNOWN if verdict is Verdict.SAME and is_hidden else verdict
+    return Verdict.UNKNOWN if verdict is Verdict.SAME and (is_hidden or _is_guess(result, candidate)) else verdict
+
+
+def _is_guess(result: ImportResult, candidate: Candidate) -> bool:
+    """Whether only an unconfirmed invoice number makes two different sheets with an equal load one consignment."""
+    if not result.sheets or result.sheets[0]["confirmed"] or changes(result, candidate.content):
+        return False
+    original = candidate.original()
+    if not original or hashlib.sha256(original).digest() == result.file_sha256:
+        return False
+    with suppress(FormatError):
+        lodged = import_file(InputFile(original), ImportOptions()).sheets
+        return bool(lodged) and _numbers_in_text(lodged[0]) not in map(_numbers_in_text, result.sheets)
+    return True
+
+
+def _numbers_in_text(sheet: Mapping[str, Any]) -> list[str]:
+    """Return the numbers above a table. The true invoice number is among them, and saving again keeps them."""
+    above = (row for row in sheet["rows"] if row["number"] < int(sheet["layout"]["heading_row"]))
+    return sorted(number for row in above for number in re.findall(r"[1-9]\d*", " ".join(row["cells"])))
 
 
 def _by_identifiers(result: ImportResult, candidate: Candidate, *, is_derived: bool) -> Verdict:

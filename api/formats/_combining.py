@@ -157,8 +157,8 @@ class _Join:
         first, listed, report = self._first, self._listed, self._report
         # An answer to an open question about a row may still add an item.
         is_open = any(
-            key.startswith("rows.")
-            for question in (*report.questions, *self._list_report.questions)
+            "rows." in key
+            for question in (*report.questions, *report.doubts, *self._list_report.questions, *self._list_report.doubts)
             for reading in question.readings
             for key in reading.answers
         )

@@ -6,7 +6,7 @@ An answer is a key of a mapping and a text, such as `mass_unit` and `kg`, or `ro
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from comity.api._messages import Message, message_json
@@ -24,11 +24,11 @@ FIGURE_NAMES = {
 
 @dataclass(slots=True)
 class Reading:
-    """One way to read a doubtful column, unit or row. `totals` is what the import would then add up to."""
+    """One way to read a doubtful column, unit or row."""
 
     label: Message
     answers: dict[str, str]
-    totals: Message | None = None
+    totals: Message | None = None  # not filled in: the report itself has those of the proposed reading
 
     def as_dict(self) -> dict[str, Any]:
         return {
@@ -45,10 +45,12 @@ class Question:
     message: Message
     path: str
     readings: list[Reading]
+    doubts: list[Question] = field(default_factory=list)  # why a layout must be confirmed
 
     def as_dict(self) -> dict[str, Any]:
         readings = [reading.as_dict() for reading in self.readings]
-        return {"path": self.path, "readings": readings} | text_json(self.message)
+        doubts = [doubt.as_dict() for doubt in self.doubts]
+        return {"path": self.path, "readings": readings, "doubts": doubts} | text_json(self.message)
 
 
 def text_json(message: Message) -> dict[str, Any]:

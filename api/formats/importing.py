@@ -162,7 +162,8 @@ class ImportResult:
 
 
 def _layout(mapping: Mapping[str, Any]) -> dict[str, Any]:
-    from comity.api.formats.tabular._saved import answers_of, layout_id
+    from comity.api.formats.tabular._mapping import answers_of
+    from comity.api.formats.tabular._saved import layout_id
 
     return {"id": layout_id(mapping), "answers": answers_of(mapping)}
 
@@ -242,22 +243,25 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
 def _read_files(file: InputFile, options: ImportOptions, report: Report) -> tuple[Format, Declaration, list[Document]]:
     """Read a file with its goods lists and the given fields. Also return the documents that no sheet has added."""
     from comity.api.formats.tabular._codes import supply_codes
+    from comity.api.formats.tabular._confirmation import ask_to_confirm
     from comity.api.formats.tabular._supplier import for_second_list, supplier_fields, with_supplier
 
     reading = with_supplier(options.read, options.overrides.get("consignor.name", ""))
     reading = replace(reading, countries=_lodging_countries(options, report), has_other_files=bool(options.goods))
+    reading = replace(reading, given_fields=tuple(options.overrides))
     found, declaration = registry.read(file, reading, report, options.format)
     own_documents = [] if found.goods_only else list(declaration.documents)
     if not found.goods_only:
         report.stated_totals = stated_totals(declaration)
-    for goods in options.goods:
+    for number, goods in enumerate(options.goods, 1 + found.goods_only):
         supplier = next((each.get("supplier", "") for each in report.mappings_to_save), declaration.consignor.name)
-        own = replace(reading, sheet=options.goods_sheet or reading.sheet)
+        own = replace(reading, sheet=options.goods_sheet or reading.sheet, file_number=number)
         # A packing list need not repeat the invoice's unit. If it counts something else, the quantities will differ.
         if found.goods_only and (unit := only_unit(each for item in declaration.items for each in item.quantities)):
             own = replace(own, columns={"unit": unit, **own.columns})
         _add_goods(declaration, report, goods, for_second_list(own, supplier))
     if options.goods:
+        ask_to_confirm(report)
         supply_codes(declaration.items, options.read.columns.get("codes", {}), report)
     if unused := [key for key, used in report.answers_used.items() if not used]:
         report.warn(Message("sheet.unused_answers", answers=f"{'; '.join(unused):.600}"))

@@ -50,6 +50,8 @@ class ReadOptions:
     # Where the declaration can be lodged, as far as the user or the network says. For files that name no country.
     countries: Sequence[str] = ()
     has_other_files: bool = False  # that are about the same consignment, and are read with the same mapping
+    file_number: int = 1  # among the spreadsheets of the consignment, for keys such as `file2.items`
+    given_fields: Sequence[str] = ()  # that the user gives in place of what the file says
 
 
 @dataclass(frozen=True, slots=True)

@@ -152,6 +152,7 @@ class Report:
         self.stated_totals: dict[str, str] = {}  # what the file itself gives for the whole, to show
         # The rest is filled in for spreadsheets only.
         self.is_goods_list = False
+        self.doubts: list[Question] = []  # about the layout, which one confirmation settles
         self.articles: list[str] = []  # of the items
         self.sheets: list[dict[str, Any]] = []  # the tables as they were read
         self.mapping: dict[str, Any] = {}  # that was applied
@@ -247,6 +248,7 @@ class Report:
         for problem in other.problems:
             self.problem(problem.message, problem.field, prefix + problem.path, problem.line)
         self.questions += [replace(each, path=prefix + each.path) for each in other.questions]
+        self.doubts += [replace(each, path=(prefix + each.path).rstrip(":")) for each in other.doubts]
         for sheet in other.sheets:
             self.sheets.append(sheet | {"header": [each | {"path": prefix + each["path"]} for each in sheet["header"]]})
         self.answers_used |= {

@@ -248,7 +248,7 @@ def dialogs_and_files(computers: Computers, corridor: Corridor) -> Iterator[tupl
 
     page = computers.enter(corridor, "declarant", link={"to": "lodge"})
     upload(page, "#import", "ask.csv", b"HS code;Description;Net weight;Amount\n100199;Wheat;20,000;4760")
-    expect(page.locator(".readings").first).to_be_visible()
+    expect(page.locator("#confirm-layout")).to_be_visible()
     yield "lodge-questions", page
     upload(page, "#import", "goods.csv", b"HS code;Description;Net weight, kg\n020230;Beef;12000\n02O442;Mutton;many")
     expect(page.locator(".goods-row.faulty")).to_be_visible()

@@ -150,26 +150,6 @@ def test_an_error_on_a_later_page_of_a_long_workbook_is_found(corridor, computer
     assert (len(goods), goods[276]["hs"]) == (300, "440712")
 
 
-def test_a_sheets_question_is_answered_and_a_column_corrected_once_for_the_supplier(corridor, computers):
-    sheet = b"Description,HS code,CTNS,T.G.W.,Amount (USD)\nKettle,851679,50,610,3000\nToaster,851672,20,300,1600\n"
-    page = computers.enter(corridor, "declarant", link={"to": "lodge"})
-    upload(page, "#import", "march.csv", sheet + b"TOTAL,,70,910,4600\n")
-    expect(page.locator(".readings li").last).to_contain_text("Gross mass 910,000 kg")
-    expect(page.locator(".goods-row [name$=hs]")).to_have_value("")
-    page.locator(".readings").get_by_role("button", name="kg").click()
-    expect(page.locator("[data-total=gross_mass] td")).to_have_text(["910 kg"] * 3)
-    page.get_by_label("What column C holds").select_option("none")
-    expect(page.locator("[data-total=packages] td").first).to_have_text("—")
-
-    upload(page, "#import", "april.csv", sheet.replace(b"610", b"700"))
-    expect(page.locator("[data-total=gross_mass] td")).to_have_text(["1000 kg", "1000 kg", "—"])
-    expect(page.locator(".file-reading")).to_contain_text("mass_unit = kg")
-    expect(page.get_by_label("What column C holds")).to_have_value("none")
-    page.click("#forget-answers")
-    expect(page.locator(".readings li")).to_have_count(2)
-    expect(page.locator(".goods-row [name$=hs]")).to_have_value("")
-
-
 def test_an_invoice_with_its_packing_list_is_lodged_once_and_the_next_one_too(corridor, computers):
     header = "Seller: Urzhar Mills;;;\nBuyer: Tacheng Bakery;;;\nInvoice No: {};;;\n"
     invoice = header + "Goods;HS code;Qty (pcs);Amount (USD)\nSieve;960400;90;900\nTray;732393;40;800\n"

@@ -1,10 +1,8 @@
 """Goods lists, invoices and packing lists as workbooks or CSV. See docs/reference/spreadsheets.md.
 
-A file becomes a grid of cells (`_workbook`, `_xls`, `_ods`, `_csv`). `_headings` finds the table, and `_vocabulary`
-proposes what its words mean. `_columns` and `_rows` decide by the sheet's arithmetic, or ask. `_listing` reads the
-values, `_header` and `_notes` the text around the table, and `_plausibility` checks the result. `_sheets` builds the
-declaration.
-Formulas are never evaluated.
+A file becomes a grid of cells (`_workbook`, `_xls`, `_ods`, `_csv`). `_headings`, `_columns`, `_rows` and `_header`
+propose a `_layout`, and `_confirmation` decides whether the user must confirm it. `_listing` reads by it, `_notes` and
+`_plausibility` check the result, and `_sheets` builds the declaration. Formulas are never evaluated.
 """
 
 from comity.api._messages import Message

@@ -28,10 +28,6 @@ def product_key(name: str, specification: str) -> str:
     return f"{name} | {specification}" if specification else name
 
 
-def line_key(line: Line) -> str:
-    return product_key(line.text("article") or line.text("description"), line.text("specification"))
-
-
 def supply_codes(items: Sequence[Item], given: Mapping[str, str], report: Report, lines: Sequence[Line] = ()) -> None:
     """Complete the items from the given codes and from the report's saved mappings, to which the given ones are added.
 

@@ -1,33 +1,24 @@
-"""Decides what each column of a table holds.
-
-Headings only propose. A column of figures is accepted if the user says so, if it is the only one whose heading names
-that figure, or if it is the product of two other columns. Every other column that could be a figure becomes a question.
-"""
+"""Proposes what each column holds, from its heading and from the products and sums of the sheet."""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Callable, Sequence
+from dataclasses import replace
 from decimal import Decimal
 from itertools import accumulate, islice
 
 from comity.api._messages import Message
-from comity.api.formats._questions import FIGURE_NAMES, Reading
+from comity.api.formats._questions import Reading
 from comity.api.formats.errors import FormatError
 from comity.api.formats.tabular import _vocabulary as words
 from comity.api.formats.tabular._grid import Kind, column_letters, column_number
 from comity.api.formats.tabular._headings import MAX_COLUMNS, Table
-from comity.api.formats.tabular._mapping import MASSES, NOT_READ, SUMMED, ColumnMapping, lookup_key
+from comity.api.formats.tabular._mapping import MASSES, NOT_READ, SUMMED, lookup_key
 from comity.api.formats.tabular._numbers import decimal_mark, is_placeholder, split_number
-from comity.api.formats.tabular._packages import (
-    could_be_mass_of_one,
-    could_be_quantity_of_one,
-    package_counts,
-    reading_per_line,
-    readings_per_unit,
-)
 from comity.api.formats.tabular._units import Names
 
-_LETTERS = re.compile(r"[A-Z]{1,2}")
+_LETTERS = re.compile(r"[A-Z]{1,2}|[a-z]")
 _IDENTIFIER = re.compile(r"0\d+|\d{10,}")
 # Products are tried on this many rows and columns, which bounds the work on a very wide sheet.
 _SAMPLE_ROWS, _SAMPLE_COLUMNS = 60, 12
@@ -40,17 +31,30 @@ _FACTORS = {
     "gross_mass": ("packages", "quantity"),
 }
 _UNIT_COLUMNS = {"quantity": "unit", "value": "currency", "net_mass": "net_mass_unit", "gross_mass": "gross_mass_unit"}
+# What one person lifts, and what a carton seldom exceeds or falls below.
+_HEAVIEST_KG, _LIGHTEST_KG, _MOST_PIECES = 60, 1, 200
+_RANGE = re.compile(r"\D{0,6}(\d{1,6})(?: ?(?:[-–—~～至]|to)+ ?\D{0,6}(\d{1,6}))?\D{0,2}")
 
 
-def assign_columns(table: Table, mapping: ColumnMapping, names: Names) -> None:
-    """Fill in `table.columns`, and `table.questions` for what cannot be decided."""
-    _Assignment(table, mapping, names).run()
+def propose_by_content(table: Table) -> None:
+    """Without known headings, the column with the most letters names the goods, and one of long numbers has codes."""
+    taken = {at for columns in table.columns.values() for at in columns}
+    free = {at: [cell.text for cell in cells.values()] for at, cells in table.cells.items() if at not in taken}
+    for name, pattern in (("description", r"[^\W\d]"), ("tariff_code", r"(?m)^\d{4}([ .]?\d){2,6}$(?<!^.{7})")):
+        counts = {at: len(re.findall(pattern, "\n".join(texts))) for at, texts in free.items()}
+        best = max(counts, key=counts.__getitem__, default=0)
+        is_stated = name in table.mapping.columns or table.stated_meaning(best)
+        if best and 2 * counts[best] >= len(free[best]) and name not in table.columns and not is_stated:
+            table.columns[name], table.to_keep[f"columns.{name}"] = [best], column_letters(best)
+            del free[best]
+    table.doubts = [replace(each, only_if_new=True) for each in table.doubts]  # this one says it all
+    table.doubt(Message("sheet.unknown_headings"), table.place())
 
 
-class _Assignment:
-    def __init__(self, table: Table, mapping: ColumnMapping, names: Names) -> None:
+class ColumnProposer:
+    def __init__(self, table: Table, names: Names) -> None:
         self._table = table
-        self._mapping = mapping
+        self._mapping = table.mapping
         self._names = names
         self._hidden = table.sheet.hidden_columns
         # The first row adds up nothing, so there the word may be part of a name, as in `Total station`.
@@ -61,19 +65,24 @@ class _Assignment:
             if words.mentions_total(cell.text) and (row != table.body[0] or words.is_total_phrase(cell.text))
         }
         self._proposals: dict[int, words.Proposal] = {}  # of the columns that are still undecided
-        self._stated: set[str] = set(mapping.columns)
+        self._stated: set[str] = set(table.mapping.columns)
         self._counts_per_package = False  # some column of this table is known to be about one package
 
-    def run(self) -> None:
+    def run(self, has_other_files: bool) -> None:
         table = self._table
         self._move_headings_to_figures()
         decided = self._take_stated()
+        if has_other_files:  # one mapping serves an invoice and its packing list, which have other columns
+            self._stated -= {name for name, at in self._mapping.columns.items() if at and name not in table.columns}
         for column in sorted(table.cells.keys() | table.headings.keys())[:MAX_COLUMNS]:
             if column not in decided:
                 self._proposals[column] = words.propose(tuple(cell.text for cell in table.headings.get(column, ())))
         figures = [column for column, each in self._proposals.items() if each.figures]
         figures += [table.columns[name][0] for name in (*SUMMED, "unit_price") if name in table.columns]
         table.mark = self._mapping.decimal or decimal_mark(cell for at in figures for cell in table.column(at).values())
+        if not table.mark and (mark := self._mapping.saved.get("decimal")):
+            table.mark = mark
+            table.settings_used.add("decimal")
         self._take_texts()
         self._take_size()
         table.tare = next((at for at in self._proposals if words.is_tare_heading(table.heading(at))), 0)
@@ -85,13 +94,11 @@ class _Assignment:
                 self._take_figure(name)
         self._take_price(prices)
         self._take_units_beside()
-        table.packages = package_counts(table)
-        self._ask_about_figures_per_package()
-        self._ask_about_lone_rates()
-        self._ask_about_unexplained_headings()
-        self._ask_about_unread()
+        table.packages = _package_counts(table)
+        self._doubt_figures()
+        self._doubt_unread()
         has_price = any(each.is_rate and "value" in each.figures for each in self._proposals.values())
-        table.has_price_only = has_price and "value" not in table.columns.keys() | table.undecided.keys()
+        table.has_price_only = has_price and "value" not in table.columns
 
     def _move_headings_to_figures(self) -> None:
         """One heading may stand above a currency and its amount, in this order."""
@@ -106,7 +113,7 @@ class _Assignment:
     def _take_stated(self) -> set[int]:
         table, decided = self._table, set()
         for column in sorted(table.cells.keys() | table.headings.keys())[:MAX_COLUMNS]:
-            if name := table.look_up("headings", self._mapping.headings, table.position(column), table.heading(column)):
+            if name := table.stated_meaning(column):
                 decided.add(column)
                 if name != NOT_READ:
                     table.columns.setdefault(name, []).append(column)
@@ -117,7 +124,7 @@ class _Assignment:
         for name, stated in self._mapping.columns.items():
             if stated and name not in table.columns and (column := _stated_column(table, name, stated)):
                 table.columns[name] = [column] if column not in decided else []
-        table.columns = {name: columns for name, columns in table.columns.items() if columns}
+        table.layout.columns = {name: columns for name, columns in table.columns.items() if columns}
         self._stated |= table.columns.keys()
         return decided | {columns[0] for columns in table.columns.values()}
 
@@ -135,10 +142,8 @@ class _Assignment:
                 continue
             if name == "description":
                 self._table.columns[name] = columns
-            elif len(columns) == 1 or name in ("line_number", "article", "specification"):
-                self._table.columns[name] = columns[:1]
             else:
-                self._ask_which(name, columns)
+                self._take_first(name, columns[:1] if name in ("line_number", "article", "specification") else columns)
 
     def _take_size(self) -> None:
         """A size is the goods' own, and not a carton's, if it tells items of one name apart."""
@@ -153,6 +158,10 @@ class _Assignment:
 
     def _confirm_quantity(self, prices: list[int]) -> None:
         """Whatever its heading, a column is the quantity if the price times it is the value, or else is its rival."""
+        for at in self._named("net_mass") if "unit" in self._table.columns and not self._named("quantity") else ():
+            # A column of units needs a quantity, so it decides a heading that names both.
+            if words.names_quantity(self._table.heading(at)) and "quantity" not in self._stated:
+                self._proposals[at] = words.Proposal("quantity", frozenset({"quantity"}))
         values, named = self._table.columns.get("value") or self._named("value"), self._named("quantity")
         if "quantity" in self._stated or len(values) != 1:
             return
@@ -186,10 +195,8 @@ class _Assignment:
                 candidates = [each for each in candidates if each not in (rate, product)] + [product]
         for column in {*named, *candidates}:
             del self._proposals[column]
-        if len(candidates) == 1:
-            self._table.columns[name] = candidates
-        elif candidates:
-            self._ask_which(name, sorted(candidates))
+        if candidates:
+            self._take_first(name, sorted(candidates))
 
     def _factor(self, name: str, product: int, rate: int) -> str:
         """Return the figure by which the column `rate` is multiplied to give the column `product`, if there is one."""
@@ -206,17 +213,10 @@ class _Assignment:
             value = table.columns["value"][0]
             fitting = (each for each in prices[:_SAMPLE_COLUMNS] if self._factor("value", value, each) == "quantity")
             prices = list(islice(fitting, 1)) or prices
-        elif len(prices) == 1 and not {"value", "unit_price"} & self._stated and "value" not in table.undecided:
-            self._ask_about_summed_price(prices[0])
+        elif len(prices) == 1 and not {"value", "unit_price"} & self._stated and self._is_summed(prices[0]):
+            table.doubt_column(prices[0])  # some suppliers write `Price` above the amounts
         if len(prices) == 1 and "unit_price" not in self._stated:
             table.columns["unit_price"] = prices
-
-    def _ask_about_summed_price(self, column: int) -> None:
-        """Some suppliers write `Price` above the amounts. A total row that adds them up suggests so."""
-        if self._is_summed(column):
-            names = ("value", "unit_price")
-            readings = [Reading(words.MEANINGS[name], self._table.answer(column, name)) for name in names]
-            self._ask_what(column, ["value"], readings)
 
     def _take_units_beside(self) -> None:
         table = self._table
@@ -233,65 +233,30 @@ class _Assignment:
                     del self._proposals[column]
                     break
 
-    def _ask_about_figures_per_package(self) -> None:
-        """Where a line has several packages, a bare `G.W.` or `Qty` may be that of one."""
+    def _doubt_figures(self) -> None:
+        """A figure may be that of one package, unless arithmetic or a plain heading and its size say otherwise."""
         table = self._table
-        has_several = any(count > 1 for row, count in table.packages.items() if row not in self._total_rows)
-        rates = {at: each for at, each in self._proposals.items() if each.is_per_package and self._has_figures(at)}
-        has_others = bool(rates) or self._counts_per_package
-        for name in (each for each in (*MASSES, "quantity") if each not in self._mapping.multiply):
-            key = f"multiply.{name}"
-            if name not in table.columns:
-                continue
-            column, earlier = table.columns[name][0], self._mapping.saved.get(key, "")
-            if column in table.rates or not (has_several or earlier == "quantity"):
+        rates = [each for at, each in self._proposals.items() if each.is_per_package and self._has_figures(at)]
+        has_others = has_rates = bool(rates) or self._counts_per_package
+        priced = [table.columns[name][0] for name in ("value", "unit_price", "quantity") if name in table.columns]
+        for name in (each for each in (*MASSES, "quantity", "value") if each in table.columns):
+            column, is_small = table.columns[name][0], False
+            if column in table.rates or name in self._mapping.multiply:
                 continue
             if name in MASSES:
-                is_doubt = self._is_mass_in_doubt(name, has_others=bool(rates) or self._counts_per_package)
-            else:
-                has_own = any(not each.figures & {*MASSES, "value"} for each in rates.values())
-                is_doubt = not has_own and self._is_quantity_in_doubt(has_others=has_others)
-            if is_doubt or earlier in ("packages", "quantity"):
-                has_others = True
-                readings = [
-                    Reading(Message("sheet.per_line"), {key: NOT_READ}),
-                    Reading(Message("sheet.per_package"), {key: "packages"}),
-                    *([Reading(Message("sheet.per_piece"), {key: earlier})] if earlier == "quantity" else []),
-                ]
-                table.ask(Message("sheet.ask_per_package", column=table.label(column)), column, readings)
-
-    def _ask_about_lone_rates(self) -> None:
-        """A figure that the table has only for one package or piece can be multiplied, if the user says so."""
-        table = self._table
-        # A packing list leaves the quantity to its invoice.
-        wanted = {*MASSES, "quantity"} if "value" in table.columns else set(MASSES)
-        wanted -= {*table.columns, *table.undecided, *self._stated, *self._mapping.multiply}
-        for name in sorted(wanted):
-            rates = (at for at, each in self._proposals.items() if each.is_rate and each.figures == {name})
-            column = next(filter(self._has_figures, rates), 0)
-            if column and (name == "gross_mass" or (self._proposals[column].is_per_package and table.packages)):
-                readings = readings_per_unit(table, [name])
-                if readings:
-                    answer = table.answer(column, name)
-                    self._ask_what(column, [name], [Reading(each.label, answer | each.answers) for each in readings])
-
-    def _ask_about_unexplained_headings(self) -> None:
-        """Words that are not understood may say what a figure is for, as in `kg/drum`. Arithmetic outweighs them."""
-        table = self._table
-        asked = {key for question in table.questions for reading in question.readings for key in reading.answers}
-        priced = [table.columns[name][0] for name in ("value", "unit_price", "quantity") if name in table.columns]
-        confirmed = {*table.rates, *(priced if len(priced) == 3 and self._is_product(*priced) else ())}
-        for name in (each for each in (*MASSES, "quantity", "value") if each in table.columns):
-            column = table.columns[name][0]
-            if name in self._stated or name in self._mapping.multiply or f"multiply.{name}" in asked:
-                continue
-            rest = " ".join(words.unexplained(cell.text, name) for cell in table.headings.get(column, ())).split()
-            rest = [word for word in rest if name != "quantity" or not self._names.unit(word)]
-            # A currency that is not known is a question of its own.
-            rest = [word for word in rest if name != "value" or not word.endswith("元")]
-            if rest and column not in confirmed and self._has_figures(column) and not self._is_summed(column):
-                message = Message("sheet.ask_heading", column=table.label(column), text=f"{' '.join(rest)!r:.60}")
-                table.ask(message, column, [reading_per_line([name]), *readings_per_unit(table, [name])])
+                is_small = self._is_mass_in_doubt(name, has_others=has_rates)
+            elif name == "quantity" and all(each.figures & {*MASSES, "value"} for each in rates):
+                is_small = self._is_quantity_in_doubt(has_others=has_others)
+            why, at = Message("sheet.may_be_rate", column=table.label(column)), table.place(0, column)
+            rest = words.unexplained(table.heading(column), name).split()
+            is_unit: Callable[[str], object] = self._names.unit if name == "quantity" else lambda word: "元" in word
+            is_plain = name in self._stated or all(map(is_unit, rest))
+            if is_small:
+                has_others, table.to_keep[f"multiply.{name}"] = True, NOT_READ
+                table.doubt(why, at, readings_per_unit(table, [name]))
+            elif not is_plain and self._has_figures(column):
+                is_priced = column in priced and len(priced) == 3 and self._is_product(*priced)
+                table.doubt(why, at, readings_per_unit(table, [name]), why, is_priced or self._is_summed(column))
 
     def _lines_of_several(self, column: int) -> list[tuple[Decimal, Decimal]]:
         """Return the figure and the number of packages of each line that has several, unless a total decides."""
@@ -309,7 +274,8 @@ class _Assignment:
         kilograms = words.KILOGRAMS[min(units, default=self._mapping.mass_unit or "kg")]
         lines = [(mass * kilograms, count) for mass, count in self._lines_of_several(column)]
         is_rate = words.propose((table.heading(column),)).is_per_package
-        return bool(lines) and (is_rate or (has_others and name not in self._stated) or could_be_mass_of_one(lines))
+        is_light = all(kg <= _HEAVIEST_KG for kg, _ in lines) or all(kg < count * _LIGHTEST_KG for kg, count in lines)
+        return bool(lines) and (is_rate or is_light or (has_others and name not in self._stated))
 
     def _is_quantity_in_doubt(self, *, has_others: bool) -> bool:
         table = self._table
@@ -328,43 +294,34 @@ class _Assignment:
         # Twenty tonnes in 400 bags are no quantity for one bag.
         units = [table.heading(column), *(text for at in table.columns.get("unit", ()) for text in self._texts(at)[:1])]
         lines = [] if "t" in words.mass_units_in(" ; ".join(units)) else self._lines_of_several(column)
-        return bool(lines) and could_be_quantity_of_one(lines, has_others=has_others)
+        if all(quantity <= _MOST_PIECES for quantity, _ in lines):
+            return any(has_others or quantity % count for quantity, count in lines)
+        return any(quantity < count for quantity, count in lines)
 
-    def _ask_about_unread(self) -> None:
+    def _doubt_unread(self) -> None:
+        """Figures that are left out need a confirmation, unless their heading or an equal column accounts for them."""
         table = self._table
-        lacking = {name for name in SUMMED if name not in table.columns and name not in table.undecided}
+        lacking = set(SUMMED) - table.columns.keys()
         read = {self._content(columns[0]): name for name, columns in table.columns.items()}
-        for column, proposal in self._proposals.items():
-            # Without headings, the user has named every column that is to be read.
-            if proposal.is_rate or not table.heading_rows:
-                continue
-            could_be = proposal.figures or (lacking if lacking - {"packages"} else set())
-            if column in self._hidden or proposal.is_other:
-                could_be = proposal.figures & lacking
-            same_as = read.get(self._content(column))
-            if same_as in could_be or (same_as and not proposal.figures) or not self._has_figures(column):
-                continue
-            if names := [name for name in SUMMED if name in could_be and name not in self._stated]:
-                if not proposal.figures:  # it may also be the better source of a figure that another column gives
-                    names = [name for name in SUMMED if name not in self._stated]
-                readings = [Reading(FIGURE_NAMES[each], table.answer(column, each)) for each in names]
-                # A mass whose heading is not understood may also be that of one package, as in `G.W./pallet`.
-                if len(names) == 1 and names[0] in MASSES and any(count > 1 for count in table.packages.values()):
-                    per_package = readings[0].answers | {f"multiply.{names[0]}": "packages"}
-                    readings.append(Reading(Message("sheet.per_package"), per_package))
-                self._ask_what(column, names, readings)
+        for column, each in self._proposals.items() if table.layout.heading_rows else ():
+            could_be = each.figures or (lacking if lacking - {"packages"} else set())
+            if each.is_rate:
+                wanted = {*MASSES, "quantity"} if "value" in table.columns else set(MASSES)
+                wanted = wanted if each.is_per_package and table.packages else {"gross_mass"}
+                could_be = each.figures & lacking & wanted if len(each.figures) == 1 else set()
+            elif column in self._hidden or each.is_other:
+                could_be = each.figures & lacking
+            is_copy = read.get(self._content(column)) in (each.figures or table.columns)
+            if could_be - self._stated and not is_copy and self._has_figures(column):
+                table.doubt_column(column)
 
-    def _ask_what(self, column: int, names: list[str], readings: list[Reading]) -> None:
+    def _take_first(self, name: str, columns: list[int]) -> None:
         table = self._table
-        message = Message("sheet.ask_column", column=table.label(column), names=tuple(FIGURE_NAMES[n] for n in names))
-        table.ask(message, column, [*readings, Reading(Message("sheet.is_not_read"), table.answer(column, NOT_READ))])
-
-    def _ask_which(self, name: str, columns: list[int]) -> None:
-        table = self._table
-        table.undecided[name] = columns
-        labels = list(map(table.label, columns))
-        readings = [Reading(Message("text.plain", text=table.label(at)), table.answer(at, name)) for at in columns]
-        table.ask(Message("sheet.ambiguous_columns", columns=labels, name=words.MEANINGS[name]), columns[0], readings)
+        table.columns[name] = columns[:1]
+        if columns[1:]:
+            table.to_keep[f"columns.{name}"] = column_letters(columns[0])
+            why = Message("sheet.ambiguous_columns", columns=list(map(table.label, columns)), name=words.MEANINGS[name])
+            table.doubt(why, table.place(0, columns[0]))
 
     def _named(self, name: str) -> list[int]:
         return [at for at, each in self._proposals.items() if each.meaning == name and at not in self._hidden]
@@ -445,4 +402,25 @@ def _stated_column(table: Table, name: str, stated: str) -> int:
         letters = " or ".join(f'"{column_letters(column)}"' for column in found)
         message = Message("sheet.same_heading", heading=f"{stated!r:.60}", letters=letters)
         raise FormatError("bad_table", message, found="mapping", where=f"columns.{name}")
-    return found[0] if found else column_number(stated) if _LETTERS.fullmatch(stated) else 0
+    return found[0] if found else column_number(stated.upper()) if _LETTERS.fullmatch(stated) else 0
+
+
+def _package_counts(table: Table) -> dict[int, Decimal]:
+    """Return each row's number of packages: from its column, or else from carton numbers such as `1-50`."""
+    if "packages" in table.columns:
+        return table.numbers(table.columns["packages"][0])
+    for column in sorted(table.headings):
+        if words.numbers_packages(table.heading(column)):
+            ranges = {row: _RANGE.fullmatch(cell.text) for row, cell in table.column(column).items()}
+            counts = {row: int(found[2] or found[1]) - int(found[1]) + 1 for row, found in ranges.items() if found}
+            return {row: Decimal(count) for row, count in counts.items() if count > 0}
+    return {}
+
+
+def readings_per_unit(table: Table, names: Sequence[str]) -> list[Reading]:
+    """Return the readings that these figures are for the line, or for one of the packages or pieces that it counts."""
+    factors = {NOT_READ: Message("sheet.per_line")}
+    factors |= {"packages": Message("sheet.per_package")} if table.packages else {}
+    if "quantity" in table.columns and "quantity" not in names:
+        factors["quantity"] = Message("sheet.per_piece")
+    return [Reading(label, {f"multiply.{name}": factor for name in names}) for factor, label in factors.items()]

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import enum
-from dataclasses import dataclass, field, replace
+import re
+from dataclasses import dataclass, field
 
 from comity.api._messages import Message
 from comity.api.formats.errors import FormatError
@@ -41,11 +42,15 @@ class Cell:
         return self.value.text
 
     @property
+    def address(self) -> str:
+        return f"{column_letters(self.column)}{self.row}"
+
+    @property
     def is_broken(self) -> bool:
         return self.kind in (Kind.ERROR, Kind.FORMULA)
 
 
-@dataclass(slots=True)
+@dataclass(slots=True, eq=False)
 class Sheet:
     """Cells by row and column. Each is registered in the report when it is added. CSV has one sheet without a name."""
 
@@ -78,13 +83,12 @@ class Sheet:
         """Name a cell as a spreadsheet does: `Invoice!C7`."""
         return f"{self.name}{'!' if self.name else ''}{column_letters(column)}{row}"
 
-    def copy(self, report: Report) -> Sheet:
-        """Return the same cells under another report, to try a reading without leaving marks in this one."""
-        rows = {
-            row: {at: replace(cell, value=report.add(cell.value.path, row, cell.text)) for at, cell in cells.items()}
-            for row, cells in self.rows.items()
-        }
-        return replace(self, report=report, rows=rows)
+    def cell(self, address: str) -> Cell | None:
+        found = re.fullmatch("([A-Z]{1,3})([0-9]{1,7})", address.upper())
+        return self.rows.get(int(found[2]), {}).get(column_number(found[1])) if found else None
+
+    def row_text(self, row: int) -> str:
+        return " | ".join(f"{column_letters(at)}: {cell.text:.200}" for at, cell in sorted(self.rows[row].items()))
 
     def move_to(self, report: Report) -> None:
         """Give the sheet a report of its own, as if it were another file."""

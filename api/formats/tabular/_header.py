@@ -9,14 +9,16 @@ from __future__ import annotations
 
 import datetime
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from contextlib import suppress
 from itertools import pairwise
 
 from comity.api._messages import Message
+from comity.api.formats._questions import Reading
 from comity.api.formats.model import INVOICE, Declaration, Document, Vehicle
-from comity.api.formats.tabular._grid import Cell, Sheet
+from comity.api.formats.tabular._grid import Cell, Sheet, column_number
 from comity.api.formats.tabular._headings import HeaderValue, Table
+from comity.api.formats.tabular._mapping import NOT_READ, digest, name_key
 from comity.api.formats.tabular._units import Names
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container
 
@@ -30,6 +32,12 @@ FIELD_NAMES = {
     "containers": Message("sheet.is_container"),
     "incoterm": Message("sheet.is_terms"),
     "items[*].origin": Message("sheet.is_origin"),
+}
+# For each cell of a layout: its field, and the labels that propose it. The last counts only without the others.
+CELLS = {
+    "invoice_number": (NUMBER, ("number",), "bare_number"),
+    "consignor": (CONSIGNOR, ("consignor", "seller"), ""),
+    "consignee": (CONSIGNEE, ("consignee", "buyer"), "addressee"),
 }
 _NO = r"(?:\W{0,3}(?:(?:no|nr|number|n)(?![a-z])|[№#]|номер))"
 _INVOICE = r"(?:invoice|inv(?=\.| ?(?:no|[№#]))|инвойс[ау]?|сч[её]т[ау]?(?:[- ]фактур[аыеу])?)"
@@ -54,6 +62,8 @@ _ANY_LABEL = "|".join(f"(?P<{name}>{pattern})" for name, pattern in _LABELS.item
 _LABEL = re.compile(rf"(?<![a-zа-я])(?:{_ANY_LABEL})(?![a-zа-я])(?P<end>[ .)）]*[:：]?)", re.IGNORECASE)
 _STARTS_AS_NUMBER = re.compile(r"[№# ]*(?:[A-ZА-Я]{1,5} )?(?=\w)[\w/.-]*\d")
 _AFTER_NUMBER = re.compile(r"[,;，；]| \(?(?:[a-zа-я]{2}|(?i:от|dated?|dd)\b)|日期|$")
+_LOOSE_NUMBER = re.compile(rf"(?i){_INVOICE}\D{{0,30}}[№#] ?\S{{0,20}}\d")
+_NO_VALUE = re.compile(r"^[A-Z]{2}\d\d[A-Z\d]{14,}$|^\d{20}$|[:：]")  # an account, or another label
 _TITLE = re.compile(r"(?i)(\W*(commercial|proforma|коммерческий|商业|形式|invoice|инвойс|发票))+\W*")
 _MONTHS = "jan|янв feb|фев mar|мар apr|апр may|ма[йя] jun|июн jul|июл aug|авг sep|сен oct|окт nov|ноя dec|дек"
 _DATE = re.compile(
@@ -104,7 +114,7 @@ def _name_of(label: re.Match[str]) -> str:
 
 
 def _labelled(sheet: Sheet, rows: list[int]) -> Iterator[tuple[str, str, Cell]]:
-    """Yield each label's name, with the text and the cell of its value."""
+    """Yield each label's name, with the text and the cell of each value that it may have, the likeliest first."""
     for row in rows:
         cells = [cell for _, cell in sorted(sheet.rows[row].items())][:_MOST_ROWS]
         previous = ""
@@ -112,17 +122,24 @@ def _labelled(sheet: Sheet, rows: list[int]) -> Iterator[tuple[str, str, Cell]]:
             text = cell.text[:_LONGEST_CELL]
             labels = _labels(text)
             for label, following in zip(labels, [*labels[1:], None], strict=False):
-                name, source = _name_of(label), cell
-                value = text[label.end() : following.start() if following else None].strip(" /")
+                name, value = _name_of(label), text[label.end() : following.start() if following else None].strip(" /")
+                values = [(value, cell)] if value else []
                 if not value and not following:
-                    below = sheet.rows[row + 1].get(cell.column) if row + 1 in rows else None
-                    beside = (each for each in (*cells[at + 1 : at + 2], below) if each)
-                    source = next((each for each in beside if not _starts_with_label(each.text)), cell)
-                    value = "" if source is cell else source.text[:_LONGEST_CELL]
-                    value = value[: next((each.start() for each in _labels(value)), None)]
-                if value and not (name == "date" and previous == "contract" and len(label["date"]) <= len("dated")):
-                    yield name, value, source
-                previous = name if value else previous
+                    beside = _beside(cell, cells[at + 1 : at + 2], sheet.rows[row + 1] if row + 1 in rows else {}, name)
+                    values = [(split_at_labels(each.text[:_LONGEST_CELL])[0], each) for each in beside]
+                if not (name == "date" and previous == "contract" and len(label["date"]) <= len("dated")):
+                    yield from ((name, *each) for each in values)
+                previous = name if values else previous
+
+
+def _beside(label: Cell, right: list[Cell], below: dict[int, Cell], name: str) -> list[Cell]:
+    """A value is to the right of its label or, in a form with boxes, below it."""
+    found = [each for each in (*right, below.get(label.column)) if each and not _starts_with_label(each.text)]
+    if len(found) < 2 or name in ("date", "vehicles", "origin") or re.search("[:：]", found[1].text):
+        return found[:1]
+    if found[0].column > (label.last_column or label.column) + 1:
+        return found[::-1]
+    return found[:1] if label.text.endswith((":", "：")) and found[0].column not in below else found
 
 
 def _starts_with_label(text: str) -> bool:
@@ -140,26 +157,107 @@ def labelled_columns(table: Table) -> dict[str, int]:
     return {name: at for name, at in found.items() if name in ("number", "consignee", "buyer", "vehicles")}
 
 
+def _rows_above(table: Table) -> list[int]:
+    return [row for row in sorted(table.sheet.rows) if row < min(table.layout.heading_rows, default=0)][:_MOST_ROWS]
+
+
+def propose_cells(table: Table, given_fields: Collection[str] = ()) -> None:
+    """Fill in the layout's cells. One with a rival is in doubt, unless the user points at it or gives its field."""
+    sheet, mapping, above, seller = table.sheet, table.mapping, _rows_above(table), ""
+    labelled = [each for each in _labelled(sheet, above) if _is_value(*each[:2])]
+    cells = [cell for row in above for cell in sheet.rows[row].values()]
+    has_title = any(_TITLE.fullmatch(cell.text[:_LONGEST_CELL]) for cell in cells)
+    for name, (field, labels, weak) in CELLS.items():
+        found = [cell for label in labels for own, _, cell in labelled if own == label]
+        found = found or [cell for own, _, cell in labelled if own == weak and (has_title or field != NUMBER)]
+        found += [cell for cell in cells if found and field == NUMBER and _LOOSE_NUMBER.match(cell.text)]
+        values = {cell: _value_in(cell, name) for cell in found if labelled_columns(table).keys().isdisjoint(labels)}
+        # The seller may be named again as the payee, beside the number of its account.
+        odd = [cell for cell, text in values.items() if name_key(text) == seller or _NO_VALUE.search(text)]
+        found, key = sorted(values, key=odd.__contains__), f"cells.{name}"
+        if not (address := mapping.cells.get(name) or _recalled(table, name) or (found[0].address if found else "")):
+            continue
+        table.layout.cells[name] = table.to_keep[key] = address
+        text = _value_in(cell, name) if (cell := sheet.cell(address)) else ""
+        table.evidence[key] = _label_of(sheet, cell, name) if cell else ""
+        seller = name_key(text) if field == CONSIGNOR else seller
+        rivals = [each for each in found if name_key(values[each]) != name_key(text)][:5]
+        fact = " ".join((key, *sorted(_label_of(sheet, each, name) for each in rivals)))
+        if name in mapping.cells and address != NOT_READ and not text:
+            table.ask(Message("sheet.empty_pointer", cell=address, name=FIELD_NAMES[field]), 0, [])
+        elif name in mapping.cells or field in given_fields or field in mapping.fields:
+            table.facts.append(digest(fact, 10))
+        elif rivals or cell in odd:
+            choices = {address: text or "-"} | {each.address: values[each] for each in rivals}
+            readings = [Reading(Message("text.located", place=at, text=own), {key: at}) for at, own in choices.items()]
+            why = Message("sheet.check_cell", name=FIELD_NAMES[field], text=f"{text!r:.60}")
+            table.doubt(why, cell.value.path if cell else "", readings, fact)
+
+
+def _recalled(table: Table, name: str) -> str:
+    """Find a saved cell by its label, since rows may have been added above it."""
+    sheet, address = table.sheet, table.mapping.saved.get(f"cells.{name}", "")
+    if address in ("", NOT_READ):
+        return address
+    label, column = table.mapping.basis.get(f"cells.{name}"), column_number(address.upper().rstrip("0123456789"))
+    cells = (row[column] for row in sheet.rows.values() if column in row)
+    found = [cell.address for cell in cells if _label_of(sheet, cell, name) == label and _value_in(cell, name)]
+    if address.upper() in found or len(found) == 1:
+        return address if address.upper() in found else found[0]
+    table.doubt(Message("sheet.label_gone", name=FIELD_NAMES[CELLS[name][0]], cell=address))
+    return ""
+
+
+def _label_of(sheet: Sheet, cell: Cell, name: str) -> str:
+    """Return a digest of the words before a value: in its cell, to its left or above it. Without any, of its own."""
+    left = [each for at, each in sorted(sheet.rows[cell.row].items()) if at < cell.column][-1:]
+    beside = (each.text for each in (*left, sheet.rows.get(cell.row - 1, {}).get(cell.column), cell) if each)
+    label = cell.text[: max(cell.text.find(_value_in(cell, name)), 0)] or next(beside)
+    return digest(name_key(re.split(r"[:：\d]", label)[0]), 10)
+
+
+def _value_in(cell: Cell, name: str) -> str:
+    """Return the invoice number or the party in a cell, without its label and what follows it."""
+    field, labels, weak = CELLS[name]
+    text = "" if cell.is_broken else cell.text[:_LONGEST_CELL]
+    found = _labels(text)
+    if own := [each for label in (*labels, weak) for each in found if _name_of(each) == label]:
+        text = text[own[0].end() : next((each.start() for each in found if each.start() > own[0].start()), None)]
+    elif text:
+        text = re.sub(r"^[^\d,:：]{1,40}[:：]", "", split_at_labels(text)[0]).strip()
+        if field == NUMBER and not _STARTS_AS_NUMBER.match(text):
+            text = re.sub(r"^.*?[№#]|^\D*\s", "", text)
+    text = text.strip(" /")
+    if field != NUMBER:
+        return party if len(party := _AFTER_NAME.sub("", text).strip()) <= _LONGEST_NAME else ""
+    # All of it counts: `26 A` and `26 B` are two invoices.
+    ends = [each.start() for each in _DATE.finditer(text) if text[: each.start()].endswith((" ", "("))]
+    end = min(*ends, *(each.start() for each in _AFTER_NUMBER.finditer(text)), len(text))
+    return number if len(number := text[:end].strip("№# .(")) <= _LONGEST_ID else ""
+
+
 def read_header(table: Table) -> list[HeaderValue]:
-    """Return what the sheet says about the consignment. Until its rows are sorted, only those above it count."""
-    sheet, top = table.sheet, min(table.heading_rows, default=0)
-    above = [row for row in sorted(sheet.rows) if row < top][:_MOST_ROWS]
-    below = [row for row, role in table.roles.items() if role == "text"][-_MOST_ROWS:]
-    items = [row for row, role in table.roles.items() if role == "item"]
-    labelled = list(_labelled(sheet, above))
-    # Below the table, the parties sign, and an account is the bank's.
-    labelled += (each for each in _labelled(sheet, below) if each[0] in ("vehicles", "origin"))
-    if any(_TITLE.fullmatch(cell.text[:_LONGEST_CELL]) for row in above for cell in sheet.rows[row].values()):
-        labelled += [("number", text, cell) for name, text, cell in labelled if name == "bare_number"]
+    """Return what the sheet says about the consignment, with the invoice and the parties from the layout's cells."""
+    sheet, above, items, columns = table.sheet, _rows_above(table), table.layout.items, labelled_columns(table)
+    below = [row for row, role in table.layout.rows.items() if role == "text"][-_MOST_ROWS:]
     first: dict[str, list[tuple[str, Cell]]] = {}
-    for name, text, cell in labelled:
+    footer = (each for each in _labelled(sheet, below) if each[0] in ("vehicles", "origin"))
+    for name, text, cell in (*_labelled(sheet, above), *footer):
         if _is_value(name, text) and (name == "vehicles" or name not in first):
             first.setdefault(name, []).append((text, cell))
-    for name, column in labelled_columns(table).items():
+    for name, column in columns.items():
         cells = filter(None, map(table.column(column).get, items))
-        if own := [(cell.text, cell) for cell in cells if _is_value(name, cell.text)]:
-            first[name] = own
-    found = [*_invoices(first), *_parties(first)]
+        first[name] = [(cell.text, cell) for cell in cells if _is_value(name, cell.text)] or first.get(name, [])
+    found: list[HeaderValue] = []
+    for name, (field, labels, _) in CELLS.items():
+        listed = next(([cell for _, cell in first[each]] for each in labels if each in columns), [])
+        own = filter(None, [sheet.cell(table.layout.cells[name])]) if name in table.layout.cells else listed
+        values = [HeaderValue(field, text, cell) for cell in own if (text := _value_in(cell, name))]
+        found += values if field == NUMBER or len({each.text for each in values}) == 1 else []
+        if values and field == NUMBER:
+            rest = "".join(split_at_labels(values[-1].cell.text[:_LONGEST_CELL].partition(values[-1].text)[2])[:1])
+            dates = [(rest, values[-1].cell)] if _date(rest) else first.get("date", [])
+            found += (HeaderValue(DATE, _date(text), cell) for text, cell in dates)
     for text, cell in first.get("vehicles", ()):
         plates = (_MAKE.sub("", each.strip()) for each in re.split(r"[/,;+，、]", text))
         found += (HeaderValue("vehicles", each, cell) for each in plates if _is_plate(each))
@@ -170,7 +268,7 @@ def read_header(table: Table) -> list[HeaderValue]:
 
 
 def _is_value(name: str, text: str) -> bool:
-    if name == "number":
+    if name in ("number", "bare_number"):
         return bool(_STARTS_AS_NUMBER.match(text)) and not _DATE.fullmatch(text)
     if name == "addressee":  # `To:` also heads a destination
         return bool(_COMPANY.search(_AFTER_NAME.sub("", text)))
@@ -181,28 +279,6 @@ def _is_plate(text: str) -> bool:
     """`2 trucks` and `20 t` are none."""
     is_words = re.search(r"(?<![\w-])[a-zа-я]+(?![\w-])", text)
     return len(text) <= _LONGEST_ID // 2 and bool(re.search(r"\d\d", text)) and not is_words
-
-
-def _invoices(first: dict[str, list[tuple[str, Cell]]]) -> Iterator[HeaderValue]:
-    dates = first.get("date", [])
-    for text, cell in first.get("number", ()):
-        # All of it counts: `26 A` and `26 B` are two invoices.
-        ends = [each.start() for each in _DATE.finditer(text) if text[: each.start()].endswith((" ", "("))]
-        end = min(*ends, *(each.start() for each in _AFTER_NUMBER.finditer(text)), len(text))
-        if 0 < len(number := text[:end].strip("№# .(")) <= _LONGEST_ID:
-            yield HeaderValue(NUMBER, number, cell)
-            if _date(rest := text[end:]):
-                dates = [(rest, cell)]
-    if "number" in first:
-        yield from (HeaderValue(DATE, _date(text), cell) for text, cell in dates)
-
-
-def _parties(first: dict[str, list[tuple[str, Cell]]]) -> Iterator[HeaderValue]:
-    for field, names in ((CONSIGNOR, ("consignor", "seller")), (CONSIGNEE, ("consignee", "buyer", "addressee"))):
-        stated = next((first[name] for name in names if name in first), [])
-        found = {_AFTER_NAME.sub("", text).strip(): cell for text, cell in reversed(stated)}
-        if len(found) == 1:
-            yield from (HeaderValue(field, name, cell) for name, cell in found.items() if len(name) <= _LONGEST_NAME)
 
 
 def _date(text: str) -> str:

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from decimal import Decimal
+from itertools import pairwise
 
 from comity.api._messages import Message
 from comity.api.formats._questions import Question, Reading
 from comity.api.formats.tabular import _vocabulary as words
 from comity.api.formats.tabular._grid import Cell, Sheet, column_letters
-from comity.api.formats.tabular._mapping import POSITION, ColumnMapping, lookup_key
+from comity.api.formats.tabular._layout import Layout
+from comity.api.formats.tabular._mapping import POSITION, ColumnMapping, digest, lookup_key, row_range
 from comity.api.formats.tabular._numbers import read_signed
 from comity.ledger.parsing.text import UnparsableInput
 
@@ -31,18 +33,29 @@ class HeaderValue:
 
 
 @dataclass(slots=True)
+class Doubt:
+    """A reason to confirm a layout. The first reading of its question is the proposed one."""
+
+    question: Question
+    fact: str  # the digest under which a confirmation keeps it; empty if it concerns this file only
+    only_if_new: bool  # it matters only as a change from a confirmed layout
+    is_open: bool = False
+
+
+@dataclass(slots=True)
 class Table:
-    """The goods table of a sheet. Only `description` may have several columns, whose texts are joined."""
+    """The goods table of a sheet, with its layout and the doubts about it."""
 
     sheet: Sheet
-    heading_rows: list[int]
+    layout: Layout
     headings: dict[int, list[Cell]]  # by column, from the top
-    columns: dict[str, list[int]] = field(default_factory=dict)
-    undecided: dict[str, list[int]] = field(default_factory=dict)  # columns that match equally well
+    mapping: ColumnMapping
+    doubts: list[Doubt] = field(default_factory=list)
+    facts: list[str] = field(default_factory=list)  # that a confirmation keeps, besides those of the doubts
+    to_keep: dict[str, str] = field(default_factory=dict)  # the answers that repeat this layout in the next file
+    settings_used: set[str] = field(default_factory=set)  # the keys of the mapping that decided a figure
     rates: dict[int, int] = field(default_factory=dict)  # for a column that is a product, the figure for one
     mark: str = ""  # the decimal mark, if it is known
-    roles: dict[int, str] = field(default_factory=dict)  # by row
-    repeated_rows: list[int] = field(default_factory=list)  # items that have the name of the one above
     tare: int = 0  # the column, if there is one
     is_nameless: bool = False  # a packing list that only numbers its packages
     header: list[HeaderValue] = field(default_factory=list)
@@ -52,18 +65,21 @@ class Table:
     packages: dict[int, Decimal] = field(default_factory=dict)  # how many each row has
     evidence: dict[str, str] = field(default_factory=dict)  # by the key of an answer, what the sheet says about it
     keys: set[str] = field(default_factory=set)  # of the answers that name one of its rows or columns
-    questions: list[Question] = field(default_factory=list)
     body: list[int] = field(init=False)  # the numbers of the rows below the headings that are not empty
     cells: dict[int, dict[int, Cell]] = field(init=False)  # of the body, by column and row
     _numbers: dict[int, dict[int, Decimal]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        last = max(self.heading_rows, default=0)
+        last = max(self.layout.heading_rows, default=0)
         self.body = sorted(row for row in self.sheet.rows if row > last)
         self.cells = {}
         for row in self.body:
             for column, cell in self.sheet.rows[row].items():
                 self.cells.setdefault(column, {})[row] = cell
+
+    @property
+    def columns(self) -> dict[str, list[int]]:
+        return self.layout.columns
 
     def column(self, column: int) -> dict[int, Cell]:
         return self.cells.get(column, {})
@@ -90,8 +106,12 @@ class Table:
         self.keys.update(f"{name}.{key}" for key in keys)
         return answers[keys[0]] if keys else ""
 
-    def stated_role(self, row: int, mapping: ColumnMapping, label: str = "") -> str:
-        return self.look_up("rows", mapping.rows, self.row_position(row), label)
+    def stated_role(self, row: int, label: str = "") -> str:
+        if any(row in each for each in self.mapping.skip_rows):
+            return "skip"
+        answers = self.mapping.rows
+        spans = (key for key in answers if "-" in key and key[0] == POSITION and row in row_range(key[1:]))
+        return self.look_up("rows", answers, self.row_position(row), next(spans, label)) if answers else ""
 
     def answer_key(self, column: int) -> str:
         """Name a column by its heading, which stays right when columns move, if it has one of its own."""
@@ -99,12 +119,24 @@ class Table:
         is_unique = key and sum(lookup_key(self.heading(other)) == key for other in self.headings) == 1
         return f"headings.{self.heading(column) if is_unique else self.position(column)}"
 
-    def answer(self, column: int, meaning: str) -> dict[str, str]:
-        return {self.answer_key(column): meaning}
+    def stated_meaning(self, column: int) -> str:
+        return self.look_up("headings", self.mapping.headings, self.position(column), self.heading(column))
+
+    def place(self, row: int = 0, column: int = 0) -> str:
+        """Name a cell, the first cell of a row, or the heading of a column."""
+        row = row or min(self.layout.heading_rows or self.body or [1])
+        return self.sheet.place(row, column or min(self.sheet.rows.get(row, [1])))
 
     def ask(self, message: Message, column: int, readings: list[Reading]) -> None:
-        row = self.heading_rows[0] if self.heading_rows else self.body[0]
-        self.questions.append(Question(message, self.sheet.place(row, column), readings))
+        self.sheet.report.ask(Question(message, self.place(0, column), readings))
+
+    def doubt(
+        self, why: Message, at: str = "", readings: Sequence[Reading] = (), fact: str = "", only_if_new: bool = False
+    ) -> None:
+        self.doubts.append(Doubt(Question(why, at, list(readings)), fact and digest(fact, 10), only_if_new))
+
+    def doubt_column(self, column: int) -> None:
+        self.doubt(why := Message("sheet.check_column", column=self.label(column)), self.place(0, column), fact=why)
 
     def heading(self, column: int) -> str:
         return " ".join(cell.text for cell in self.headings.get(column, ()))
@@ -129,11 +161,22 @@ def heading_score(texts: Iterable[str], mapping: ColumnMapping) -> int:
 
 
 def find_table(sheet: Sheet, mapping: ColumnMapping) -> Table | None:
-    """Return the goods table, or None if no row of the sheet looks like its headings."""
+    """Return the goods table, or None if no row of the sheet is known as its headings."""
     rows = _heading_rows(sheet, mapping)
-    if rows is None:
-        return None
-    return Table(sheet, rows, _headings(sheet, rows))
+    return None if rows is None else Table(sheet, Layout(sheet.name, rows), _headings(sheet, rows), mapping)
+
+
+def table_by_shape(sheet: Sheet, mapping: ColumnMapping) -> Table:
+    """Whatever their language, the headings are likely to be the widest row of text directly above numbers."""
+    top = _top_rows(sheet, mapping)
+    above = [row for row, below in pairwise(sorted(sheet.rows)) if row in top and _has_number(sheet, below, share=20)]
+    rows = sorted(above or top, key=lambda row: -len(sheet.rows[row]))[:1]
+    return Table(sheet, Layout(sheet.name, rows), _headings(sheet, rows), mapping)
+
+
+def _top_rows(sheet: Sheet, mapping: ColumnMapping) -> list[int]:
+    rows = sorted(sheet.rows)[:MAX_ROWS_TO_HEADING]
+    return [row for row in rows if not _has_number(sheet, row) and all(row < each.start for each in mapping.items)]
 
 
 def _score(sheet: Sheet, row: int, mapping: ColumnMapping) -> int:
@@ -143,8 +186,11 @@ def _score(sheet: Sheet, row: int, mapping: ColumnMapping) -> int:
 def _heading_rows(sheet: Sheet, mapping: ColumnMapping) -> list[int] | None:
     if mapping.heading_row == 0:
         return []
-    candidates = [row for row in sorted(sheet.rows)[:MAX_ROWS_TO_HEADING] if not _has_number(sheet, row)]
-    main = mapping.heading_row or max(candidates, key=lambda row: _score(sheet, row, mapping), default=0)
+    top = _top_rows(sheet, mapping)
+    kept = (row for row in sorted(sheet.rows) if digest(sheet.row_text(row)) in mapping.basis["headings"])
+    if not mapping.heading_row and "headings" in mapping.basis and (found := list(kept)):
+        return [row for at, row in enumerate(found) if row == found[0] + at]
+    main = mapping.heading_row or max(top, key=lambda row: _score(sheet, row, mapping), default=0)
     if main not in sheet.rows or (not mapping.heading_row and _score(sheet, main, mapping) < 2):
         return None
     rows = [main]
@@ -152,13 +198,13 @@ def _heading_rows(sheet: Sheet, mapping: ColumnMapping) -> list[int] | None:
         rows.insert(0, main - 1)
     while len(rows) < 3 and _continues_headings(sheet, rows[-1] + 1, mapping, above=False):
         rows.append(rows[-1] + 1)
-    return rows
+    return [row for row in rows if not any(row in each for each in mapping.items)]
 
 
-def _has_number(sheet: Sheet, row: int) -> bool:
+def _has_number(sheet: Sheet, row: int, share: int = 4) -> bool:
     """Whether the row looks like data. One number may be a heading, such as a year or a size."""
     cells = sheet.rows[row].values()
-    return 4 * sum(_NUMERIC.fullmatch(cell.text) is not None for cell in cells) > len(cells)
+    return share * sum(_NUMERIC.fullmatch(cell.text) is not None for cell in cells) > len(cells)
 
 
 def _continues_headings(sheet: Sheet, row: int, mapping: ColumnMapping, *, above: bool) -> bool:

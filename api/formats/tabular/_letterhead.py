@@ -6,24 +6,19 @@ the same label. If the sheet did not have the name then, all of the text is unch
 
 from __future__ import annotations
 
-import hashlib
 import re
 import unicodedata
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from comity.api.formats.tabular._grid import Sheet, column_letters
+from comity.api.formats.tabular._grid import Sheet
 from comity.api.formats.tabular._header import split_at_labels, without_dates
 from comity.api.formats.tabular._headings import MAX_ROWS_TO_HEADING
-from comity.api.formats.tabular._mapping import lookup_key
+from comity.api.formats.tabular._mapping import digest, lookup_key
 
 LETTERHEAD = "letterhead"  # the key of its digest in a saved mapping's basis
 _WORD = re.compile(r"[\u3400-\u9fff]|[^\W_\u3400-\u9fff]+")
 _LONGEST_CELL = 400
-
-
-def row_text(sheet: Sheet, row: int) -> str:
-    return " | ".join(f"{column_letters(at)}: {cell.text:.200}" for at, cell in sorted(sheet.rows[row].items()))
 
 
 def texts_above(sheets: Iterable[Sheet], match: Iterable[str]) -> list[str]:
@@ -31,7 +26,7 @@ def texts_above(sheets: Iterable[Sheet], match: Iterable[str]) -> list[str]:
     headings, texts = set(map(lookup_key, match)), list[str]()
     for sheet in (each for each in sheets if not each.hidden):
         rows = sorted(sheet.rows)[:MAX_ROWS_TO_HEADING]
-        top = next((at for at, row in enumerate(rows) if lookup_key(row_text(sheet, row)) in headings), len(rows))
+        top = next((at for at, row in enumerate(rows) if lookup_key(sheet.row_text(row)) in headings), len(rows))
         for row in rows[:top]:
             before = ""
             for column, cell in sorted(sheet.rows[row].items()):
@@ -46,12 +41,12 @@ def texts_above(sheets: Iterable[Sheet], match: Iterable[str]) -> list[str]:
 
 def letterhead(texts: list[str]) -> str:
     """Return a digest of the words, in which any number stands for any other."""
-    return _digest("|".join(re.sub(r"(?:\b\w*\d\w* ?)+", "#", text) for text in texts))
+    return digest("|".join(re.sub(r"(?:\b\w*\d\w* ?)+", "#", text) for text in texts))
 
 
 def places_of(name: str, texts: list[str]) -> str:
     """Return the digests of the values that have this name, each whole and with its label."""
-    return " ".join(sorted({_digest(text) for text in texts if f" {_words(name)} " in f" {text} "}))
+    return " ".join(sorted({digest(text) for text in texts if f" {_words(name)} " in f" {text} "}))
 
 
 def shows(sheets: list[Sheet], saved: Mapping[str, Any], party: str, name: str) -> bool:
@@ -60,10 +55,6 @@ def shows(sheets: list[Sheet], saved: Mapping[str, Any], party: str, name: str) 
     if places := basis.get(party):
         return set(places.split()) <= set(places_of(name, texts).split())
     return bool(basis.get(LETTERHEAD) == letterhead(texts)) or (party == "supplier" and _words(name) in texts)
-
-
-def _digest(text: str) -> str:
-    return hashlib.sha256(text.encode()).hexdigest()[:16]
 
 
 def _words(text: str) -> str:

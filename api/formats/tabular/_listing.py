@@ -1,9 +1,9 @@
-"""Reads the values of one goods table: a line for each item, and the sums of its columns."""
+"""Reads the values of one goods table as its layout says: a line for each item, and the sums of its columns."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from decimal import Decimal
 from itertools import pairwise
@@ -12,16 +12,16 @@ from typing import Any
 from comity.api._messages import Message, located, message_of
 from comity.api.formats._control_totals import figure_text
 from comity.api.formats._questions import Question, Reading
-from comity.api.formats.errors import FormatError
-from comity.api.formats.model import MAX_ITEMS, Money, Quantity, plain
+from comity.api.formats.model import Money, Quantity
 from comity.api.formats.tabular import _vocabulary as words
 from comity.api.formats.tabular._grid import Cell, Kind
 from comity.api.formats.tabular._header import read_header
 from comity.api.formats.tabular._headings import Table
-from comity.api.formats.tabular._mapping import MASSES, NOT_READ, SUMMED, ColumnMapping
+from comity.api.formats.tabular._layout import Role
+from comity.api.formats.tabular._mapping import MASSES, NOT_READ, SUMMED, lookup_key
 from comity.api.formats.tabular._notes import Notes
-from comity.api.formats.tabular._numbers import read_code, read_number, read_signed, require_value
-from comity.api.formats.tabular._rows import ROLE_NAMES, Role, Row, row_answer, signed_charge, sort_rows
+from comity.api.formats.tabular._numbers import FREE_OF_CHARGE, read_code, read_number, read_signed, require_value
+from comity.api.formats.tabular._rows import REPEATED, Row, row_readings, signed_charge
 from comity.api.formats.tabular._totals import ColumnSum
 from comity.api.formats.tabular._units import Names
 from comity.ledger.parsing.text import UnparsableInput
@@ -45,7 +45,7 @@ _CHOICES = {
     "unit": ("pcs", "kg", "t", "sets", "pairs", "m", "l"),
     "decimal": (".", ","),
 }
-_REPEATED_NAME = Message("sheet.repeated_name")
+_OVERRULING = {"mass_unit": "masses", "currency": "amounts", "unit": "quantities"}
 # Text in a number format: `0.00 "kg"`, `[$USD] 0.00`, `\$0.00`. `[$-409]` only names a locale.
 _FORMAT_LITERAL = re.compile(r'"([^"]*)"|\[\$([^\]-]*)[^\]]*\]|([$¥￥€₸₽])')
 
@@ -54,12 +54,12 @@ class _MissingUnit(UnparsableInput):
     """A figure has no unit, or the file names several. This is reported once for its column."""
 
     def __init__(self, what: Message, setting: str, found: Sequence[str] = ()) -> None:
-        missing = Message("sheet.no_unit", what=what, setting=f'{setting} = "{_CHOICES[setting][0]}"')
+        missing = Message("sheet.no_unit", what=what, setting=setting)
         super().__init__(Message("sheet.several_units", what=what, got=list(found)) if found else missing)
-        self.what, self.setting, self.found = what, setting, found
+        self.setting, self.found = setting, found
 
 
-@dataclass(slots=True)
+@dataclass(slots=True, eq=False)
 class Line:
     """One item: its values by column, each ready for its field of the model."""
 
@@ -84,78 +84,85 @@ class Listing:
 
     lines: list[Line]
     totals: dict[str, Any]
-    sums: dict[str, str]  # of the columns as far as they could be read, to show
     stated: dict[str, str]  # what the total rows say, to show
     figures: dict[str, Decimal] = field(default_factory=dict)  # the sums of the items alone
     notes: list[Notes] = field(default_factory=list)  # of each table
 
 
-def read_listing(table: Table, mapping: ColumnMapping, names: Names) -> Listing:
-    return _TableReader(table, mapping, names).read()
-
-
-class _TableReader:
-    def __init__(self, table: Table, mapping: ColumnMapping, names: Names) -> None:
+class TableReader:
+    def __init__(self, table: Table, names: Names, given_fields: Collection[str]) -> None:
         self._table = table
-        self._mapping = mapping
+        self._mapping = mapping = table.mapping
         self._names = names
+        self._given_fields = given_fields
         self._report = table.sheet.report
-        self._rows = sort_rows(table, mapping)
+        self._rows: list[Row] = []
         table.header = read_header(table)
-        self._mark = table.mark
-        self._has_doubts = any(row.role is Role.DOUBT for row in self._rows)
-        self._asked: set[str] = set()
-        self._quantity_units: set[str] = set()
+        self._chosen = {key: names.chosen_unit(key, getattr(mapping, key)) for key in ("unit", "quantities")}
+        self._chosen |= {key: getattr(mapping, key) for key in ("mass_unit", "currency", "amounts")}
+        self._chosen["masses"] = mapping.masses if mapping.masses in words.KILOGRAMS else ""
+        self._units = {name: {"kg"} if name in MASSES else set() for name in SUMMED}
         self._sums = {name: ColumnSum(FIELDS[name]) for name in SUMMED}
-        self._currencies: set[str] = set()
         self._stated_units: dict[tuple[int, str, object], set[str]] = {}
         self._without_unit: set[str] = set()
-        self._notes = Notes(table, mapping)
+        self._notes = Notes(table)
         self._findings: dict[Message, list[str]] = {}  # a warning, and the cells that it is about
 
-    def read(self) -> Listing:
-        items = sum(row.role is Role.ITEM for row in self._rows)
-        if items > MAX_ITEMS:
-            message = Message("sheet.too_many_items", limit=MAX_ITEMS, got=items)
-            raise FormatError("too_many", message, where=self._table.sheet.name)
-        self._notes.ask_about_scale()
-        self._notes.ask_about_rates()
+    def _follow_layout(self, rows: list[Row]) -> None:
+        """Keep the rows that are added up, and give each item the rows that complete it."""
+        item: Row | None = None
+        for row in rows:
+            row.role = self._table.layout.rows[row.number]
+            if row.role in (Role.SKIP, Role.TEXT):
+                self._table.sheet.skip_row(row.number, "in a row that is no item")
+            elif row.role is Role.CONTINUATION:
+                (item or row).continued.append(row)
+            elif row.role is Role.SECOND_QUANTITY:
+                (item or row).second_quantities.append(row)
+            else:
+                if item and row.role is Role.SAME_GOODS:
+                    row.cells.pop("description", None)
+                    row.cells = {name: item.cells[name] for name in REPEATED if name in item.cells} | row.cells
+                    self._warn(Line(row, self._table).place("description"), Message("sheet.repeated_name"))
+                    if not item.figures:  # it only named the goods of the rows below
+                        self._rows.remove(item)
+                if row.role in (Role.ITEM, Role.SAME_GOODS):
+                    item, row.role = row, Role.ITEM
+                self._rows.append(row)
+
+    def read(self, rows: list[Row]) -> Listing:
+        self._follow_layout(rows)
+        self._notes.doubt_factors()
         lines: list[Line] = []
         for row in self._rows:
             if row.role is Role.ITEM:
                 lines.append(self._item(row, f"items[{len(lines)}]"))
-            elif row.role is Role.DOUBT:
-                self._table.sheet.skip_row(row.number, "in a row that is in doubt")
             else:
                 self._total_or_extra(row)
         for column in self._sums.values():
             column.finish()
-        for number in self._table.repeated_rows:
-            self._warn(self._table.sheet.place(number, self._table.columns["description"][0]), _REPEATED_NAME)
+        if "currency" in self._table.settings_used:
+            self._notes.doubt_new_labels()
         if tare := self._sums["gross_mass"].extras:
             self._report.warn(Message("sheet.tare_included", mass=figure_text(tare, "kg")))
         totals = {name: total for name in SUMMED[1:] if (total := self._total(name, lines)) is not None}
         for message, places in self._findings.items():
-            more = len(places) - 3
-            shown = ", ".join(places[:3])
-            self._report.warn(
-                located(Message("import.and_more", first=shown, count=more) if more > 0 else shown, message)
-            )
-        if len(self._currencies) > 1:
-            self._report.warn(Message("sheet.mixed_currencies", got=sorted(self._currencies)))
+            shown, more = ", ".join(places[:3]), len(places[3:])
+            self._report.warn(located(Message("import.and_more", first=shown, count=more) if more else shown, message))
+        if len(self._units["value"]) > 1:
+            self._report.warn(Message("sheet.mixed_currencies", got=sorted(self._units["value"])))
         if self._table.has_price_only and not self._table.completes_another:
             self._report.warn(Message("sheet.price_without_value"))
-        sums = {name: self._shown(name, self._whole(name)) for name, each in self._sums.items() if each.count}
         stated = {name: self._shown(name, each.stated) for name, each in self._sums.items() if each.stated is not None}
         figures = {name: each.sum for name, each in self._sums.items() if each.count}
-        return Listing(lines, totals, {"items": str(len(lines))} | sums, stated, figures, [self._notes])
+        return Listing(lines, totals, stated, figures, [self._notes])
 
     def _whole(self, name: str) -> Decimal:
         """Tare is part of the gross mass, but charges are not part of the value."""
         return self._sums[name].sum + (self._sums[name].extras if name == "gross_mass" else 0)
 
     def _shown(self, name: str, figure: Decimal) -> str:
-        units = {"value": self._currencies, "quantity": self._quantity_units, "packages": set()}.get(name, {"kg"})
+        units = self._units[name]
         return figure_text(figure, next(iter(units)) if len(units) == 1 and name not in self._without_unit else "")
 
     def _warn(self, place: str, message: Message) -> None:
@@ -166,12 +173,7 @@ class _TableReader:
         self._check_width(row)
         if row.number in self._table.sheet.hidden_rows:
             self._warn(line.place("description"), Message("sheet.hidden_row"))
-        readers: dict[str, Callable[[Line, str, str], Any]] = {
-            "description": self._text,
-            "specification": self._text,
-            "tariff_code": self._code,
-            "origin": self._country,
-        }
+        readers = {"tariff_code": self._code, "origin": self._country} | dict.fromkeys(SUMMED, self._figure)
         for name, target in FIELDS.items():
             cell, to = row.cell(name), f"{item}.{target}"
             if cell is None:
@@ -179,12 +181,10 @@ class _TableReader:
                     self._sums[name].is_confirmed = False  # a total above says nothing about this item
                 continue
             try:
-                value = readers.get(name, self._figure)(line, name, to)
+                if (value := readers.get(name, self._text)(line, name, to)) is not None:
+                    line.values[name] = value
             except UnparsableInput as error:
                 self._fault(cell, name, to, error)
-            else:
-                if value is not None:
-                    line.values[name] = value
         for second in row.second_quantities:
             try:
                 line.second_quantities.append(Quantity(*self._number(second, "quantity", f"{item}.quantities")))
@@ -195,41 +195,30 @@ class _TableReader:
         return line
 
     def _fault(self, cell: Cell, name: str, to: str, error: UnparsableInput) -> None:
-        if isinstance(error, _MissingUnit) and name in self._without_unit:
-            cell.value.skip(error.message)
-        else:
-            # A missing unit concerns the whole column, so replacing one item's field does not resolve it.
-            cell.value.fault("" if isinstance(error, _MissingUnit) else to, message_of(error.message))
         if isinstance(error, _MissingUnit):
+            # It concerns the whole column, so replacing one item's field does not resolve it.
+            cell.value.skip(error.message)
+            if name not in self._without_unit:
+                cell.value.fault("", message_of(error.message))
             self._without_unit.add(name)
-            column = self._table.label(cell.column)
-            question = Message("sheet.ask_unit", column=column, what=error.what)
-            if error.found:
-                question = Message("sheet.ask_which_unit", column=column, what=error.what, got=tuple(error.found))
-            elif error.setting == "mass_unit":
-                figure = self._table.numbers(cell.column).get(cell.row, Decimal(0))
-                kg, t = (f"{Decimal(plain(figure * factor)):,f} kg" for factor in (1, 1000))
-                question = Message("sheet.ask_mass_unit", column=column, kg=kg, t=t)
-            self._offer(error.setting, cell, question, error.found)
-            self._sums[name].add_item(self._table.numbers(cell.column).get(cell.row, Decimal(0)))
-        elif message_of(error.message).code == "sheet.ambiguous_number":
+            self._offer(error.setting, cell, message_of(error.message), error.found)
+        else:
+            cell.value.fault(to, message_of(error.message))
+        if message_of(error.message).code == "sheet.ambiguous_number":
             self._offer("decimal", cell, message_of(error.message))
         if name in self._sums:
             self._sums[name].is_readable = False
 
     def _offer(self, setting: str, cell: Cell, question: Message, choices: Sequence[str] = ()) -> None:
         """Offer the usual answers to a problem that one setting of the mapping solves."""
-        if setting not in self._asked:
-            self._asked.add(setting)
-            readings = [
-                Reading(Message("text.plain", text=each), {setting: each}) for each in choices or _CHOICES[setting]
-            ]
+        readings = [Reading(Message("text.plain", text=each), {setting: each}) for each in choices or _CHOICES[setting]]
+        if all(each.readings != readings for each in self._report.questions):
             self._report.offer(Question(question, cell.value.path, readings))
 
     def _check_width(self, row: Row) -> None:
         """In CSV, a separator inside a value shifts every later value into the wrong column."""
         sheet = self._table.sheet
-        expected = max((sheet.widths.get(each, 0) for each in self._table.heading_rows), default=0)
+        expected = max((sheet.widths.get(each, 0) for each in self._table.layout.heading_rows), default=0)
         got = sheet.widths.get(row.number, 0)
         last_read = max(max(columns) for columns in self._table.columns.values())
         if expected and (max(sheet.rows[row.number]) > expected or got < last_read):
@@ -272,11 +261,8 @@ class _TableReader:
                 raise UnparsableInput(Message("sheet.no_factor", name=words.MEANINGS[factor]))
             number *= count
         self._sums[name].add_item(number)
-        if name == "value":
-            self._currencies.add(unit)
-        elif name == "quantity":
-            self._quantity_units.add(unit)
-        if cell.last_row > cell.row and self._is_shared(cell):
+        self._units[name].add(unit)
+        if cell.last_row > cell.row and any(cell.row < row <= cell.last_row for row in self._table.layout.items):
             cell.value.derive(FIELDS[name], "shared by several items")
             where = Message("sheet.not_carried") if name == "quantity" else Message("sheet.total_only")
             self._warn(cell.value.path, Message("sheet.merged_cell", effect=where))
@@ -284,13 +270,10 @@ class _TableReader:
         cell.value.take(to)
         return _converted(name, number, unit)
 
-    def _is_shared(self, cell: Cell) -> bool:
-        return any(cell.row < row.number <= cell.last_row for row in self._rows if row.role is Role.ITEM)
-
     def _number(self, row: Row, name: str, to: str) -> tuple[Decimal, str]:
         """Return a figure and its unit or currency. Masses are in kilograms."""
         cell = row.cells[name][0]
-        number, written = (read_signed if row.role is Role.CHARGE else read_number)(cell, self._mark)
+        number, written = (read_signed if row.role is Role.CHARGE else read_number)(cell, self._table.mark)
         if name in MASSES:
             if not written and (beside := row.cell(f"{name}_unit")):
                 written = beside.value.derive(to, "the unit of the mass")
@@ -312,7 +295,7 @@ class _TableReader:
         if cell is None:
             raise UnparsableInput(Message("sheet.no_tare"))
         cell.value.derive(to, "the vehicle's mass, which is subtracted")
-        return read_number(cell, self._mark)[0]
+        return read_number(cell, self._table.mark)[0]
 
     def _stated(self, cell: Cell, find: Callable[[str], set[str]]) -> set[str]:
         """Return the units or currencies that a cell's number format and its heading name."""
@@ -327,15 +310,14 @@ class _TableReader:
     def _mass_unit(self, cell: Cell, written: str) -> str:
         if written and not words.as_mass_unit(written):
             raise UnparsableInput(Message("sheet.mass", got=f"{cell.text!r:.40}"))
-        if self._mapping.masses in words.KILOGRAMS:
-            return self._mapping.masses
         units = {words.as_mass_unit(written)} if written else self._stated(cell, words.mass_units_in)
         if not written and not units & self._notes.mass_units:
             units = units | self._notes.mass_units
-        return _only(units, self._mapping.mass_unit, Message("sheet.mass_unit"), "mass_unit")
+        return self._only(units, Message("sheet.mass_unit"), "mass_unit")
 
     def _currency(self, row: Row, cell: Cell, written: str, to: str) -> str:
-        if written and not words.as_currency(written):
+        if written and not words.as_currency(written) and not (self._mapping.amounts and written.strip(".").isalpha()):
+            self._table.layout.units.setdefault("amounts", "")
             raise UnparsableInput(Message("sheet.amount", got=f"{cell.text!r:.40}"))
         found = words.currencies_in(written) | self._stated(cell, words.currencies_in)
         if own := row.cell("currency"):
@@ -349,28 +331,47 @@ class _TableReader:
         beside = (each.text for each in (own, row.cell("unit_price")) if each)
         spelling = " ".join((written, cell.number_format, self._table.heading(cell.column), *beside))
         found = self._notes.currency_candidates(found, spelling)
-        return _only(found, self._mapping.currency, words.MEANINGS["currency"], "currency")
+        return self._only(found, words.MEANINGS["currency"], "currency")
 
     def _unit(self, row: Row, cell: Cell, written: str, to: str) -> str:
         own = row.cell("unit")
         texts = [text for text in (written, own.text if own else "") if text]
         units = {self._names.unit(text) or self._names.eaeu_unit(text): text for text in texts}
-        if "" in units:
+        for code, text in units.items():
+            if not code or lookup_key(text) in self._mapping.units:
+                self._table.layout.units[f"units.{text:.40}"] = code
+        if "" in units and not self._mapping.quantities:
             advice = Message("sheet.add_unit")
             raise UnparsableInput(Message("sheet.unknown_unit", got=f"{units['']!r:.40}", advice=advice))
         if own:
             own.value.take(to)
         if not units:
             units = {self._names.unit(word): word for word in words.unit_words_in(self._table.heading(cell.column))}
-        default = self._names.unit(self._mapping.unit) if self._mapping.unit else ""
-        return _only(units.keys() - {""}, default, Message("sheet.quantity_unit"), "unit")
+        return self._only(units.keys() - {""}, Message("sheet.quantity_unit"), "unit")
+
+    def _only(self, found: set[str], what: Message, setting: str) -> str:
+        """Return the one unit that the file names. The chosen one applies where it names none or several."""
+        table, key, unit = self._table, _OVERRULING[setting], self._chosen[setting]
+        if self._chosen[key]:
+            unit = self._chosen[key]
+            if key != "masses":  # whose size shows a change
+                table.evidence[key] = " ".join(sorted({*table.evidence.get(key, "").split(), *found}))
+        elif len(found) == 1:
+            (unit,) = found
+        else:
+            key, unit = setting, unit if unit in found or not found else ""
+        table.settings_used.add(key)
+        table.layout.units[key] = unit if table.layout.units.get(key, unit) == unit else "*"
+        if not unit:
+            raise _MissingUnit(what, setting, sorted(found))
+        return unit
 
     def _check_price(self, line: Line, to: str) -> None:
         cell, quantity, value = line.row.cell("unit_price"), line.values.get("quantity"), line.values.get("value")
         if cell is None or quantity is None or value is None:
             return
         try:
-            price, _ = read_number(cell, self._mark)
+            price, _ = read_number(cell, self._table.mark)
         except UnparsableInput:
             cell.value.skip("an unreadable unit price; the item's value is taken from its own column")
             return
@@ -398,42 +399,25 @@ class _TableReader:
             if (scale := self._mapping.multiply.get(name, "")).isdigit():
                 number *= int(scale)
             with_tare = row.role is Role.TOTAL_WITH_TARE
-            if is_total and self._has_doubts:
-                column.stated = number  # it can be checked once the items are known
-            elif is_total and not (with_tare and name == "packages"):  # which may count the pallets
+            if is_total and not (with_tare and name == "packages"):  # which may count the pallets
                 if not column.check_total(cell, number, with_tare=with_tare and name == "gross_mass"):
                     wrong.append(name)
             elif row.role is Role.CHARGE and name == "value":
-                column.add_extra(signed_charge(row, number))
+                column.extras += signed_charge(row, number)
                 self._warn(cell.value.path, Message("sheet.amount_without_item"))
             elif row.role is Role.TARE and name in ("gross_mass", "packages"):
-                column.add_extra(number)
+                column.extras += number
                 cell.value.derive(FIELDS[name], "pallets, which belong to no item")
         if wrong:
-            self._offer_readings_of_total(row, wrong)
-
-    def _offer_readings_of_total(self, row: Row, wrong: list[str]) -> None:
-        readings = []
-        if wrong == ["gross_mass"]:
-            role = Role.TOTAL_WITH_TARE
-            readings.append(Reading(ROLE_NAMES[role], row_answer(self._table, row, role)))
-        hidden = [
-            each for each in self._rows if each.role is Role.ITEM and each.number in self._table.sheet.hidden_rows
-        ]
-        if hidden:
-            answers = {f"rows.{self._table.row_position(each.number)}": Role.SKIP.value for each in hidden}
-            readings.append(Reading(Message("sheet.without_hidden"), answers))
-        if set(wrong) <= {*MASSES, "quantity"} and self._table.packages and not self._mapping.multiply:
-            readings.append(Reading(Message("sheet.per_package"), {f"multiply.{name}": "packages" for name in wrong}))
-        # By its position, so that the next file's total is checked again.
-        key = f"rows.{self._table.row_position(row.number)}"
-        readings += [Reading(ROLE_NAMES[role], {key: role.value}) for role in (Role.ITEM, Role.SKIP)]
-        self._report.offer(Question(Message("sheet.ask_total", row=row.number), row.own[wrong[0]].value.path, readings))
+            roles = [Role.TOTAL_WITH_TARE] if wrong == ["gross_mass"] else []
+            readings = row_readings(self._table, row.number, *roles, Role.ITEM, Role.SKIP)
+            question = Message("sheet.ask_total", row=row.number)
+            self._report.offer(Question(question, self._table.place(row.number), readings))
 
     def _total(self, name: str, lines: list[Line]) -> Any:
         """Return the sum of a column for the whole declaration, or None if it is not known."""
         column = self._sums[name]
-        if not column.is_readable or self._has_doubts or (name == "value" and len(self._currencies) != 1):
+        if not column.is_readable or (name == "value" and len(self._units["value"]) != 1):
             return None
         if not column.count:
             return None if column.stated is None else _converted(name, column.stated, "")
@@ -444,6 +428,9 @@ class _TableReader:
                 self._report.problem(message, FIELDS[name], line.place(name), line.row.number)
             elif name == "gross_mass":
                 self._warn(line.place(name), Message("sheet.mass_above_shared"))
+            elif name == "value" and not self._may_lack_value(line, lines):
+                readings = row_readings(self._table, line.row.number, Role.SKIP, Role.ITEM)
+                self._report.ask(Question(Message("sheet.no_value", row=line.row.number), line.place(name), readings))
             else:
                 self._warn(line.place(name), Message("sheet.empty_cell"))
         # The total confirms that the other rows include this one's mass, as the first row of a mixed pallet does.
@@ -452,7 +439,14 @@ class _TableReader:
                 above.row.cells[name][0].value.derive(FIELDS[name], "shared by several items")
         if empty and not column.is_confirmed:
             return None
-        return _converted(name, self._whole(name), next(iter(self._currencies), ""))
+        return _converted(name, self._whole(name), next(iter(self._units["value"]), ""))
+
+    def _may_lack_value(self, line: Line, lines: list[Line]) -> bool:
+        """Whether the sheet or the user says that an item is free of charge, or the user gives its value."""
+        row, fields = line.row, (f"items[{lines.index(line)}].value", "items[*].value")
+        is_free = any(text.casefold() in FREE_OF_CHARGE for text in row.texts)
+        is_given = any(each.startswith(fields) for each in self._given_fields)
+        return is_free or is_given or bool(self._table.stated_role(row.number, row.label))
 
 
 def _converted(name: str, number: Decimal, unit: str) -> Any:
@@ -461,12 +455,3 @@ def _converted(name: str, number: Decimal, unit: str) -> Any:
     if name == "quantity":
         return Quantity(number, unit, "commercial")
     return int(number) if name == "packages" else number
-
-
-def _only(found: set[str], default: str, what: Message, setting: str) -> str:
-    """Return the one unit that the file names. The mapping's applies only where the file names none, or several."""
-    if len(found) == 1:
-        return next(iter(found))
-    if default and (not found or default in found):
-        return default
-    raise _MissingUnit(what, setting, sorted(found))

@@ -6,17 +6,20 @@ A mapping is a TOML file of answers, given with `--mapping`. `Fracht = "charge"`
 `--answer rows.Fracht=charge`. An answer that names no row or column gets a warning. To fill in many tariff codes at
 once, draft the file with `--write-mapping`.
 
-- `currency`, `mass_unit` and `unit` apply to figures that have none. A unit of mass is `"kg"`, `"t"`, `"g"`, `"lb"` or
-  `"jin"`.
+- `sheet` names the sheet, or several as `"Invoice/Packing"`. `heading_row = 0` means that the table has no headings.
+- `items` and `skip_rows` are the rows to read and to leave out, as in `"5-20,22"`.
+- `[cells]` gives the cell of the `invoice_number`, the `consignor` and the `consignee`, as `"B3"` or `"none"`.
+- `currency` (ISO 4217), `unit` (`"pcs"`, or any code of UN/ECE Recommendation 20) and `mass_unit` (`"kg"`, `"t"`,
+  `"g"`, `"lb"`, `"jin"`) apply to figures that have none. `amounts`, `quantities` and `masses` overrule the sheet's.
+- A key for one of several files or sheets begins with its number, as in `file2.items` or `sheet3.columns.value`.
+  Without one, `items` and `[cells]` are for the first table, and other keys for all.
 - `decimal` is `"."` or `","`. `encoding` is the code page of a CSV file, such as `"windows-1251"`.
-- `sheet` and `heading_row` say where the table is; `heading_row = 0` means that it has no headings. `skip_rows` lists
-  rows to leave out.
 - `[columns]` gives a heading or a letter for `description`, `specification`, `article`, `tariff_code`, `origin`,
   `quantity`, `unit`, `net_mass`, `net_mass_unit`, `gross_mass`, `gross_mass_unit`, `packages`, `unit_price`, `value`,
   `currency` or `line_number`.
 - `[headings]` is the reverse. For a heading or a place (`"#F"`, `"#Invoice!F"`), it gives one of those names or
   `"none"`.
-- `[rows]` says what a label or a place (`"#7"`, `"#Invoice!7"`) is: `"item"`, `"total"`, `"charge"`, `"tare"`,
+- `[rows]` says what a label or a place (`"#7-9"`, `"#Invoice!7"`) is: `"item"`, `"total"`, `"charge"`, `"tare"`,
   `"total_with_tare"`, `"continuation"`, `"same_goods"` or `"skip"`.
 - `[multiply]` says that `gross_mass`, `net_mass`, `quantity` or `value` is for one of the `"packages"` or of the
   `"quantity"`, that it is in units of `"1000"`, `"10000"` or `"1000000"`, or `"none"` of these.
@@ -25,16 +28,17 @@ once, draft the file with `--write-mapping`.
 - `[lists]` settles lists that disagree. `invoice = "same"` makes one consignment with the first header. `quantities` is
   `"first"` (the invoice's) or `"second"`. `unmatched` is `"keep"` or `"absent"` (not on this truck). `second = "none"`
   leaves the second list out.
-- `masses` is the unit of all masses, or `"stated"`. `tare` is that of the `"vehicle"` or of the `"packaging"`.
+- `masses = "stated"` accepts an unlikely mass. `tare` is that of the `"vehicle"` or of the `"packaging"`.
 - `consignment` is the invoice or consignee whose rows are read, or `"all"`.
 - `[codes]` has tariff codes for items that have none, and `[fields]` has fields as for `--set`.
 - `[units]` and `[countries]` add spellings, such as `"bale" = "XBL"` (UN/ECE Recommendation 20) or `"Peru" = "PE"`.
 - In a supplier's file, `supplier` and `buyer` are the names on its sheets. `[[layouts]]` has the answers for each kind
-  of sheet, with its headings (`match`) and the evidence (`basis`).
+  of sheet, with its headings (`match`) and the evidence (`basis`, `confirmed`).
 """
 
 from __future__ import annotations
 
+import hashlib
 import re
 import unicodedata
 from collections.abc import Mapping
@@ -42,6 +46,7 @@ from dataclasses import dataclass, field, fields
 from typing import Any
 
 from comity.api._messages import Message
+from comity.api.formats._questions import with_answers
 from comity.api.formats.errors import FormatError
 from comity.ledger.parsing._toml_table import TomlTable
 from comity.ledger.parsing.text import CODE_PAGES
@@ -56,13 +61,32 @@ MASSES = ("net_mass", "gross_mass")
 NOT_READ = "none"
 # Begins a key that names a column or row by its place, as `#F` and `#Invoice!7` do.
 POSITION = "#"
-_ROLES = ("item", "total", "charge", "tare", "total_with_tare", "skip", "continuation", "same_goods")
-MASS_UNITS = ("kg", "t", "g", "lb", "jin")
-_SCALES = ("1000", "10000", "1000000")
-_ENCODINGS = tuple(page.lower() for page in (*CODE_PAGES, "KZ1048"))
-_LIST_ANSWERS = {"invoice": "same", "unmatched": "keep|absent", "quantities": "first|second", "second": NOT_READ}
-_ROW = "a row number, or 0 for none"
-_ROWS = "a list of row numbers, such as [27, 28]"
+_MASS_UNITS = "kg|t|g|lb|jin"
+# What each setting may be, as a pattern. It is kept in lower case, unless it is a currency.
+_SETTINGS = {
+    "encoding": "|".join((*CODE_PAGES, "KZ1048")).lower(),
+    "decimal": "[.,]",
+    "currency": "[A-Z]{3}",
+    "amounts": "[A-Z]{3}",
+    "mass_unit": _MASS_UNITS,
+    "masses": f"{_MASS_UNITS}|stated",
+    "tare": "vehicle|packaging",
+    "order": "same",
+    "sheets": "same|more",
+    "confirm": "yes",
+}
+_CELL = "none|[A-Za-z]{1,3}[0-9]{1,7}"
+# Likewise for the entries of tables. `*` stands for any name.
+_TABLES = {
+    "columns": dict.fromkeys(COLUMNS, "(?s).*"),
+    "cells": dict.fromkeys(("invoice_number", "consignor", "consignee"), _CELL),
+    "headings": {"*": "|".join((*COLUMNS, NOT_READ))},
+    "rows": {"*": "item|total|charge|tare|total_with_tare|skip|continuation|same_goods"},
+    "multiply": dict.fromkeys((*MASSES, "quantity", "value"), "packages|quantity|1000|10000|1000000|none"),
+    "lists": {"invoice": "same", "unmatched": "keep|absent", "quantities": "first|second", "second": NOT_READ},
+}
+_EXPECTED = {"[.,]": '"." or ","', "[A-Z]{3}": "an ISO 4217 code such as USD", _CELL: "a cell such as B3, or none"}
+_RANGE = re.compile(r"([0-9]{1,7})(?: ?[-–:] ?([0-9]{1,7}))?")
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,7 +96,13 @@ class ColumnMapping:
     sheet: str = ""
     encoding: str = ""
     heading_row: int | None = None  # 0 if the table has no headings
-    skip_rows: frozenset[int] = frozenset()
+    items: tuple[range, ...] = ()
+    skip_rows: tuple[range, ...] = ()
+    cells: Mapping[str, str] = field(default_factory=dict)
+    confirm: str = ""  # `yes`: the user has seen this file's layout
+    confirmed: str = ""  # of a saved mapping: digests of what the confirmed files had
+    amounts: str = ""  # the currency of all amounts, whatever the sheet says
+    quantities: str = ""  # likewise, the unit of all quantities
     decimal: str = ""
     currency: str = ""
     mass_unit: str = ""
@@ -96,9 +126,15 @@ class ColumnMapping:
     fields: Mapping[str, str] = field(default_factory=dict)  # of the declaration, as `comity import --set` names them
     # Of a saved mapping: what the sheet said and added up to when the answers were given.
     basis: Mapping[str, str] = field(default_factory=dict)
-    # Saved answers, by their keys. They raise and settle questions, and decide nothing else.
+    # Saved answers, by their keys. Those about rows and cells hold only on the same evidence.
     saved: Mapping[str, str] = field(default_factory=dict)
     match: tuple[str, ...] = ()  # of a saved mapping: the heading rows by which it is found
+
+    @property
+    def has_layout(self) -> bool:
+        """Whether the user has confirmed a layout or pointed at its parts, so that it is kept."""
+        has_places = self.items or self.cells or self.heading_row or any(key.startswith(POSITION) for key in self.rows)
+        return bool(self.confirm or self.confirmed or has_places)
 
 
 def lookup_key(text: str) -> str:
@@ -106,58 +142,62 @@ def lookup_key(text: str) -> str:
     return "".join(unicodedata.normalize("NFKC", text).casefold().split())
 
 
+def name_key(name: str) -> str:
+    """Ignore the punctuation of a company's name too."""
+    return "".join(filter(str.isalnum, lookup_key(name)))
+
+
+def digest(text: str, length: int = 16) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()[:length]
+
+
+def row_range(text: str) -> range:
+    """Return the rows of `7` or `7-9`, and none for any other text."""
+    found = _RANGE.fullmatch(text.strip())
+    return range(int(found[1]), int(found[2] or found[1]) + 1) if found else range(0)
+
+
+def answers_of(values: Mapping[str, Any]) -> dict[str, str]:
+    """Return a mapping as the answers that would give it."""
+    answers = {key: str(value) for key, value in values.items() if isinstance(value, str | int)}
+    tables = {key: answers_of(value) for key, value in values.items() if isinstance(value, dict)}
+    answers |= {key: ",".join(map(str, values[key])) for key in ("items", "skip_rows") if type(values.get(key)) is list}
+    return answers | {f"{key}.{name}": text for key, table in tables.items() for name, text in table.items()}
+
+
+def scoped(values: Mapping[str, Any], kind: str, number: int, *, is_first: bool = True) -> dict[str, Any]:
+    """Return the keys that hold for the `file` or `sheet` with this number."""
+    scopes = {key: own for key, own in values.items() if re.fullmatch(rf"{kind}[1-9]\d?", key) and type(own) is dict}
+    others = {*scopes, *(() if is_first else ("items", "cells"))}
+    shared = {key: value for key, value in values.items() if key not in others}
+    return with_answers(shared, answers_of(scopes.get(f"{kind}{number}", {})))
+
+
 def parse_mapping(values: Mapping[str, Any]) -> ColumnMapping:
     """Check the values of a mapping file. Raise FormatError for the first that is wrong."""
-    table = _MappingTable("", values)
+    table = _MappingTable("", scoped(values, "sheet", 0))
     known = [each.name for each in fields(ColumnMapping)]
     for key in table.left():
         table.expect(key in known, key, f"one of the keys {', '.join(known)}", key)
-    columns = table.strings("columns")
-    for name in columns:
-        table.expect(name in COLUMNS, f"columns.{name}", f"one of {', '.join(COLUMNS)}", name)
-    heading_row = table.take("heading_row", int | None, _ROW) if "heading_row" in table else None
-    table.expect(heading_row is None or heading_row >= 0, "heading_row", _ROW, heading_row)
-    skip_rows = table.take_list("skip_rows", int, _ROWS) if "skip_rows" in table else []
-    table.expect(all(row >= 0 for row in skip_rows), "skip_rows", _ROWS, skip_rows)
-    multiply = table.choices("multiply", ("packages", "quantity", *_SCALES, NOT_READ))
-    for name in multiply:
-        allowed = (*MASSES, "quantity", "value")
-        table.expect(name in allowed, f"multiply.{name}", " or ".join(allowed), name)
-    lists = table.strings("lists")
-    for name, answer in lists.items():
-        table.expect(name in _LIST_ANSWERS, f"lists.{name}", f"one of {', '.join(_LIST_ANSWERS)}", name)
-        choices = _LIST_ANSWERS[name].split("|")
-        table.expect(answer in choices, f"lists.{name}", " or ".join(choices), answer)
-    return ColumnMapping(
-        lists=lists,
-        consignment=table.text("consignment", ""),
-        masses=table.matching("masses", "|".join((*MASS_UNITS, "stated")), 'a unit of mass or "stated"').lower(),
-        tare=table.matching("tare", "vehicle|packaging", '"vehicle" or "packaging"').lower(),
-        supplier=table.text("supplier", ""),
-        buyer=table.text("buyer", ""),
-        fields=table.strings("fields"),
-        sheet=table.text("sheet", ""),
-        encoding=table.matching("encoding", "|".join(_ENCODINGS), " or ".join(_ENCODINGS)).lower(),
-        heading_row=heading_row,
-        skip_rows=frozenset(skip_rows),
-        decimal=table.matching("decimal", "[.,]", '"." or ","'),
-        currency=table.matching("currency", "[a-z]{3}", "an ISO 4217 code such as USD").upper(),
-        mass_unit=table.matching("mass_unit", "|".join(MASS_UNITS), " or ".join(MASS_UNITS)).lower(),
-        unit=table.text("unit", ""),
-        columns=columns,
-        codes=table.lookup("codes"),
-        units=table.lookup("units"),
-        countries=table.lookup("countries"),
-        headings=table.choices("headings", (*COLUMNS, NOT_READ)),
-        rows=table.choices("rows", _ROLES),
-        multiply=multiply,
-        same=table.strings("same"),
-        order=table.matching("order", "same", '"same"').lower(),
-        sheets=table.matching("sheets", "same|more", '"same" or "more"').lower(),
-        basis=table.strings("basis"),
-        saved=table.lookup("saved"),
-        match=tuple(table.take_list("match", str, "a list of heading rows") if "match" in table else ()),
-    )
+    found: dict[str, Any] = {key: table.text(key, "") for key in ("sheet", "unit", "quantities", "consignment")}
+    found |= {key: table.text(key, "") for key in ("supplier", "buyer", "confirmed")}
+    found |= {key: table.strings(key) for key in ("columns", "cells", "lists", "same", "fields", "basis")}
+    found |= {
+        key: table.lookup(key) for key in ("codes", "units", "countries", "headings", "rows", "multiply", "saved")
+    }
+    found |= {key: table.ranges(key, values.get(key, "")) for key in ("items", "skip_rows")}
+    for key, pattern in _SETTINGS.items():
+        text = table.text(key, "")
+        found[key] = text and table.matching(key, pattern, text.upper() if pattern.isupper() else text.lower())
+    for key, patterns in _TABLES.items():
+        for name, text in found[key].items():
+            table.expect(name in patterns or "*" in patterns, f"{key}.{name}", f"one of {', '.join(patterns)}", name)
+            table.matching(f"{key}.{name}", patterns.get(name) or patterns["*"], text)
+    if (row := values.get("heading_row")) is not None:
+        table.expect(bool(re.fullmatch("[0-9]{1,7}", str(row))), "heading_row", "a row number, or 0 for none", row)
+        found["heading_row"] = int(row)
+    match = table.take_list("match", str, "a list of heading rows") if "match" in table else ()
+    return ColumnMapping(**found, match=tuple(match))
 
 
 class _MappingTable(TomlTable):
@@ -170,22 +210,21 @@ class _MappingTable(TomlTable):
         if not holds:
             self.refuse(key, f"expected {expected}, got {got!r:.60}")
 
-    def matching(self, key: str, pattern: str, expected: str) -> str:
-        value = self.text(key, "")
-        self.expect(not value or bool(re.fullmatch(pattern, value, re.IGNORECASE | re.ASCII)), key, expected, value)
-        return value
+    def matching(self, key: str, pattern: str, text: str) -> str:
+        self.expect(bool(re.fullmatch(pattern, text)), key, _EXPECTED.get(pattern, pattern.replace("|", " or ")), text)
+        return text
+
+    def ranges(self, key: str, given: object) -> tuple[range, ...]:
+        parts = map(str, given) if isinstance(given, list) else re.split("[,;，]", str(given).strip("[] "))
+        found = tuple(row_range(part) for part in parts if part)
+        self.expect(all(found), key, "a list of row numbers, such as 5-20,22", given)
+        return found
 
     def strings(self, key: str) -> dict[str, str]:
         if key not in self:
             return {}
         table = self.subtable(key)
         return {name: table.text(name).strip() for name in table.left()}
-
-    def choices(self, key: str, allowed: tuple[str, ...]) -> dict[str, str]:
-        found = self.lookup(key)
-        for name, value in found.items():
-            self.expect(value in allowed, f"{key}.{name}", f"one of {', '.join(allowed)}", value)
-        return found
 
     def lookup(self, key: str) -> dict[str, str]:
         found: dict[str, str] = {}

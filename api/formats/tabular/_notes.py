@@ -5,7 +5,6 @@ Such a statement is used, agrees with the table, or becomes a question. The patt
 
 from __future__ import annotations
 
-import hashlib
 import re
 import unicodedata
 from collections.abc import Callable, Iterator, Mapping
@@ -15,14 +14,15 @@ from typing import Any
 
 from comity.api._messages import Message
 from comity.api.formats._control_totals import figure_text
-from comity.api.formats._questions import FIGURE_NAMES, Question, Reading
+from comity.api.formats._questions import FIGURE_NAMES, Question
 from comity.api.formats.tabular import _vocabulary as words
+from comity.api.formats.tabular._columns import readings_per_unit
 from comity.api.formats.tabular._grid import Cell, Kind
 from comity.api.formats.tabular._headings import Table
-from comity.api.formats.tabular._mapping import MASSES, SUMMED, ColumnMapping
+from comity.api.formats.tabular._layout import Role
+from comity.api.formats.tabular._mapping import MASSES, SUMMED, digest
 from comity.api.formats.tabular._numbers import possible_numbers
-from comity.api.formats.tabular._packages import reading_per_line, readings_per_unit
-from comity.api.formats.tabular._rows import ROLE_NAMES, Role
+from comity.api.formats.tabular._rows import row_readings
 
 _MAX_NOTE_CHARS = 1000
 _WEIGHT = re.compile(r"\b(weights?|wt|mass|gross|net|[gn]\.? ?w|вес[аы]?|масс[аы]|брутто|нетто)\b|[毛净总]重|重量")
@@ -64,12 +64,9 @@ _SIGNS = {
 class Note:
     """The text of a row outside the items, in lower case."""
 
+    row: int
     cells: list[Cell]
     text: str
-
-    @property
-    def row(self) -> int:
-        return self.cells[0].row
 
     def find(self, what: Callable[[str], set[str]]) -> set[str]:
         """Look for units or currencies in a text that may be longer than a heading."""
@@ -79,9 +76,9 @@ class Note:
 class Notes:
     """What the rows above the headings, the rows of text and the labels of totals say about a table."""
 
-    def __init__(self, table: Table, mapping: ColumnMapping) -> None:
+    def __init__(self, table: Table) -> None:
         self._table = table
-        self._mapping = mapping
+        self._mapping = table.mapping
         self._notes = list(self._collect())
         self.currencies: set[str] = set()  # that are said to be those of the amounts
         self.mass_units: set[str] = set()
@@ -94,7 +91,7 @@ class Notes:
                 self.currencies |= found
                 note.cells[-1].value.derive("value", "names the currency")
             # The unit of `1470 kg` is that figure's own.
-            bare = Note(note.cells, re.sub(r"\d[\d.,]*[ |]*\w*", " ", note.text))
+            bare = Note(note.row, note.cells, re.sub(r"\d[\d.,]*[ |]*\w*", " ", note.text))
             if all(each.cell not in note.cells for each in table.header):  # a plate may begin with G or T
                 units |= bare.find(words.mass_units_in)
             if _WEIGHT.search(note.text) and not _NUMBER.search(note.text):
@@ -103,8 +100,8 @@ class Notes:
         table.evidence["mass_unit"] = " ".join(sorted(units))
         about_units = (note.text for note in self._notes if _UNIT.search(note.text) and not _NUMBER.search(note.text))
         table.evidence["unit"] = " ".join(about_units)[:200]
-        # Words that are not understood may name a currency too, so that answer holds only while the wording stays.
-        if wording := self._wording():
+        # Words that are not understood may name a currency too. A confirmed layout compares only their labels.
+        if not table.mapping.has_layout and (wording := self._wording()):
             table.evidence["currency"] = " ".join((*sorted(self._mentioned), f"text:{wording}"))
         table.evidence["scale"] = " ".join(scale[0] for note in self._notes if (scale := _SCALE.search(note.text)))
 
@@ -115,22 +112,30 @@ class Notes:
         texts = (cell.text for cell in cells if not words.is_total_label(cell.text))
         found = {word for text in texts for word in re.findall(r"[^\W\d_]+", text[:_MAX_NOTE_CHARS].casefold())}
         found = {word for word in found if words.unexplained(word, "")}
-        return hashlib.sha256(" ".join(sorted(found)).encode()).hexdigest()[:16] if found else ""
+        return digest(" ".join(sorted(found))) if found else ""
+
+    def doubt_new_labels(self) -> None:
+        """Where the user chose the currency, a new line of text may name another."""
+        understood = {each.cell for each in self._table.header}
+        for note in (note for note in self._notes if note.cells[0] not in understood):
+            if label := re.match(r"[^\W\d]{2,4}", note.text):
+                why = Message("sheet.check_text", text=_shown(note))
+                self._table.doubt(why, note.cells[0].value.path, fact=f"label {label[0]}", only_if_new=True)
 
     def _collect(self) -> Iterator[Note]:
         table = self._table
         figures = {table.columns[name][0] for name in (*SUMMED, "unit_price") if name in table.columns}
         for row, cells in sorted(table.sheet.rows.items()):
-            role = table.roles.get(row, Role.TEXT if row < min(table.heading_rows, default=0) else "")
-            if role not in (Role.TEXT, Role.TOTAL, Role.TOTAL_WITH_TARE, Role.TARE) or row in self._mapping.skip_rows:
+            role = table.layout.rows.get(row, Role.TEXT if row < min(table.layout.heading_rows, default=0) else "")
+            if role not in (Role.TEXT, Role.TOTAL, Role.TOTAL_WITH_TARE, Role.TARE):
                 continue
             own = [cell for _, cell in sorted(cells.items()) if cell.kind is not Kind.DATE]
             if role != Role.TEXT and any(cell.column in figures for cell in own):
                 # The figures of a total row are checked in their columns.
                 own = [cell for cell in own if not possible_numbers(cell.text)]
-            if own and table.stated_role(row, self._mapping) != Role.SKIP:
+            if own and table.stated_role(row) != Role.SKIP:
                 text = " | ".join(cell.text[:_MAX_NOTE_CHARS] for cell in own)[:_MAX_NOTE_CHARS]
-                yield Note(own, unicodedata.normalize("NFKC", text).casefold())
+                yield Note(row, own, unicodedata.normalize("NFKC", text).casefold())
 
     def currency_candidates(self, found: set[str], spelling: str) -> set[str]:
         """Return what a figure's currency may be, given what its cell and heading say, and how they spell it."""
@@ -144,34 +149,15 @@ class Notes:
                 return others if others == self.currencies else others | found
         return found if code in self.currencies else found | self.currencies
 
-    def ask_about_scale(self) -> None:
+    def doubt_factors(self) -> None:
+        """Doubt text which says that figures are in thousands, or for one package unless a total adds them up."""
         table = self._table
-        if any(factor.isdigit() for factor in self._mapping.multiply.values()):
-            return
+        totals = [row for row, role in table.layout.rows.items() if role == Role.TOTAL]
         for note in self._notes:
-            if found := _SCALE.search(note.text):
-                factor = (
-                    "1000000" if re.search("mill|млн|милл|百万", found[0]) else "10000" if "万" in found[0] else "1000"
-                )
-                is_money = note.find(words.currencies_in) or (_MONEY.search(note.text) and "单位" not in note.text)
-                readings = [
-                    Reading(
-                        Message("sheet.times", names=tuple(FIGURE_NAMES[name] for name in names), factor=factor),
-                        {f"multiply.{name}": factor for name in names},
-                    )
-                    for group in ([("value",)] if is_money else [("value",), MASSES, ("quantity",)])
-                    if (names := [name for name in group if name in table.columns])
-                ]
-                if readings:
-                    self._ask(note, Message("sheet.ask_scale", text=_shown(note)), readings)
-
-    def ask_about_rates(self) -> None:
-        """Ask about text which says that a column is for one package or piece, unless a total adds the column up."""
-        table = self._table
-        totals = [row for row, role in table.roles.items() if role == Role.TOTAL]
-        for note in self._notes:
+            if _SCALE.search(note.text) and not any(map(str.isdigit, self._mapping.multiply.values())):
+                table.doubt(Message("sheet.ask_scale", text=_shown(note)), table.place(note.row), fact=note.text)
             text = _NO_FIGURE.sub(" ", note.text)
-            if table.roles.get(note.row, Role.TEXT) != Role.TEXT or _NUMBER.search(text):
+            if table.layout.rows.get(note.row, Role.TEXT) != Role.TEXT or _NUMBER.search(text):
                 continue
             clauses = [each for each in re.split(r"[;。；]", note.text) if _EACH.search(each)]
             for subject, figures in _SUBJECTS:
@@ -180,42 +166,38 @@ class Notes:
                 for key in (f"multiply.{name}" for name in names):
                     table.evidence[key] = f"{table.evidence.get(key, '')} {text}".strip()[:_MAX_NOTE_CHARS]
                 names = [name for name in names if name not in self._mapping.multiply]
-                if names and (readings := readings_per_unit(table, names)):
-                    message = Message("sheet.ask_text", text=_shown(note), names=tuple(FIGURE_NAMES[n] for n in names))
-                    self._ask(note, message, [reading_per_line(names), *readings])
+                if names and len(readings := readings_per_unit(table, names)) > 1:
+                    table.doubt(Message("sheet.check_text", text=_shown(note)), table.place(note.row), readings, text)
 
     def check_totals(self, totals: dict[str, Any], sums: Mapping[str, Decimal]) -> None:
         """Compare the figures in the text with `totals`, or add the tare that the user says one of them gives."""
         table = self._table
         stated = [(note, *each) for note in self._notes for each in _figures(note)]
-        stated.sort(key=lambda each: not table.stated_role(each[0].row, self._mapping))
+        stated.sort(key=lambda each: not table.stated_role(each[0].row))
         for note, names, numbers in stated:
             known = {name: getattr(totals[name], "amount", totals[name]) for name in names if name in totals}
             expected = {*known.values(), *(sums[name] for name in known if name in sums)}
             columns = (table.numbers(at) for name in known for at in table.columns.get(name, ()))
-            expected |= {n for column in columns for row, n in column.items() if table.roles.get(row) != Role.ITEM}
+            expected |= {
+                n for column in columns for row, n in column.items() if table.layout.rows.get(row) != Role.ITEM
+            }
             if gross := known.get("gross_mass", Decimal(0)):
                 expected.add(gross - sums.get("gross_mass", gross))  # the tare
             if not known or any(abs(number - each) <= Decimal("0.5") for number in numbers for each in expected):
                 continue
-            with_tare = _with_tare(gross, numbers) if gross else {}
-            if (role := table.stated_role(note.row, self._mapping)) in with_tare:
+            larger = [number for number in numbers if number > gross]
+            with_tare = {"total_with_tare": larger[0]} if larger else {"tare": gross + max(numbers)}
+            with_tare = with_tare if gross and len(larger) < 2 else {}
+            if (role := table.stated_role(note.row)) in with_tare:
                 totals["gross_mass"] = with_tare[role]
                 note.cells[-1].value.take("gross_mass_kg")
                 table.sheet.report.warn(Message("sheet.tare_included", mass=figure_text(with_tare[role] - gross, "kg")))
                 continue
-            name = list(known)[-1]
-            message = Message(
-                "sheet.ask_note", text=_shown(note), name=FIGURE_NAMES[name], sum=figure_text(known[name], "")
-            )
-            key = f"rows.{table.row_position(note.row)}"
-            self._ask(note, message, [Reading(ROLE_NAMES[Role(each)], {key: each}) for each in with_tare])
-
-    def _ask(self, note: Note, message: Message, readings: list[Reading]) -> None:
-        skip = Reading(ROLE_NAMES[Role.SKIP], {f"rows.{self._table.row_position(note.row)}": Role.SKIP.value})
-        question = Question(message, note.cells[0].value.path, [*readings, skip])
-        if all(each.path != question.path for each in self._table.sheet.report.questions):
-            self._table.sheet.report.ask(question)
+            name, total = known.popitem()
+            message = Message("sheet.ask_note", text=_shown(note), name=FIGURE_NAMES[name], sum=figure_text(total, ""))
+            readings, at = row_readings(table, note.row, *map(Role, with_tare), Role.SKIP), table.place(note.row)
+            if all(each.path != at for each in table.sheet.report.questions):
+                table.sheet.report.ask(Question(message, at, readings))
 
 
 def _shown(note: Note) -> str:
@@ -228,14 +210,6 @@ def _states_currency(note: Note) -> bool:
     after_in = (text for found in _IN.findall(note.text) for text in (found, found.split()[0]))
     named = any(words.as_currency(text.strip("()")) for text in (note.text, *after_in))
     return named or bool(_MONEY.search(note.text))
-
-
-def _with_tare(gross: Decimal, numbers: set[Decimal]) -> dict[str, Decimal]:
-    """Return the gross mass of the whole under each role that a mass in a note could have."""
-    larger = [number for number in numbers if number > gross]
-    if len(larger) == 1:
-        return {Role.TOTAL_WITH_TARE.value: larger[0]}
-    return {Role.TARE.value: gross + max(numbers)} if not larger else {}
 
 
 def _figures(note: Note) -> Iterator[tuple[tuple[str, ...], set[Decimal]]]:

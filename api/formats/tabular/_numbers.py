@@ -29,7 +29,8 @@ _SPELLINGS = {
 _PLAIN = re.compile(r"\d{1,15}(\.(\d\d?|\d{4,20}))?", re.ASCII)
 _SCIENTIFIC = re.compile(r"\d(?:[.,]\d{1,14})?[Ee][+-]?\d\d?", re.ASCII)
 _NEGATIVE = re.compile(r"([^\d(−–-]{0,4})[−–-] ?(.+)|\((.+)\)")
-_PLACEHOLDERS = frozenset(("-", "--", "–", "—", "/", "\\", "n/a", "нет", "无", "foc", "f.o.c.", "free of charge"))
+FREE_OF_CHARGE = ("foc", "f.o.c.", "free of charge")
+_PLACEHOLDERS = frozenset(("-", "--", "–", "—", "/", "\\", "n/a", "нет", "无", *FREE_OF_CHARGE))
 _NO_MARKS = frozenset(("n/m", "no marks", "б/м", "无唛头"))
 
 

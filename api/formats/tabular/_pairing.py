@@ -3,17 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from comity.api.formats._names import number_key
-from comity.api.formats._questions import overlaid
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.report import Report
-from comity.api.formats.tabular._header import NUMBER, read_header, texts_of
-from comity.api.formats.tabular._mapping import parse_mapping
+from comity.api.formats.tabular._header import NUMBER, propose_cells, read_header, texts_of
+from comity.api.formats.tabular._mapping import SUMMED
 from comity.api.formats.tabular._reader import detect, find_tables, open_sheets
-from comity.api.formats.tabular._saved import meanings_of
 from comity.api.formats.tabular._supplier import with_supplier
 
 
@@ -57,10 +55,13 @@ def _outline(file: InputFile, options: ReadOptions) -> _Outline | None:
     try:
         if not detect(file):
             return None
+        options = replace(options, has_other_files=True, file_number=0)  # which file is the first is not known yet
         sheets, given, saved = open_sheets(file, options, Report())
-        tables = find_tables(sheets, parse_mapping(overlaid(meanings_of(saved), given)), options.tables, True)
+        tables = find_tables(sheets, given, saved, options)
     except FormatError:  # its import reports it
         return None
-    columns = frozenset(name for table in tables for name in (*table.columns, *table.undecided))
+    columns = frozenset(name for table in tables for name in table.columns)
+    for table in tables:
+        propose_cells(table)
     numbers = frozenset(number_key(each) for table in tables for each in texts_of(read_header(table), NUMBER))
-    return _Outline(columns, numbers, saved.get("supplier", "")) if tables else None
+    return _Outline(columns, numbers, saved.get("supplier", "")) if columns & {*SUMMED} else None

@@ -31,7 +31,7 @@ _PIECES = ("H87", "PR", "SET")
 def check_masses(table: Table, lines: Sequence[Line], mapping: ColumnMapping, vehicles: int) -> None:
     """Ask about a tare that could be a vehicle's, or else about the first mass that cannot be right."""
     name = next((each for each in reversed(MASSES) if each in table.columns), "")
-    if not name or table.questions:
+    if not name:
         return
     column = table.columns[name][0]
     if table.tare and name == "gross_mass" and not mapping.tare and _is_vehicle_tare(table, lines):

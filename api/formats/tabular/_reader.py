@@ -1,14 +1,18 @@
-"""Turns the goods tables of a file into a declaration, and works out what each open reading would add up to.
+"""Proposes a layout for the tables of a file, reads them by it, and asks for a confirmation if it is in doubt.
+
+## The layout
+
+A *layout* says where things are: the sheet, the item rows, the columns, the units, and the cells of the invoice number
+and the parties. Comity proposes one, and shows it as a grid with the resulting parties, items and totals. Change any
+part by a click in the console, or by [its key](#the-mapping) with `--answer`. Headings may be in any language, but the
+proposal knows only English, Russian and Chinese, from model-written lists.
+
+If a row or column is in doubt, or a party or the invoice number has a rival reading, the file is not ready until you
+confirm the layout with `--answer confirm=yes`. That accepts whatever is shown, so do not put it in a script.
+
+**Size matrices, tables side by side and PDF are not read.**
 
 ## What is read
-
-A column, a unit or a row is accepted if its words are unambiguous, if the sheet's own sums and products confirm it, or
-if you say what it is. Anything else is a question, and the file is not ready until you answer it.
-
-Labels and headings may be in English, Russian or Chinese. The word lists are model-written, and were tried on two real
-workbooks of one exporter.
-
-These are read:
 
 - A labelled invoice number, date, seller, buyer, vehicle or origin, a container number, and an Incoterm. The invoice
   becomes a document. `To:` is the buyer if a company follows. An ambiguous date such as `04/03/2026` is left out.
@@ -19,20 +23,6 @@ These are read:
 - The currency or unit of mass in the text around the table, if the column names none.
 - CSV in Windows-1251 or GB18030, if the headings show the code page.
 
-These are a question, unless a total, a product or the other numbers decide them:
-
-- An unread column that could be a figure, or a figure that could be that of one package.
-- A missing unit or currency, or a number such as `1,234`.
-- A row that could be a total, a part of another row or a section heading.
-- A row that is struck out, has a remark or is below a section heading.
-
-These are always a question:
-
-- An item without a name of goods, several invoices or consignees in a column, or a tare of 1 t or more.
-- Over 75 t in a vehicle or in a line that is not sold by mass, a carton over 2 t, or a package under 20 g.
-- A hidden column, if no visible one has its figure.
-- Text around the table that contradicts it: another unit or total, `in thousands`, or `per drum`.
-
 These give a warning:
 
 - Freight, tax and discounts, which are not part of the declared value.
@@ -41,10 +31,13 @@ These give a warning:
 - A hidden row, which is read.
 - A unit price without an amount, or items in several currencies. There is then no total value.
 
-These stop the import:
+These stop the import even if the layout is confirmed, and the report offers the answers that fit:
 
-- A total or subtotal that differs from the items.
-- A heading in thousands, two figures in one cell, two tables in one sheet, or a tariff code such as `1.00199E+09`.
+- A missing unit or currency, a number such as `1,234`, or a heading in thousands without `multiply`.
+- A total that differs from the items, or an item without a value among priced ones, unless it says `FOC`.
+- Over 75 t in a vehicle or in a line that is not sold by mass, a carton over 2 t, or a package under 20 g.
+- Several invoices or consignees in a column, or a tare of 1 t or more.
+- Two figures in one cell, or a tariff code such as `1.00199E+09`.
 - `#REF!` or a formula without a saved result, if an item needs it. Formulas are never evaluated.
 
 **Check the control totals.** A lone `Gross weight (kg)` is taken for the whole line's if it is over 60 kg and leaves at
@@ -52,8 +45,7 @@ least 1 kg for each package. If it is really one drum's, only the totals show th
 not read, nor is a colour that marks goods as not shipped.
 
 A file has at most 16 MiB and 999 items. Oversized or highly compressed workbooks are refused, and so are XML entities.
-In a very large sheet, only the first possible answers to a question come with totals. Save these as plain `.xlsx`
-first: `.xlsb`, workbooks with a password, and web pages or XML that are named `.xls`.
+Save these as plain `.xlsx` first: `.xlsb`, workbooks with a password, and web pages or XML that are named `.xls`.
 """
 
 from __future__ import annotations
@@ -65,48 +57,42 @@ from typing import Any
 
 from comity.api._messages import Message
 from comity.api.formats._matching import only_unit
-from comity.api.formats._questions import FIGURE_NAMES, overlaid, with_answers
-from comity.api.formats.codes import CodeTables
+from comity.api.formats._questions import with_answers
 from comity.api.formats.errors import FormatError, require
 from comity.api.formats.interface import InputFile, ReadOptions
-from comity.api.formats.model import Declaration
+from comity.api.formats.model import MAX_ITEMS, Declaration
 from comity.api.formats.report import Report
 from comity.api.formats.tabular import _csv
 from comity.api.formats.tabular._codes import supply_codes
-from comity.api.formats.tabular._columns import assign_columns
+from comity.api.formats.tabular._columns import ColumnProposer, propose_by_content
+from comity.api.formats.tabular._confirmation import ask_to_confirm, compare_with_saved, open_doubts
 from comity.api.formats.tabular._grid import Sheet
-from comity.api.formats.tabular._header import CONSIGNOR, read_header, texts_of
-from comity.api.formats.tabular._headings import MAX_ROWS_TO_HEADING, Table, find_table
+from comity.api.formats.tabular._header import CONSIGNOR, propose_cells, read_header, texts_of
+from comity.api.formats.tabular._headings import Table, find_table, table_by_shape
 from comity.api.formats.tabular._letterhead import shows, texts_above
-from comity.api.formats.tabular._listing import Listing, read_listing
-from comity.api.formats.tabular._mapping import SUMMED, ColumnMapping, lookup_key, parse_mapping
-from comity.api.formats.tabular._plausibility import check_masses
-from comity.api.formats.tabular._saved import (
-    Values,
+from comity.api.formats.tabular._listing import Listing, TableReader
+from comity.api.formats.tabular._mapping import (
+    SUMMED,
+    ColumnMapping,
     answers_of,
-    basis_of,
-    find_saved,
-    meanings_of,
-    out_of_scale,
-    renewed_basis,
-    settled,
-    to_save,
+    lookup_key,
+    name_key,
+    parse_mapping,
+    scoped,
 )
-from comity.api.formats.tabular._sheets import join_sheets
+from comity.api.formats.tabular._plausibility import check_masses
+from comity.api.formats.tabular._rows import propose_rows
+from comity.api.formats.tabular._saved import Values, basis_of, find_saved, to_save, with_saved
+from comity.api.formats.tabular._sheets import alike_sheets, join_sheets
 from comity.api.formats.tabular._units import Names
 from comity.api.formats.tabular._view import sheet_view
 from comity.api.formats.tabular._vocabulary import multiplier_in
 
 _ZIP = b"PK\x03\x04"
 _OPEN_DOCUMENT = b"opendocument.spreadsheet"
-_WRITE_MAPPING = Message("sheet.write_mapping")
-_SHOWN_ELSEWHERE = ("codes", "saved", "fields", "supplier", "buyer")
-_OUTSIDE = "outside the goods table"
 _COMPOUND_FILE = b"\xd0\xcf\x11\xe0"
 # The names of the stream that has the sheets. Word files and encrypted `.xlsx` files are compound files too.
 _XLS_STREAMS = tuple(f"{name}\0".encode("utf-16-le") for name in ("Workbook", "Book"))
-# Trying a reading means reading the file again. Past this many cells in all, readings are offered without totals.
-_CELLS_TO_TRY = 120_000
 
 
 def detect(file: InputFile) -> bool:
@@ -119,76 +105,106 @@ def detect(file: InputFile) -> bool:
 
 def read(file: InputFile, options: ReadOptions, report: Report) -> Declaration:
     sheets, given, saved = open_sheets(file, options, report)
-    values = _with_saved(sheets, given, saved, options)
-    stated = answers_of(given)
-    applied = {key: text for key, text in answers_of(values).items() if key not in stated}
-    # Another supplier may use the same headings, so the answers that decide figures are always shown.
-    if shown := [f"{key} = {text}" for key, text in applied.items() if key.partition(".")[0] not in _SHOWN_ELSEWHERE]:
-        report.warn(Message("sheet.saved_applied", answers=f"{'; '.join(shown):.600}"))
-    tables, whole, declaration = _read_tables(sheets, values, options, report)
-    _try_readings(sheets, values, options, report)
-    report.sheets += map(sheet_view, tables)
+    tables = find_tables(sheets, given, saved, options)
+    _check_columns(tables, options, report)
+    report.is_goods_list, report.mapping = True, with_saved(given, saved)
+    for value in report.values:
+        value.skip("outside the goods table")
+    for sheet in sheets:
+        if sheet.rows and all(table.sheet is not sheet for table in tables):
+            report.warn(Message("sheet.hidden_unread" if sheet.hidden else "sheet.unread", name=repr(sheet.name)))
+    mapping, listings, unit = tables[0].mapping, [], ""
+    prefix = f"file{options.file_number}." if options.has_other_files else ""
+    scopes = [f"sheet{sheets.index(table.sheet) + 1}" for table in tables]
+    prefixes = [f"{prefix}{scope}." if len(sheets) > 1 else prefix for scope in scopes]
+    for table, own in zip(tables, prefixes, strict=True):
+        if table is not tables[0]:
+            table.sheet.move_to(Report())
+            table.mapping = replace(table.mapping, unit=table.mapping.unit or unit)  # it need not be repeated
+        if (listing := _read_table(table, options, own)).lines:
+            listings.append(listing)
+            unit = unit or only_unit(line.values["quantity"] for line in listing.lines if "quantity" in line.values)
+    if not listings and not report.questions:
+        tables[0].ask(Message("sheet.no_items"), 0, [])
+    whole, declaration = join_sheets(tables, listings, mapping, Names(mapping, options.tables), report)
+    report.sheets += (sheet_view(table, sheets, own) for table, own in zip(tables, prefixes, strict=True))
     used = {key for table in tables for key in table.keys}
-    report.answers_used |= {key: lookup_key(key) in used for key in stated if key.startswith(("rows.", "headings."))}
-    basis = renewed_basis(saved, answers_of(values), basis_of(tables, whole) | {"sheet": _names(sheets)})
-    kept = overlaid(saved, {**given, "codes": {}})
+    places = (key for key in answers_of(given) if key.startswith(("rows.", "headings.")))
+    report.answers_used |= {key: lookup_key(key) in used for key in places}
+    basis = basis_of(tables, whole) | {"sheet": _names(sheets)}
+    kept = compare_with_saved(dict(zip(scopes, tables, strict=True)), given, saved, basis, " ".join(whole.stated))
     kept["supplier"] = declaration.consignor.name or kept.get("supplier", "")
     report.mappings_to_save.append(to_save(kept, sheets, tables, basis))
     buyer = saved.get("buyer") or saved.get("fields", {}).get("consignee.name", "")
     report.shows_saved_buyer = bool(buyer) and shows(sheets, saved, "buyer", buyer)
     report.texts_above = texts_above(sheets, report.mappings_to_save[-1].get("match", ()))
     if not options.has_other_files:  # otherwise the items are known only when the files are joined
+        ask_to_confirm(report)
         supply_codes(declaration.items, given.get("codes", {}), report, whole.lines if len(tables) == 1 else ())
     return declaration
+
+
+def _read_table(table: Table, options: ReadOptions, prefix: str) -> Listing:
+    """Complete the layout, and read by it. `prefix` confines an answer to this table."""
+    report, listing = table.sheet.report, Listing([], {}, {})
+    _account_for_columns(table)
+    propose_cells(table, options.given_fields)
+    rows = propose_rows(table)
+    reader = TableReader(table, Names(table.mapping, options.tables), options.given_fields)
+    if "description" not in table.columns:
+        table.ask(Message("sheet.no_description"), 0, [])
+    elif (count := len(table.layout.items)) > MAX_ITEMS:
+        table.ask(Message("sheet.too_many_items", limit=MAX_ITEMS, got=count), 0, [])
+    else:
+        listing = reader.read(rows)
+    report.doubts += open_doubts(table, "".join(texts_of(table.header, CONSIGNOR)))
+    if not report.doubts:
+        check_masses(table, listing.lines, table.mapping, len(texts_of(table.header, "vehicles")))
+    for reading in (reading for each in (*report.questions, *report.doubts) for reading in each.readings):
+        if any(key.startswith(("rows.", "cells.", "multiply.")) for key in reading.answers):
+            reading.answers = {prefix + key: text for key, text in reading.answers.items()}
+    return listing
 
 
 def open_sheets(file: InputFile, options: ReadOptions, report: Report) -> tuple[list[Sheet], Values, Values]:
     """Return the sheets of a file, the mapping that is given for it, and the one that is saved for its supplier."""
     given = {**options.columns, **({"sheet": options.sheet} if options.sheet else {})}
+    given = scoped(given, "file", options.file_number, is_first=options.file_number == 1)
     parse_mapping(given)
     # The console keeps its answers itself, and sends them under `saved`.
     sent = with_answers({}, given.pop("saved", {}))
     parse_mapping(sent)
     try:
-        mapping = parse_mapping(overlaid(meanings_of(sent), given))
+        mapping = parse_mapping(with_saved(given, sent))
         sheets = read_sheets(file, mapping, report)
-        seller = _seller(sheets, mapping) if options.saved else ""
+        seller = _seller(sheets, given, options.saved) if options.saved else ""
         saved = sent or find_saved(options.saved, sheets, seller or mapping.supplier)
     except FormatError as error:
         saved = _saved_with_encoding(file, options) if error.code == "encoding" else {}
         if not saved:
             raise
         sheets = read_sheets(file, parse_mapping(saved), report)
-    return sheets, given, saved
+    return sheets or [Sheet("", report)], given, saved
 
 
-def _seller(sheets: list[Sheet], mapping: ColumnMapping) -> str:
-    for sheet in (each for each in sheets if each.rows and not each.hidden):
-        # Headings that only the saved mapping explains are not found yet.
-        table = find_table(sheet, mapping) or Table(sheet, [min(max(sheet.rows), MAX_ROWS_TO_HEADING)], {})
-        for name in texts_of(read_header(table), CONSIGNOR):
-            return name
+def _seller(sheets: list[Sheet], given: Values, saved: Iterable[Values]) -> str:
+    """Return the supplier who stands where its saved layout says, or else the proposed one."""
+    text = name_key(" ".join(cell.text for sheet in sheets for row in sheet.rows.values() for cell in row.values()))
+    for own in (*(each for each in saved if name_key(each.get("supplier", "")) in text), {}):
+        for sheet in (each for each in sheets if each.rows and not each.hidden):
+            mapping = _mapping_of(sheets.index(sheet), given, own, is_first=True)
+            propose_cells(table := find_table(sheet, mapping) or table_by_shape(sheet, mapping))
+            for name in texts_of(read_header(table), CONSIGNOR):
+                if not own or name_key(name) == name_key(own.get("supplier", "")):
+                    return name
     return ""
 
 
-def _with_saved(sheets: list[Sheet], given: Values, saved: Values, options: ReadOptions) -> dict[str, Any]:
-    """Return the given mapping, with the saved answers to those questions that the file raises again."""
-    values, earlier = overlaid(meanings_of(saved), given), saved.get("basis", {})
-    if saved.get("sheet") and earlier.get("sheet") in (None, _names(sheets)):
-        values.setdefault("sheet", saved["sheet"])
-    answers: dict[str, str] = {}
-    basis: dict[str, str] = {}
-    while "saved" in values:  # an answer may bring up the next question
-        trial = Report()
-        copies = [each.copy(trial) for each in sheets]
-        tables, whole, _ = _read_tables(copies, with_answers(values, answers), options, trial)
-        basis = basis_of(tables, whole)
-        found = settled(trial.questions, saved, basis)
-        if not (new := found.keys() - answers.keys() - answers_of(given).keys()):
-            break
-        answers |= {key: found[key] for key in sorted(new)}
-    doubtful = out_of_scale(answers, earlier, basis)
-    return with_answers(values, {key: text for key, text in answers.items() if key not in doubtful})
+def _mapping_of(at: int, given: Values, saved: Values, *, is_first: bool) -> ColumnMapping:
+    given, saved = (scoped(each, "sheet", at + 1, is_first=is_first) for each in (given, saved))
+    for each in (given, saved):
+        parse_mapping(each)
+    return parse_mapping(with_saved(given, saved))
 
 
 def _saved_with_encoding(file: InputFile, options: ReadOptions) -> Mapping[str, Any]:
@@ -208,97 +224,58 @@ def read_sheets(file: InputFile, mapping: ColumnMapping, report: Report) -> list
     if _OPEN_DOCUMENT in file.data[:100]:
         return _ods.read_sheets(file.data, report)
     if file.data.startswith(_ZIP):
-        return _workbook.read_sheets(file.data, report)
+        return _workbook.read_sheets(file.data, report, mapping.sheet)
     require("xlrd")
     from comity.api.formats.tabular import _xls
 
-    return _xls.read_sheets(file.data, report)
+    return _xls.read_sheets(file.data, report, mapping.sheet)
 
 
-def _read_tables(
-    sheets: list[Sheet], values: Mapping[str, Any], options: ReadOptions, report: Report
-) -> tuple[list[Table], Listing, Declaration]:
-    mapping = parse_mapping(values)
-    report.is_goods_list, report.mapping = True, dict(values)
-    for value in report.values:
-        value.skip(_OUTSIDE)
-    if options.has_other_files:
-        mapping = _with_own_columns(sheets, mapping, options.tables, report)
-    tables = find_tables(sheets, mapping, options.tables, options.has_other_files)
-    _check_columns(tables, sheets, mapping)
-    names, listings = Names(mapping, options.tables), []
-    for table in tables:
-        if table is not tables[0]:
-            table.sheet.move_to(Report())
-        _account_for_columns(table)
-        listing = read_listing(table, mapping, names)
-        check_masses(table, listing.lines, mapping, len(texts_of(table.header, "vehicles")))
-        for question in table.questions:
-            table.sheet.report.ask(question)
-        listings += [listing] if listing.lines else []
-        unit = only_unit(line.values["quantity"] for line in listing.lines if "quantity" in line.values)
-        mapping = replace(mapping, unit=mapping.unit or unit)  # the next sheet need not repeat it
-    if not listings and not any(table.sheet.report.questions for table in tables):
-        raise FormatError("malformed", Message("sheet.no_items"), where=tables[0].sheet.name)
-    for sheet in sheets:
-        if sheet.rows and all(table.sheet is not sheet for table in tables):
-            report.warn(Message("sheet.hidden_unread" if sheet.hidden else "sheet.unread", name=repr(sheet.name)))
-    whole, declaration = join_sheets(tables, listings, mapping, names, report)
-    return tables, whole, declaration
-
-
-def _with_own_columns(sheets: list[Sheet], mapping: ColumnMapping, codes: CodeTables, report: Report) -> ColumnMapping:
-    """Leave out the columns that this file lacks: one mapping serves an invoice and its packing list."""
-    if not any(mapping.columns.values()):
-        return mapping
-    found = {name for table in find_tables(sheets, mapping, codes) for name in table.columns}
-    report.answers_used |= {f"columns.{name}": name in found for name, stated in mapping.columns.items() if stated}
-    return replace(mapping, columns={name: at for name, at in mapping.columns.items() if name in found or not at})
-
-
-def _try_readings(sheets: list[Sheet], values: Mapping[str, Any], options: ReadOptions, report: Report) -> None:
-    """Give each candidate reading those totals in which it differs from the other readings of its question."""
-    budget = _CELLS_TO_TRY // len(report.values)
-    for question in report.questions:
-        tried = []
-        for reading in question.readings[: max(budget, 0)]:
-            trial = Report()
-            with suppress(FormatError):
-                copies = [sheet.copy(trial) for sheet in sheets]
-                tried.append((reading, _read_tables(copies, with_answers(values, reading.answers), options, trial)[1]))
-        budget -= len(question.readings)
-        differing = [name for name in FIGURE_NAMES if len({each.sums.get(name) for _, each in tried}) > 1]
-        for reading, listing in tried if differing else ():
-            figures = {name: listing.sums.get(name, Message("text.none")) for name in differing}
-            parts = (Message("sheet.figure", name=FIGURE_NAMES[name], figure=text) for name, text in figures.items())
-            reading.totals = Message("text.plain", text=tuple(parts))
-
-
-def _chosen(sheets: list[Sheet], name: str) -> list[Sheet]:
-    if not name or not sheets or not sheets[0].name:
-        return [sheet for sheet in sheets if not sheet.hidden]
-    named = [sheet for sheet in sheets if lookup_key(sheet.name) == lookup_key(name)]
-    if not named:
-        raise FormatError("malformed", Message("sheet.no_such_sheet", name=f"{name!r:.60}", got=_names(sheets)))
-    return named
+def _chosen(sheets: list[Sheet], names: str) -> list[Sheet]:
+    """A sheet's name cannot have a slash."""
+    by_name = {lookup_key(sheet.name): sheet for sheet in sheets}
+    wanted = dict.fromkeys(map(lookup_key, names.split("/"))) if names and sheets[0].name else {}
+    if wanted.keys() - by_name.keys():
+        raise FormatError("malformed", Message("sheet.no_such_sheet", name=f"{names!r:.60}", got=_names(sheets)))
+    return [by_name[name] for name in wanted]
 
 
 def _names(sheets: Iterable[Sheet]) -> str:
     return ", ".join(repr(sheet.name) for sheet in sheets)
 
 
-def find_tables(
-    sheets: list[Sheet], mapping: ColumnMapping, codes: CodeTables, has_other_files: bool = False
-) -> list[Table]:
-    found = [table for sheet in _chosen(sheets, mapping.sheet) if (table := find_table(sheet, mapping))]
+def find_tables(sheets: list[Sheet], given: Values, saved: Values, options: ReadOptions) -> list[Table]:
+    """Propose the sheets to read, their headings and their columns. There is always a table."""
+    has_same_sheets = saved.get("basis", {}).get("sheet") in (None, _names(sheets))
+    chosen = _chosen(sheets, given.get("sheet") or (saved.get("sheet", "") if has_same_sheets else ""))
+    found: list[Table] = []
+    for sheet in chosen or [each for each in sheets if not each.hidden]:
+        mapping = _mapping_of(sheets.index(sheet), given, saved, is_first=not found)
+        found += filter(None, [find_table(sheet, mapping) or (table_by_shape(sheet, mapping) if chosen else None)])
+    if not found:
+        at = max(range(len(sheets)), key=lambda at: (not sheets[at].hidden, len(sheets[at].rows) > 1))
+        found = [table_by_shape(sheets[at], _mapping_of(at, given, saved, is_first=True))]
+    has_other_files = options.has_other_files
     for table in found:
         table.is_only = len(found) == 1
         table.completes_another = has_other_files or not table.is_only
-        assign_columns(table, mapping, Names(mapping, codes))
+        ColumnProposer(table, Names(table.mapping, options.tables)).run(has_other_files)
     if has_other_files or any("description" in table.columns and "gross_mass" not in table.columns for table in found):
         for table in (each for each in found if "description" not in each.columns and "gross_mass" in each.columns):
             _name_rows_by_number(table)
-    return [table for table in found if "description" in table.columns] or found[:1]
+    found = [table for table in found if chosen or "description" in table.columns] or found[:1]
+    filled = [table for table in found if found[1:] and any(any(table.numbers(at).values()) for at in table.cells)]
+    kinds = {frozenset(each.columns.keys() & SUMMED) for each in filled}
+    if len(kinds) < len(filled) and not chosen and "sheets" not in given:
+        (first,) = find_tables(sheets, {**given, "sheet": filled[0].sheet.name}, saved, options)
+        question = alike_sheets(filled)
+        first.doubt(question.message, "", question.readings)
+        first.to_keep["sheet"] = first.sheet.name
+        return [first]
+    for table in found:
+        if "description" not in table.columns:
+            propose_by_content(table)
+    return found
 
 
 def _name_rows_by_number(table: Table) -> None:
@@ -310,40 +287,28 @@ def _name_rows_by_number(table: Table) -> None:
         table.columns.setdefault("line_number", others)
 
 
-def _check_columns(tables: list[Table], sheets: list[Sheet], mapping: ColumnMapping) -> None:
-    if not tables:
-        first = next((sheet.rows[min(sheet.rows)] for sheet in sheets if sheet.rows), {})
-        got = " | ".join(cell.text for cell in first.values())[:120] or Message("text.nothing")
-        expected = Message("sheet.usual_headings", rows=MAX_ROWS_TO_HEADING)
-        advice = Message("sheet.name_columns", advice=_WRITE_MAPPING)
-        raise FormatError("malformed", Message("sheet.no_headings", expected=expected, got=got, advice=advice))
-    headings = ", ".join(tables[0].label(column) for column in sorted(tables[0].headings))
-    for name, stated in mapping.columns.items():
-        if stated and not any(name in table.columns for table in tables):
+def _check_columns(tables: list[Table], options: ReadOptions, report: Report) -> None:
+    for name, stated in (each for each in tables[0].mapping.columns.items() if each[1]):
+        is_found = any(name in table.columns for table in tables) or (len(stated) <= 2 and stated.isascii())
+        if options.has_other_files:
+            report.answers_used[f"columns.{name}"] = is_found
+        elif not is_found:
+            headings = ", ".join(map(tables[0].label, sorted(tables[0].headings)))
             message = Message("sheet.no_such_column", heading=f"{stated!r:.60}", got=f"{headings:.400}")
             raise FormatError("bad_table", message, found="mapping", where=f"columns.{name}")
-    if "description" not in tables[0].columns:
-        message = Message("sheet.no_description", got=f"{headings:.400}", advice=_WRITE_MAPPING)
-        raise FormatError("malformed", message, where=tables[0].sheet.name)
 
 
 def _account_for_columns(table: Table) -> None:
-    """Say which columns are read, and give each cell that is not read its reason."""
-    sheet, report = table.sheet, table.sheet.report
+    """Give each cell that is not read its reason."""
     read_as = {column: name for name, columns in table.columns.items() for column in columns}
-    for column in (table.columns[name][0] for name in SUMMED if name in table.columns):
-        if word := multiplier_in(table.heading(column)):
-            message = Message("sheet.scaled_figures", column=table.label(column), word=repr(word))
-            raise FormatError("malformed", message, where=table.headings[column][0].value.path)
-    for row in table.heading_rows:
-        sheet.skip_row(row, "heading")
-    unread: set[int] = set()
-    for row in table.body:
-        for column, cell in sheet.rows[row].items():
+    figures = {column: name for column, name in sorted(read_as.items()) if name in SUMMED}
+    fact = " ".join(("columns", *(f"{table.label(column)} {name}" for column, name in figures.items())))
+    table.doubt(Message("sheet.other_columns"), table.place(), fact=fact, only_if_new=True)
+    for column, name in figures.items():
+        if (word := multiplier_in(table.heading(column))) and not table.mapping.multiply.get(name, "").isdigit():
+            table.ask(Message("sheet.scaled_figures", column=table.label(column), word=repr(word)), column, [])
+    for row in table.layout.heading_rows:
+        table.sheet.skip_row(row, "heading")
+    for column, cells in table.cells.items():
+        for cell in cells.values():
             cell.value.skip("the shared declaration has no such field" if column in read_as else "column not read")
-            if column not in read_as:
-                unread.add(column)
-    where = f"{sheet.name}: " if sheet.name else ""
-    report.note(where + "columns read: " + ", ".join(f"{table.label(at)} as {read_as[at]}" for at in sorted(read_as)))
-    if unread:
-        report.note(f"{where}columns not read: {', '.join(map(table.label, sorted(unread))):.1000}")

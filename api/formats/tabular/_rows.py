@@ -1,13 +1,10 @@
-"""Decides what each row below the headings is: an item, a total, a charge, tare or text.
+"""Proposes what each row below the headings is: an item, a total, a charge, tare or text.
 
-A label only proposes. A row with figures is left out of the items if the user says so, if its label is unmistakable, or
-if it adds up the items above it. Totals are checked again when they are read. A row that fits two readings becomes a
-question, unless the table's last total decides between them.
+A row that fits two readings gets the likelier one and a doubt, unless the table's last total decides between them.
 """
 
 from __future__ import annotations
 
-import enum
 import re
 from bisect import bisect
 from collections import Counter
@@ -17,13 +14,13 @@ from decimal import Decimal
 from itertools import pairwise
 
 from comity.api._messages import Message
-from comity.api.formats._questions import Question, Reading
-from comity.api.formats.errors import FormatError
+from comity.api.formats._questions import Reading
 from comity.api.formats.tabular import _vocabulary as words
 from comity.api.formats.tabular._grid import Cell
 from comity.api.formats.tabular._header import labelled_columns
 from comity.api.formats.tabular._headings import Table, heading_score
-from comity.api.formats.tabular._mapping import MASSES, NOT_READ, POSITION, SUMMED, ColumnMapping, lookup_key
+from comity.api.formats.tabular._layout import ROLE_NAMES, Role
+from comity.api.formats.tabular._mapping import MASSES, NOT_READ, SUMMED, ColumnMapping, digest, lookup_key
 from comity.api.formats.tabular._numbers import is_placeholder
 from comity.api.formats.tabular._totals import RunningSum
 
@@ -36,37 +33,7 @@ _UNFINISHED = re.compile(r"(?i)(\b(of|for|with|and|in|для|из|с|и|в)|[,�
 _MARKS = ("line_number", "unit_price", "tariff_code", "origin")
 _NAMING = ("description", "article", "specification")
 # What a row without a name takes over from the item above it, once it is known to be an item.
-_REPEATED = (*_NAMING, "tariff_code", "origin", "unit", "currency")
-
-
-class Role(enum.StrEnum):
-    """The values are those of `[rows]` in a mapping, but for the last three."""
-
-    ITEM = "item"
-    TOTAL = "total"
-    CHARGE = "charge"  # an amount beside the goods, such as freight, tax or a discount
-    TARE = "tare"  # the mass of pallets, which belongs to the whole
-    TOTAL_WITH_TARE = "total_with_tare"
-    SKIP = "skip"
-    CONTINUATION = "continuation"  # the rest of the name above
-    SAME_GOODS = "same_goods"  # an item with the name of the one above
-    SECOND_QUANTITY = "second_quantity"  # of the item above, in another unit
-    TEXT = "text"
-    DOUBT = "doubt"
-
-
-ROLE_NAMES = {
-    Role.ITEM: Message("sheet.row_item"),
-    Role.TOTAL: Message("sheet.row_total"),
-    Role.CHARGE: Message("sheet.row_charge"),
-    Role.TARE: Message("sheet.row_tare"),
-    Role.TOTAL_WITH_TARE: Message("sheet.row_total_with_tare"),
-    Role.SKIP: Message("sheet.is_not_read"),
-    Role.CONTINUATION: Message("sheet.row_continuation"),
-    Role.SAME_GOODS: Message("sheet.row_same_goods"),
-    Role.SECOND_QUANTITY: Message("sheet.row_second_quantity"),
-    Role.DOUBT: Message("sheet.row_doubt"),
-}
+REPEATED = (*_NAMING, "tariff_code", "origin", "unit", "currency")
 
 
 @dataclass(slots=True)
@@ -81,7 +48,6 @@ class Row:
     marks: frozenset[str]  # what it has of that which items have and totals lack
     role: Role = Role.TEXT
     alternative: Role = Role.TOTAL  # what a doubtful row is, if it is no item
-    exclusion: Message | None = None  # why an item may not belong to the consignment
     second_quantities: list[Row] = field(default_factory=list)
     continued: list[Row] = field(default_factory=list)  # the rows in which its name goes on
 
@@ -99,15 +65,18 @@ class Row:
         worded = (text for text in self.texts if text not in units and not _STARTS_AS_NUMBER.match(text))
         return self.name or next((text for text in worded if any(map(str.isalpha, text))), "")
 
+    @property
+    def shape(self) -> str:
+        return " ".join(sorted({*self.figures, *self.marks}))
 
-def sort_rows(table: Table, mapping: ColumnMapping) -> list[Row]:
-    """Return the rows that have a role. Record in the report why each other row is not read."""
-    rows = list(_rows(table, mapping))
-    decided = {row.number: role for row in rows if (role := _stated_role(table, row, mapping))}
-    decided = _of_other_consignments(table, rows, mapping) | decided
-    same_goods = {number for number, role in decided.items() if role is Role.SAME_GOODS}
-    decided |= dict.fromkeys(same_goods, Role.ITEM)
-    stated = set(decided)
+
+def propose_rows(table: Table) -> list[Row]:
+    """Fill in the layout's rows, and return them."""
+    rows, mapping = list(_rows(table)), table.mapping
+    said = {row.number: table.stated_role(row.number, row.label if row.figures else "") for row in rows}
+    stated = _of_other_consignments(table, rows, mapping) | {at: Role(role) for at, role in said.items() if role}
+    decided = dict(_recalled(table, rows, stated)) | stated
+    decided |= {number: Role.ITEM for number, role in decided.items() if role is Role.SAME_GOODS}
     _Sorter(table, decided).sort(rows)
     if struck := _struck_out(table, rows, stated):
         _Sorter(table, decided := decided | struck).sort(rows)
@@ -115,80 +84,92 @@ def sort_rows(table: Table, mapping: ColumnMapping) -> list[Row]:
         _Sorter(table, decided | confirmed).sort(rows)
     if table.completes_another and "value" not in table.columns:
         _take_lone_total(table, rows)
-    _doubt_total_above(rows, stated)
-    unsure = _continue_names(rows)
-    _doubt_unconfirmed_items(table, rows, stated, mapping)
-    for row, following in unsure:
-        if following.role in (Role.ITEM, Role.TOTAL):
-            row.role = _doubt(row, Role.CONTINUATION)
-    for row in rows if "value" in table.columns or not table.completes_another else ():
-        if row.role is Role.ITEM and row.number not in stated and row.name and not words.names_goods(row.name):
-            row.role = _doubt(row, Role.SAME_GOODS)
-    _recall_answers(table, rows, stated, mapping)
-    kept: list[Row] = []
-    item: Row | None = None
+    _continue_names(table, rows)
+    for row in (row for row in rows if row.number not in stated and row.number not in struck):
+        _settle(table, row)
+    items = [row for row in rows if row.role is Role.ITEM]
+    table.layout.rows = {row.number: stated.get(row.number, row.role) for row in rows}
+    for above, row in pairwise(items):
+        if not row.label and (row.number in stated or mapping.items or row.figures == above.figures):
+            table.layout.rows[row.number] = Role.SAME_GOODS
+    if items:
+        _doubt_items(table, rows, items, stated)
+        _keep_roles(table, [row for row in rows if row.figures and row.number not in struck], items)
+    return rows
+
+
+def _settle(table: Table, row: Row) -> None:
+    """Give a row its final role. What is no item is a fact of the layout, which the next file may have again."""
+    proposed = row.role
+    if proposed is Role.DOUBT:
+        row.role = Role.ITEM if row.marks and row.alternative is Role.TOTAL else row.alternative
+    if table.mapping.items and (row.figures or row.role is Role.ITEM) and proposed is not Role.SECOND_QUANTITY:
+        if any(row.number in each for each in table.mapping.items):
+            row.role = Role.ITEM if row.label or proposed is not Role.TEXT else proposed
+        elif row.role is Role.ITEM:
+            row.role = row.alternative if proposed is Role.DOUBT else Role.SKIP
+    if row.role is not proposed:
+        _doubt_row(table, row, row.alternative, _fact(row))
+    elif row.role is not Role.ITEM and any(row.figures.values()):
+        _doubt_row(table, row, Role.SKIP, _fact(row), only_if_new=True)
+
+
+def _fact(row: Row) -> str:
+    return f"{row.role} {''.join(filter(str.isalpha, row.label))} {row.shape}"
+
+
+def _doubt_row(table: Table, row: Row, other: Role, fact: str = "", only_if_new: bool = False) -> None:
+    why = Message("sheet.check_row", row=row.number, text=f"{row.label or row.texts[0]:.40}", role=ROLE_NAMES[row.role])
+    own = Role.SKIP if row.role in (Role.TEXT, Role.SECOND_QUANTITY) else row.role
+    readings = row_readings(table, row.number, own, other, Role.ITEM if row.figures else own, Role.SKIP)
+    table.doubt(why, table.place(row.number), readings, fact, only_if_new)
+
+
+def row_readings(table: Table, row: int, *roles: Role) -> list[Reading]:
+    return [Reading(ROLE_NAMES[each], {f"rows.{table.row_position(row)}": each.value}) for each in dict.fromkeys(roles)]
+
+
+def _recalled(table: Table, rows: list[Row], stated: Mapping[int, Role]) -> Iterator[tuple[int, Role]]:
+    """A row has the role that is saved for its label, if it fills the same columns as it did then."""
+    for row in (row for row in rows if table.mapping.saved and row.figures and row.number not in stated):
+        role = table.mapping.saved.get(key := f"rows.{lookup_key(row.label)}")
+        if role and {*row.shape.split()} == {*table.mapping.basis.get(key, "").split()}:
+            yield row.number, Role(role)
+        elif role and role != Role.ITEM and "tariff_code" not in row.marks:
+            table.doubt(Message("sheet.answer_outdated", answer=f"{row.label:.40} = {role}"), table.place(row.number))
+
+
+def _keep_roles(table: Table, rows: list[Row], items: list[Row]) -> None:
+    """Keep the roles by label. Goods that were left out of this consignment are never left out of the next unasked."""
+    shapes = {row.shape for row in items}
     for row in rows:
-        if row.role is Role.SKIP:
-            table.sheet.skip_row(row.number, "struck out" if row.number in struck else "the mapping skips this row")
-        elif row.role is Role.TEXT:
-            table.sheet.skip_row(row.number, "text outside the goods items")
-        elif row.role is Role.CONTINUATION:
-            (item or row).continued.append(row)
-        elif row.role is Role.SECOND_QUANTITY and item is not None:
-            item.second_quantities.append(row)
-        else:
-            if row.role is Role.ITEM:
-                if item and row.number in same_goods:
-                    row.cells.pop("description", None)
-                    _repeat_name(table, row, item)
-                    if not item.figures:  # it only named the goods of the rows below
-                        kept = [each for each in kept if each is not item]
-                elif item and not row.label and (row.number in stated or row.figures == item.figures):
-                    _repeat_name(table, row, item)
-                item = row
-            kept.append(row)
-    table.roles = {row.number: row.role.value for row in rows}
-    table.questions += _questions(table, rows)
-    return kept
-
-
-def row_answer(table: Table, row: Row, role: Role) -> dict[str, str]:
-    """Name a row by its label, which stays right in the next file. One without a label has only its position."""
-    by_label = row.label and not row.label.startswith(POSITION)
-    return {f"rows.{row.label if by_label else table.row_position(row.number)}": role.value}
-
-
-def _stated_role(table: Table, row: Row, mapping: ColumnMapping) -> Role | None:
-    role = table.stated_role(row.number, mapping, row.label if row.figures else "") if mapping.rows else ""
-    return Role(role) if role else None
-
-
-def _recall_answers(table: Table, rows: list[Row], stated: set[int], mapping: ColumnMapping) -> None:
-    """Record what each answered row has, and doubt a row that was read differently in an earlier file."""
-    for row in rows if mapping.rows or mapping.saved else ():
         key = f"rows.{lookup_key(row.label)}"
-        if row.figures and (key in mapping.saved or lookup_key(row.label) in mapping.rows):
-            filled = {*table.evidence.get(key, "").split(), *row.figures, *row.marks}
-            table.evidence[key] = " ".join(sorted(filled))
-            earlier = Role(mapping.saved.get(key, row.role))
-            is_open = row.number not in stated and "tariff_code" not in row.marks and row.role is not Role.DOUBT
-            if is_open and (earlier is Role.ITEM) != (row.role is Role.ITEM):
-                row.role = _doubt(row, row.role if earlier is Role.ITEM else earlier)
+        may_be_goods = row.role is Role.SKIP and (row.shape in shapes or "tariff_code" in row.marks)
+        is_named = lookup_key(row.label) in table.mapping.rows or (row.role is Role.ITEM and key in table.mapping.saved)
+        is_outside = not items[0].number < row.number < items[-1].number and not words.mentions_total(row.label)
+        is_extra = row.role in (Role.TOTAL, Role.TOTAL_WITH_TARE, Role.CHARGE, Role.TARE)
+        if row.label and (is_named or is_extra or (row.role is Role.SKIP and is_outside)):
+            table.to_keep[key] = row.role.value
+            table.evidence[key] = "?" if may_be_goods and not is_named else row.shape
+        if row.role is not Role.ITEM and not may_be_goods:
+            table.facts.append(digest(_fact(row), 10))
 
 
-def _rows(table: Table, mapping: ColumnMapping) -> Iterator[Row]:
-    sheet = table.sheet
-    headings = [{column: cell.text for column, cell in sheet.rows[row].items()} for row in table.heading_rows]
+def _rows(table: Table) -> Iterator[Row]:
+    sheet, mapping, has_ended = table.sheet, table.mapping, False
+    headings = [{column: cell.text for column, cell in sheet.rows[row].items()} for row in table.layout.heading_rows]
     merged: dict[int, Cell] = {}
     for number in table.body:
         cells = _cells(table, number, merged)
         texts = {column: cell.text for column, cell in sheet.rows[number].items()}
-        if number in mapping.skip_rows:
-            sheet.skip_row(number, "the mapping skips this row")
-        elif texts in headings or _numbers_the_columns(texts):
+        is_open = not table.stated_role(number)
+        if is_open and (texts in headings or _numbers_the_columns(texts)):
             sheet.skip_row(number, "heading")
-        elif _starts_another_table(list(texts.values()), mapping):
-            raise FormatError("malformed", Message("sheet.second_table"), where=sheet.place(number, min(texts)))
+        elif is_open and _starts_another_table(list(texts.values()), mapping):
+            table.doubt(Message("sheet.second_table"), table.place(number), fact=sheet.row_text(number))
+            has_ended = True
+        elif is_open and has_ended and not any(number in each for each in mapping.items):
+            sheet.skip_row(number, "in another table")
         else:
             own = {name: found[0] for name, found in cells.items() if found[0].row == number}
             numeric = {name for name, cell in own.items() if cell.is_broken or _STARTS_AS_NUMBER.match(cell.text)}
@@ -210,7 +191,7 @@ def _cells(table: Table, number: int, merged: dict[int, Cell]) -> dict[str, list
                 cell = merged[column]
             if cell is None:
                 continue
-            if name in _REPEATED and column in merged and words.is_ditto(cell.text):
+            if name in REPEATED and column in merged and words.is_ditto(cell.text):
                 cell.value.skip("repeats the cell above")
                 cell = merged[column]
             merged[column] = cell
@@ -260,17 +241,7 @@ class _Sorter:
                 self._filled.update((*row.figures, *row.marks))
             elif row.role is Role.TOTAL:
                 self._since_total = 0
-            for name, figure in row.figures.items():
-                if figure is not None:
-                    self._add(row, self._sums[name], figure)
-
-    def _add(self, row: Row, running: RunningSum, figure: Decimal) -> None:
-        if row.role is Role.ITEM:
-            running.add_item(figure)
-        elif row.role is Role.TOTAL:
-            running.add_total(figure)
-        elif row.role in (Role.CHARGE, Role.TARE) or (row.role is Role.DOUBT and row.alternative is not Role.TOTAL):
-            running.add_extra(signed_charge(row, figure))
+            _add(self._sums, row, row.role)
 
     def _role(self, row: Row) -> Role:
         says_total = any(map(words.is_total_label, [row.name] if "tariff_code" in row.marks else row.texts))
@@ -393,19 +364,20 @@ def signed_charge(row: Row, figure: Decimal) -> Decimal:
     return -abs(figure) if words.mentions_discount(row.label) else figure
 
 
-def _sums(rows: list[Row]) -> dict[str, RunningSum]:
-    sums = {name: RunningSum() for name in SUMMED}
-    for row in rows:
-        for name, figure in row.figures.items():
-            if figure is not None and row.role in (Role.CHARGE, Role.TARE):
-                sums[name].add_extra(signed_charge(row, figure))
-            elif figure is not None:
-                sums[name].add_item(figure)
-    return sums
+def _add(sums: Mapping[str, RunningSum], row: Row, role: Role) -> None:
+    for running, figure in ((sums[name], each) for name, each in row.figures.items() if each is not None):
+        if role is Role.ITEM:
+            running.add_item(figure)
+        elif role is Role.TOTAL:
+            running.add_total(figure)
+        elif role in (Role.CHARGE, Role.TARE) or (role is Role.DOUBT and row.alternative is not Role.TOTAL):
+            running.extras += signed_charge(row, figure)
 
 
 def _adds_up(total: Row, rows: list[Row]) -> bool:
-    sums = _sums(rows)
+    sums = {name: RunningSum() for name in SUMMED}
+    for row in rows:
+        _add(sums, row, row.role if row.role in (Role.CHARGE, Role.TARE) else Role.ITEM)
     equal = [sums[name].is_grand_total(each) for name, each in total.figures.items() if each and sums[name].count]
     return bool(equal) and all(equal)
 
@@ -435,82 +407,57 @@ def _take_lone_total(table: Table, rows: list[Row]) -> None:
         total.cells |= {"description": named[0].cells["description"]} if len(named) == 1 else {}
 
 
-def _doubt_total_above(rows: list[Row], stated: set[int]) -> None:
-    """Some lists begin with their total."""
-    items = [row for row in rows if row.role is Role.ITEM]
-    if len(items) < 3 or items[0].marks or items[0].number in stated:
-        return
-    if (len(items[0].figures) > 1 or words.mentions_total(items[0].label)) and _adds_up(items[0], items[1:]):
-        items[0].role = _doubt(items[0], Role.TOTAL)
-
-
-def _doubt_unconfirmed_items(table: Table, rows: list[Row], stated: set[int], mapping: ColumnMapping) -> None:
-    """Doubt the items that may repeat another or may not be shipped, unless a total of the whole includes them."""
+def _doubt_items(table: Table, rows: list[Row], items: list[Row], stated: Mapping[int, Role]) -> None:
+    """Unless a total vouches for the items, they must be a plain list: no text among them, and no row twice."""
     counted = [row for row in rows if row.role in (Role.ITEM, Role.CHARGE, Role.TARE)]
     totals = [row for row in rows if row.role is Role.TOTAL][-3:]
     ends = (end.number for end in totals if _adds_up(end, [row for row in counted if row.number < end.number]))
-    confirmed = max(ends, default=0)
-    items = [row for row in counted if row.role is Role.ITEM]
-    if not items or items[-1].number < confirmed:
-        return
-    for row, why in [*_parts(items), *_in_sections(rows, items), *_with_remarks(table, items, mapping)]:
-        if row.role is Role.ITEM and row.number > confirmed and row.number not in stated:
-            row.role, row.exclusion = _doubt(row, Role.SKIP), why
-
-
-def _parts(items: list[Row]) -> Iterator[tuple[Row, Message]]:
-    """Yield the rows that say "of which", and those that add up to the item above them."""
-    for index, whole in enumerate(items):
-        if index and words.names_part(whole.label):
-            above = (each for each in reversed(items[:index][-_MAX_PARTS:]) if not words.names_part(each.label))
-            yield whole, Message("sheet.part_of_row", row=next(above, items[0]).number)
-        rest = {name: figure for name, figure in whole.figures.items() if figure}
-        following = items[index + 1 : index + 1 + _MAX_PARTS]
-        for count, part in enumerate(following, 1):
-            rest = {name: left - figure for name, left in rest.items() if (figure := part.figures.get(name))}
-            # One column adds up by chance too often.
-            if len(rest) < (1 if words.names_part(following[0].label) else 2) or min(rest.values()) < 0:
-                break
-            if count > 1 and not any(rest.values()):
-                yield from ((each, Message("sheet.part_of_row", row=whole.number)) for each in following[:count])
-                break
-
-
-def _in_sections(rows: list[Row], items: list[Row]) -> Iterator[tuple[Row, Message]]:
-    """Yield the items below a row of text, if such rows divide the list."""
-    texts = {row.number: " ".join(row.texts) for row in rows if row.role is Role.TEXT and row.label}
-    if not any(items[0].number < number < items[-1].number for number in texts):
-        return
-    heading = ""
-    for row in rows:
-        if row.number in texts and not words.names_load(texts[row.number]):
-            heading = texts[row.number]
-        elif heading and row.role is Role.ITEM:
-            yield row, Message("sheet.below_text", text=f"{heading!r:.60}")
-
-
-def _with_remarks(table: Table, items: list[Row], mapping: ColumnMapping) -> Iterator[tuple[Row, Message]]:
-    """Yield the items that words in an unread column single out."""
-    read = {column for columns in table.columns.values() for column in columns} | {*labelled_columns(table).values()}
-    for column in sorted(table.cells.keys() - read) if table.heading_rows else ():
-        heading, cells = table.heading(column), table.column(column)
-        texts = [(row, cells[row.number].text) for row in items if row.number in cells]
-        worded = [(row, text) for row, text in texts if re.search(r"[^\W\d_]{2}", text) and not is_placeholder(text)]
+    end = max(ends, default=0)
+    unsure = {row.number for row in items if row.number > end and row.number not in stated}
+    last = max(unsure, default=0)
+    for row in (row for row in rows if row.role is Role.TEXT and items[0].number < row.number < last):
+        if row.label and not words.names_load(" ".join(row.texts)):
+            _doubt_row(table, row, Role.CONTINUATION)
+    for at, row in ((at, row) for at, row in enumerate(items) if row.number not in stated):
+        below = items[at + 1 : at + 1 + _MAX_PARTS if at else None] if row.number in unsure else []
+        if row.name and not words.names_goods(row.name) and ("value" in table.columns or not table.completes_another):
+            _doubt_row(table, row, Role.SAME_GOODS, "codes for names")
+        elif (at and row.number in unsure and words.names_part(row.label)) or _is_sum_of(row, below, stated):
+            _doubt_row(table, row, Role.TOTAL)
+    is_new = table.mapping.confirm or not table.mapping.confirmed
+    read = {at for columns in table.columns.values() for at in columns} | {*labelled_columns(table).values()}
+    for column in sorted(table.cells.keys() - read) if table.layout.heading_rows else ():
+        cells, heading, kind = table.column(column), table.heading(column), digest(f"varied {column}", 10)
+        own = (cell for row in items if (cell := cells.get(row.number)) and not is_placeholder(cell.text))
+        texts = {cell.row: cell.text for cell in own if re.search(r"[^\W\d_]{2}", cell.text)}
+        is_varied, is_full = len(set(texts.values())) > 1, len(texts) == len(items)
+        stands_out = 2 * len(texts) <= len(items) and words.propose((heading,)) == words.Proposal()
         if words.is_remarks_heading(heading):
-            singles_out = len(worded) < len(items) or len({text for _, text in worded}) > 1
-        else:
-            singles_out = 2 * len(worded) <= len(items) and words.propose((heading,)) == words.Proposal()
-        if singles_out and table.look_up("headings", mapping.headings, table.position(column), heading) != NOT_READ:
-            yield from ((row, Message("sheet.has_remark", text=f"{text!r:.60}")) for row, text in worded)
+            stands_out = is_varied or not is_full
+        elif kind in table.mapping.confirmed or (is_new and len(set(texts.values())) == len(items) > 1):
+            # Words of its own for each item, such as a colour, are no remarks.
+            table.facts.append(kind)
+            continue
+        for at, text in texts.items():
+            why, fact = Message("sheet.has_remark", text=f"{text!r:.60}"), re.sub(r"\d+", "#", f"remark {text}")
+            is_quiet = not stands_out or at not in unsure or table.stated_meaning(column) == NOT_READ
+            table.doubt(why, table.place(at, column), row_readings(table, at, Role.ITEM, Role.SKIP), fact, is_quiet)
 
 
-def _repeat_name(table: Table, row: Row, above: Row) -> None:
-    row.cells = {name: above.cells[name] for name in _REPEATED if name in above.cells} | row.cells
-    table.repeated_rows.append(row.number)
+def _is_sum_of(row: Row, below: list[Row], stated: Mapping[int, Role]) -> bool:
+    """Whether the rows that follow add up to this one. A single column does so by chance too often."""
+    rest = {name: figure for name, figure in row.figures.items() if figure}
+    for count, part in enumerate(below, 1):
+        rest = {name: left - figure for name, left in rest.items() if (figure := part.figures.get(name))}
+        if len(rest) < 2 - words.mentions_total(row.label) or min(rest.values()) < 0 or part.number in stated:
+            break
+        if count > 1 and not any(rest.values()):
+            return True
+    return False
 
 
-def _continue_names(rows: list[Row]) -> list[tuple[Row, Row]]:
-    """Find the rows of text in which an item's name goes on. Return the unsure ones, each with the row that follows.
+def _continue_names(table: Table, rows: list[Row]) -> None:
+    """Find the rows of text in which an item's name goes on.
 
     Text directly below a name continues it if every item has such text, or if the wording runs on. Otherwise it may
     also head a section. It does so in a list that begins with one, and below the table it is a footer.
@@ -524,38 +471,33 @@ def _continue_names(rows: list[Row]) -> list[tuple[Row, Row]]:
         if follows and is_text and not words.names_load(row.name) and not words.mentions_total(row.name):
             below.append((above, row))
     if not below:
-        return []
+        return
     with_figures = [row for row in rows if row.figures]
     has_sections = rows[0].role is Role.TEXT and not words.names_load(" ".join(rows[0].texts))
     all_have = sum(above.role is Role.ITEM for above, _ in below) == len(items) and not has_sections
-    unsure = []
     for above, row in below:
         at = bisect(with_figures, row.number, key=lambda each: each.number)
         following = with_figures[at] if at < len(with_figures) else None
         runs_on = above.role is not Role.TEXT and (row.name[0].islower() or bool(_UNFINISHED.search(above.name)))
         if runs_on or (all_have and (following or (len(items) > 1 and above.role is Role.ITEM))):
             row.role = Role.CONTINUATION
-        elif following and not has_sections:
-            unsure.append((row, following))
-    return unsure
+        elif following and not has_sections and not table.stated_role(following.number):
+            _doubt_row(table, row, Role.CONTINUATION, _fact(row))
 
 
-def _struck_out(table: Table, rows: list[Row], stated: set[int]) -> dict[int, Role]:
-    """Leave out the struck-out items if the last total does. Otherwise doubt them: a formula adds them up too."""
-    items = [row for row in rows if row.role is Role.ITEM and row.number not in stated] if table.sheet.struck else []
-    cells = {row.number: (row.own[name] for name in row.own.keys() & {"description", *SUMMED}) for row in items}
-    struck = [
-        row for row in items if any((row.number, each.column) in table.sheet.struck for each in cells[row.number])
-    ]
-    numbers = {row.number for row in struck}
+def _struck_out(table: Table, rows: list[Row], stated: Mapping[int, Role]) -> dict[int, Role]:
+    """Leave out the struck-out items. That is certain only if the last total does so too."""
+    columns = [at for name in ("description", *SUMMED) for at in table.columns.get(name, ())]
+    items = (row.number for row in rows if row.role in (Role.ITEM, Role.DOUBT) and row.number not in stated)
+    struck = {row: Role.SKIP for row in items if any((row, at) in table.sheet.struck for at in columns)}
     total = next((row for row in reversed(rows) if row.role is Role.TOTAL), None)
-    rest = [row for row in rows if row.role in (Role.ITEM, Role.CHARGE, Role.TARE) and row.number not in numbers]
-    if struck and total and _adds_up(total, rest):
-        table.sheet.report.warn(Message("sheet.struck_left_out", rows=tuple(sorted(numbers)[:20])))
-        return dict.fromkeys(numbers, Role.SKIP)
+    rest = [row for row in rows if row.role in (Role.ITEM, Role.CHARGE, Role.TARE) and row.number not in struck]
+    if is_sure := bool(struck and total and _adds_up(total, rest)):
+        table.sheet.report.warn(Message("sheet.struck_left_out", rows=tuple(struck)[:20]))
     for row in struck:
-        row.alternative, row.exclusion = Role.SKIP, Message("sheet.is_struck")
-    return dict.fromkeys(numbers, Role.DOUBT)
+        readings = row_readings(table, row, Role.SKIP, Role.ITEM)
+        table.doubt(Message("sheet.is_struck"), table.place(row), readings, only_if_new=is_sure)
+    return struck
 
 
 def _of_other_consignments(table: Table, rows: list[Row], mapping: ColumnMapping) -> dict[int, Role]:
@@ -576,39 +518,3 @@ def _of_other_consignments(table: Table, rows: list[Row], mapping: ColumnMapping
         table.ask(Message("sheet.ask_consignment", column=table.label(column), count=len(names)), column, readings)
         break
     return {}
-
-
-def _questions(table: Table, rows: list[Row]) -> Iterator[Question]:
-    """Ask once about all the doubtful rows that have the same label, or the same reason to be left out."""
-    groups: dict[tuple[str, Role], list[Row]] = {}
-    for row in rows:
-        if row.role is Role.DOUBT:
-            label = "" if row.alternative is Role.SAME_GOODS else row.exclusion or row.label
-            groups.setdefault((label, row.alternative), []).append(row)
-    gross = sum(row.figures.get("gross_mass") or 0 for row in rows if row.role is Role.ITEM)
-    for (label, alternative), group in groups.items():
-        numbers = ", ".join(str(row.number) for row in group[:20]) + ("…" if len(group) > 20 else "")
-        place = table.sheet.place(group[0].number, min(table.sheet.rows[group[0].number]))
-        if why := group[0].exclusion:
-            # By position: the same goods may also be in a row that is shipped.
-            keys = [f"rows.{table.row_position(row.number)}" for row in group]
-            choices = [Reading(ROLE_NAMES[role], dict.fromkeys(keys, role.value)) for role in (Role.ITEM, Role.SKIP)]
-            yield Question(Message("sheet.ask_included", rows=numbers, why=why), place, choices)
-            continue
-        if alternative in (Role.CONTINUATION, Role.SAME_GOODS):
-            keys = [f"rows.{table.row_position(row.number)}" for row in group]
-            roles = [alternative, *([Role.ITEM] if alternative is Role.SAME_GOODS else []), Role.SKIP]
-            code = "sheet.ask_name" if alternative is Role.SAME_GOODS else "sheet.ask_continuation"
-            choices = [Reading(ROLE_NAMES[role], dict.fromkeys(keys, role.value)) for role in roles]
-            yield Question(Message(code, rows=numbers, text=f"{group[0].name!r:.60}"), place, choices)
-            continue
-        shown = f"{numbers} ({label:.40})" if label else numbers
-        roles = [Role.ITEM, alternative]
-        mass = group[0].figures.get("gross_mass")
-        if mass and mass > gross > 0 and "value" not in group[0].figures:
-            roles.append(Role.TOTAL_WITH_TARE)
-        readings = [
-            Reading(ROLE_NAMES[role], {k: v for row in group for k, v in row_answer(table, row, role).items()})
-            for role in dict.fromkeys((*roles, Role.SKIP))
-        ]
-        yield Question(Message("sheet.ask_row", rows=shown, other=ROLE_NAMES[alternative]), place, readings)

@@ -13,15 +13,16 @@ invoice chooses the file for both sheets, and warnings list what is applied.
 - A saved seller or buyer applies only if its whole name stands after the same label as before. If the sheet never had
   that name, the text above the table must be unchanged, apart from numbers and dates. Otherwise give it with `--set`.
   The destination is saved with the buyer.
-- The meanings of columns always apply. Any other answer only settles the same question. You are asked again if the text
-  around the table changes, or if the figures would be far from those of the earlier file. Answers about a row number,
-  or about lists that disagree, are not saved.
+- A confirmed layout holds for any number of rows, while the headings and labels match and the sums agree. It must be
+  confirmed again for a struck-out row, a new remark on an item, new figures outside the items, or a total that has
+  gone. So must a chosen unit, if the text around the table changes or the figures are far from the earlier ones.
+- Row numbers, answers about lists that disagree, and the layout of a table without headings are not saved.
 
 Each way of importing keeps the answers differently:
 
 - **The command** also remembers its own options, with `--save-settings`. It signs with them only if `--submit` has no
   URL. Each consignment then gets a folder in `--out`, named by its UCR, and each amendment a folder inside that.
-- **The console** keeps the answers in the browser, until you choose *Forget the answers*.
+- **The console** keeps the answers in the browser, until you choose *Forget the layout*.
 - **The [connector](docs/reference/connect.md)** takes one file, so put both lists in one workbook. A question makes a
   dead letter. Answer it once with `comity import`, in the input's folder `mappings`, and send the file again.
 - **`POST /v1/import`** takes `answer=KEY=VALUE`, and remembers nothing. Keep the answers from `layouts`, and send them
@@ -30,7 +31,6 @@ Each way of importing keeps the answers differently:
 
 from __future__ import annotations
 
-import hashlib
 import json
 import re
 from collections.abc import Iterable, Mapping, Sequence
@@ -39,26 +39,32 @@ from pathlib import Path
 from typing import Any
 
 from comity.api._messages import Message, message_of
-from comity.api.formats._questions import Question, overlaid
+from comity.api.formats._questions import overlaid
 from comity.api.formats.errors import FormatError
 from comity.api.formats.model import plain
 from comity.api.formats.tabular._grid import Sheet
 from comity.api.formats.tabular._headings import MAX_ROWS_TO_HEADING, Table
-from comity.api.formats.tabular._letterhead import LETTERHEAD, letterhead, places_of, row_text, shows, texts_above
+from comity.api.formats.tabular._letterhead import LETTERHEAD, letterhead, places_of, shows, texts_above
 from comity.api.formats.tabular._listing import Listing
-from comity.api.formats.tabular._mapping import MASSES, POSITION, SUMMED, lookup_key, parse_mapping
+from comity.api.formats.tabular._mapping import (
+    NOT_READ,
+    POSITION,
+    answers_of,
+    digest,
+    lookup_key,
+    name_key,
+    parse_mapping,
+)
 from comity.ledger.parsing.text import UnparsableInput
 from comity.ledger.parsing.toml_text import TomlText
 
 MAX_MAPPING_BYTES = 1024 * 1024
 # What is true of one file only. A row number that is remembered would drop an item of the next.
-_FOR_ONE_FILE = ("skip_rows", "heading_row", "order", "sheets", "saved", "lists", "consignment")
-# These say what words mean, and hold wherever the words are. Any other saved answer only settles a question.
+_FOR_ONE_FILE = ("skip_rows", "heading_row", "order", "sheets", "saved", "lists", "consignment", "items", "confirm")
+# These say what words mean, and hold wherever the words are.
 _OF_SUPPLIER = ("supplier", "buyer", "fields", "codes", "units", "countries")
-_MEANINGS = ("encoding", "columns", "headings", *_OF_SUPPLIER)
-_SETTINGS = ("currency", "mass_unit", "unit", "decimal")
-# Nearer to the earlier figures than to a thousand times more or less.
-_SAME_MAGNITUDE = 30
+MEANINGS = ("encoding", "columns", "headings", *_OF_SUPPLIER)
+_SETTINGS = ("currency", "mass_unit", "unit", "amounts", "masses", "quantities", "tare", "confirmed", "basis")
 
 Values = Mapping[str, Any]
 
@@ -69,82 +75,50 @@ class _FromFile(dict[str, Any]):
     file = ""
 
 
-def meanings_of(saved: Values) -> dict[str, Any]:
-    """Return what applies of a saved mapping before any question. The other answers are kept under `saved`."""
-    answers = {
-        key: text for key, text in answers_of(saved).items() if key.partition(".")[0] not in (*_MEANINGS, "basis")
+def with_saved(given: Values, saved: Values) -> dict[str, Any]:
+    """Return the given mapping over a saved one. Answers that must first be found to fit are under `saved`."""
+    own = _without_overruled(saved, given)
+    applied = {key: own[key] for key in (*MEANINGS, *_SETTINGS) if key in own}
+    applied["multiply"] = {name: text for name, text in own.get("multiply", {}).items() if text != NOT_READ}
+    answers = answers_of({key: value for key, value in own.items() if key not in (*MEANINGS, "basis", "confirmed")})
+    return overlaid(applied | {"saved": answers}, given)
+
+
+def _without_overruled(saved: Values, given: Values) -> dict[str, Any]:
+    """Leave out what is saved about the columns and rows that are given anew, under whichever key."""
+    columns, rows = given.get("columns", {}), set(map(lookup_key, given.get("rows", {})))
+    names = {*columns, *given.get("headings", {}).values()} - {NOT_READ, "description"}
+    return dict(saved) | {
+        "headings": {key: name for key, name in saved.get("headings", {}).items() if name not in names},
+        "columns": {name: at for name, at in saved.get("columns", {}).items() if not at or at not in columns.values()},
+        "rows": {label: role for label, role in saved.get("rows", {}).items() if lookup_key(label) not in rows},
     }
-    return {key: saved[key] for key in _MEANINGS if key in saved} | ({"saved": answers} if answers else {})
 
 
 def basis_of(tables: Iterable[Table], listing: Listing) -> dict[str, str]:
     """Return what answers about these tables rest on: what the text and the rows say, and the size of the figures."""
     tables, basis = list(tables), {"items": str(len(listing.lines))}
-    for key in dict.fromkeys(key for table in tables for key in table.evidence):
+    for key in dict.fromkeys(key for table in tables for key in table.evidence if not key.startswith("cells.")):
         basis[key] = " ".join(filter(None, (table.evidence.get(key) for table in tables)))
     figures = {"packages": sum((sum(each.packages.values()) for each in tables), Decimal(0))} | listing.figures
     return {key: text for key, text in basis.items() if text} | {name: plain(n) for name, n in figures.items() if n}
 
 
-def settled(questions: Iterable[Question], saved: Values, basis: Mapping[str, str]) -> dict[str, str]:
-    """Return the saved answers that are a reading of one of these questions, and were given on the same evidence."""
-    answers = {lookup_key(key): text for key, text in answers_of(saved).items()}
-    earlier = saved.get("basis", {})
-    found: dict[str, str] = {}
-
-    def holds(key: str, text: str) -> bool:
-        topic = "scale" if text.isdigit() else lookup_key(key)
-        return answers.get(lookup_key(key)) == text and earlier.get(topic, "") == basis.get(topic, "")
-
-    for reading in (reading for question in questions for reading in question.readings):
-        # The readings of a unit or currency are only the usual ones.
-        own = {key: answers.get(key, "") if key in _SETTINGS else text for key, text in reading.answers.items()}
-        if all(holds(key, text) for key, text in own.items()):
-            found |= own
-    return found
-
-
-def out_of_scale(answers: Iterable[str], earlier: Mapping[str, str], basis: Mapping[str, str]) -> set[str]:
-    """Return the answers with which the figures are far from those of the file for which they were given."""
-
-    def change(name: str, per: str) -> Decimal:
-        try:
-            ratio = Decimal(basis[name]) / Decimal(basis[per]) / Decimal(earlier[name]) * Decimal(earlier[per])
-            return max(ratio, 1 / ratio)
-        except (KeyError, ArithmeticError):
-            return Decimal(1)
-
-    def is_far(key: str) -> bool:
-        if key.startswith("multiply."):
-            # The other reading differs by the packages of a line, so the middle between the two is the root of that.
-            per_line = Decimal(basis.get("packages", 0)) / max(int(basis["items"]), 1)
-            return change(key.removeprefix("multiply."), "packages") > max(per_line, Decimal(2)).sqrt()
-        names = {"mass_unit": MASSES, "masses": MASSES, "decimal": SUMMED, "currency": ("value",)}.get(key, ())
-        return any(change(name, "items") > _SAME_MAGNITUDE for name in names)
-
-    return set(filter(is_far, answers))
-
-
-def renewed_basis(saved: Values, used: Iterable[str], basis: Mapping[str, str]) -> dict[str, str]:
-    """Return this file's evidence, except that a saved answer which it did not use keeps its own."""
-    earlier, keys = saved.get("basis", {}), set(map(lookup_key, used))
-    unused = set(map(lookup_key, meanings_of(saved).get("saved", {}))) - keys
-    if any(key.startswith("multiply.") for key in unused):
-        unused.add("scale")
-    return {key: text for key, text in basis.items() if key not in unused} | {
-        key: text for key, text in earlier.items() if key in unused
-    }
-
-
-def to_save(values: Values, sheets: list[Sheet], tables: Sequence[Table], basis: Mapping[str, str]) -> dict[str, Any]:
-    """Return the part of a mapping that holds for the supplier's next file, with the headings to find it by."""
+def lasting(saved: Values, given: Values) -> dict[str, Any]:
+    """Return the part of a mapping that holds for the supplier's next file."""
+    values = overlaid(_without_overruled(saved, given), {**given, "codes": {}})
     kept = {key: value for key, value in values.items() if key not in _FOR_ONE_FILE}
     kept["rows"] = {label: role for label, role in values.get("rows", {}).items() if not label.startswith(POSITION)}
+    return kept
+
+
+def to_save(kept: dict[str, Any], sheets: list[Sheet], tables: Sequence[Table], basis: Values) -> dict[str, Any]:
+    """Add the evidence to a lasting mapping, and the headings to find it by."""
     if len(tables) == 1:  # its sheet may have another name next time
-        kept["headings"] = {re.sub("^#.*!", POSITION, key): text for key, text in values.get("headings", {}).items()}
-    if any(value for key, value in kept.items() if key not in (*_MEANINGS, "match")):
-        kept["basis"] = dict(basis)
-    kept["match"] = [row_text(table.sheet, row) for table in tables for row in table.heading_rows]
+        kept["headings"] = {re.sub("^#.*!", POSITION, key): text for key, text in kept.get("headings", {}).items()}
+    if any(value for key, value in kept.items() if key not in (*MEANINGS, "match")):
+        kept["basis"] = {key: text for key, text in basis.items() if text}
+    kept["match"] = [table.sheet.row_text(row) for table in tables for row in table.layout.heading_rows]
     if kept.get("supplier"):
         texts = texts_above(sheets, kept["match"])
         evidence = {LETTERHEAD: letterhead(texts), "supplier": places_of(kept["supplier"], texts), "buyer": ""}
@@ -158,7 +132,7 @@ def find_saved(saved: Sequence[Values], sheets: list[Sheet], supplier: str) -> V
     shared = {key: value for each in own for key, value in each.items() if key in _OF_SUPPLIER}
     saved = [each for each in saved if not supplier or not each.get("supplier")] + own
     tops = ((sheet, row) for sheet in (sheets if saved else ()) for row in sorted(sheet.rows)[:MAX_ROWS_TO_HEADING])
-    rows = {lookup_key(row_text(sheet, row)) for sheet, row in tops}
+    rows = {lookup_key(sheet.row_text(row)) for sheet, row in tops}
     found = [each for each in saved if each.get("match") and rows.issuperset(map(lookup_key, each["match"]))]
     named = [
         each
@@ -177,22 +151,10 @@ def without_letterhead(saved: Values) -> Values:
     return {**saved, "basis": {key: text for key, text in saved.get("basis", {}).items() if key != LETTERHEAD}}
 
 
-def name_key(name: str) -> str:
-    """Ignore the punctuation of a company's name too."""
-    return "".join(filter(str.isalnum, lookup_key(name)))
-
-
-def answers_of(values: Values) -> dict[str, str]:
-    """Return a mapping as the answers that would give it."""
-    answers = {key: value for key, value in values.items() if isinstance(value, str)}
-    tables = {key: value for key, value in values.items() if isinstance(value, dict)}
-    return answers | {f"{key}.{name}": text for key, table in tables.items() for name, text in table.items()}
-
-
 def layout_id(values: Values) -> str:
     """Return a name for the headings of a saved mapping, or an empty string if the table has none."""
     rows = "\n".join(map(lookup_key, values.get("match", ())))
-    return rows and hashlib.sha256((rows + name_key(values.get("supplier", ""))).encode()).hexdigest()[:16]
+    return rows and digest(rows + name_key(values.get("supplier", "")))
 
 
 def files_to_save(mappings: Sequence[Values], saved: Sequence[Values]) -> dict[str, str]:
@@ -211,7 +173,7 @@ def files_to_save(mappings: Sequence[Values], saved: Sequence[Values]) -> dict[s
         shared = overlaid(shared, {name: value for name, value in each.items() if name in _OF_SUPPLIER})
     shared |= {name: mappings[0].get(name, empty) for name, empty in (("fields", {}), ("buyer", ""))}
     parts = [f"\n[[layouts]]\n{as_toml(own, 'layouts.')}" for name, own in layouts.items() if name]
-    name = f"{key:.40}-{hashlib.sha256(key.encode()).hexdigest()[:8]}.toml"
+    name = f"{key:.40}-{digest(key, 8)}.toml"
     return {name: as_toml({name: value for name, value in shared.items() if value}) + "".join(parts)}
 
 

@@ -6,8 +6,6 @@ from typing import Any
 
 from comity.api._messages import Message
 from comity.api.formats._combining import append_list, combine
-from comity.api.formats._control_totals import figure_text
-from comity.api.formats._matching import quantity_text
 from comity.api.formats._questions import Question, Reading
 from comity.api.formats.errors import FormatError
 from comity.api.formats.model import MAX_ITEMS, Declaration, Item
@@ -19,35 +17,30 @@ from comity.api.formats.tabular._listing import FIELDS, Line, Listing
 from comity.api.formats.tabular._mapping import SUMMED, ColumnMapping
 from comity.api.formats.tabular._units import Names
 
-_Part = tuple[Declaration, Report, str]  # with the name of its sheet
-
 
 def join_sheets(
     tables: list[Table], listings: list[Listing], mapping: ColumnMapping, names: Names, report: Report
 ) -> tuple[Listing, Declaration]:
     """Return the declaration, and its sums. Every sheet but the first has a report of its own, which is taken over."""
-    whole = Listing([], {}, {}, {})
+    whole = Listing([], {}, {})
     alike: dict[frozenset[str], list[Listing]] = {}
     for each in listings:
         alike.setdefault(frozenset(each.lines[0].table.columns.keys() & SUMMED), []).append(each)
     groups = list(alike.values()) if mapping.sheets == "more" else [[each] for each in listings]
     if len(alike) < len(listings) and not mapping.sheets:
-        sheets = [each.lines[0].table.sheet.name for each in listings]
-        readings = [
-            Reading(Message("sheet.same_goods"), {"sheets": "same"}),
-            Reading(Message("sheet.more_goods"), {"sheets": "more"}),
-        ]
-        report.ask(Question(Message("sheet.ask_sheets", names=", ".join(map(repr, sheets))), sheets[1], readings))
+        report.ask(alike_sheets([each.lines[0].table for each in listings]))
         groups = groups[:1]
-    is_settled = not any(table.sheet.report.questions for table in tables)
+    is_settled = not any(table.sheet.report.questions or table.sheet.report.doubts for table in tables)
     known = {name: total for each in reversed(listings) for name, total in each.totals.items()}
     parts = []
     for group in groups:
         for each in group:
-            whole.sums, whole.figures = each.sums | whole.sums, each.figures | whole.figures
+            whole.stated, whole.figures = each.stated | whole.stated, each.figures | whole.figures
             if is_settled:
                 _check_notes(each, {} if mapping.sheets == "more" else known, whole.figures)
-        parts.append(_added([_part(each, names, report) for each in group]))
+        parts.append(_part(group[0], names, report))
+        for each in group[1:]:
+            append_list(*parts[-1][:2], *_part(each, names, report)[:2])
     declaration, first_report, _ = parts[0] if parts else (Declaration(), report, "")
     for listed, list_report, name in parts[1:]:
         combine(declaration, first_report, listed, list_report, name, prefix="")
@@ -55,13 +48,22 @@ def join_sheets(
         report.articles = first_report.articles
     for table in tables:
         own = table.sheet.report
-        if own is not report and own.values[0].report is own:  # it was not joined, and so not taken over
+        if own is not report and all(
+            each.report is own for each in own.values[:1]
+        ):  # it was not joined, and so not taken over
             report.absorb(own, "")
     if len(declaration.items) > MAX_ITEMS:
         raise FormatError("too_many", Message("sheet.too_many_items", limit=MAX_ITEMS, got=len(declaration.items)))
     whole.lines = groups[0][0].lines if groups else []
-    whole.sums |= _sums(declaration, has_several=len(listings) > 1)
     return whole, declaration
+
+
+def alike_sheets(tables: list[Table]) -> Question:
+    names = [table.sheet.name for table in tables]
+    readings = [Reading(Message("sheet.only_rows_of", name=name), {"sheet": name}) for name in names]
+    readings += [Reading(Message("sheet.same_goods"), {"sheets": "same"})]
+    readings += [Reading(Message("sheet.more_goods"), {"sheets": "more"})]
+    return Question(Message("sheet.ask_sheets", names=", ".join(map(repr, names))), "", readings)
 
 
 def _check_notes(listing: Listing, known: dict[str, Any], figures: dict[str, Any]) -> None:
@@ -73,7 +75,7 @@ def _check_notes(listing: Listing, known: dict[str, Any], figures: dict[str, Any
     listing.totals |= {name: total for name, total in totals.items() if total != before[name]}
 
 
-def _part(listing: Listing, names: Names, file_report: Report) -> _Part:
+def _part(listing: Listing, names: Names, file_report: Report) -> tuple[Declaration, Report, str]:
     table = listing.lines[0].table
     report = table.sheet.report
     report.is_goods_list, report.mapping, report.stated_totals = True, file_report.mapping, listing.stated
@@ -90,22 +92,6 @@ def _article(line: Line) -> str:
     number = line.text("line_number")
     is_article = "item" in heading.casefold() and number[:1].isalpha()
     return line.text("article") or (number if is_article else "")
-
-
-def _added(parts: list[_Part]) -> _Part:
-    for listed, list_report, _ in parts[1:]:
-        append_list(parts[0][0], parts[0][1], listed, list_report)
-    return parts[0]
-
-
-def _sums(declaration: Declaration, *, has_several: bool) -> dict[str, str]:
-    sums = {"items": str(len(declaration.items))}
-    for name in SUMMED[1:] if has_several else ("gross_mass",):
-        if (total := getattr(declaration, FIELDS[name])) is not None:
-            sums[name] = figure_text(total, "kg" if name.endswith("mass") else "")
-    if has_several and (quantity := quantity_text(declaration.items)):
-        sums["quantity"] = quantity
-    return sums
 
 
 def _item(line: Line) -> Item:

@@ -11,7 +11,8 @@ from comity.api.formats.interface import ReadOptions
 from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
 from comity.api.formats.tabular._letterhead import places_of
-from comity.api.formats.tabular._saved import name_key, without_letterhead
+from comity.api.formats.tabular._mapping import name_key
+from comity.api.formats.tabular._saved import without_letterhead
 
 # They hold only while the supplier sells to the same buyer.
 _OF_BUYER = ("consignee.", "other_parties.", "destination_country")

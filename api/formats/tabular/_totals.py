@@ -31,9 +31,6 @@ class RunningSum:
         self.count += 1
         self._half_unit = min(self._half_unit, _half_unit(number))
 
-    def add_extra(self, number: Decimal) -> None:
-        self.extras += number
-
     def add_total(self, number: Decimal) -> None:
         self._sum_at_last_total = self.sum
         self._totals += number

@@ -6,10 +6,13 @@ import re
 from collections.abc import Callable
 from typing import Any
 
+from comity.api._messages import Message
 from comity.api.formats._countries import COUNTRY_CODES
 from comity.api.formats.codes import CodeTables
+from comity.api.formats.errors import FormatError
 from comity.api.formats.tabular._mapping import ColumnMapping, lookup_key
 from comity.api.formats.tabular._vocabulary import KILOGRAMS, MASS_SPELLINGS
+from comity.contracts.declaration.quantities import UNIT_PATTERN
 
 _TRANSLATIONS = re.compile(r"[/()（）|]|(?<=[a-zа-я.]) ?(?=[\u3400-\u9fff])|(?<=[\u3400-\u9fff]) ?(?=[a-zа-я])", re.I)
 _MADE_IN = re.compile(r"^(made in|product of|сделано в|произведено в) |(制造|产)$", re.IGNORECASE)
@@ -27,6 +30,12 @@ class Names:
     def unit(self, text: str) -> str:
         """Return a code of UN/ECE Recommendation 20, or an empty string."""
         return self._unit(text) or _agreed(text, self._unit)
+
+    def chosen_unit(self, key: str, text: str) -> str:
+        """Return the unit that the user chose. Unlike a cell, it may be any code."""
+        if text and not (self.unit(text) or re.fullmatch(UNIT_PATTERN, text)):
+            raise FormatError("bad_table", Message("sheet.bad_unit", got=f"{text!r:.40}"), found="mapping", where=key)
+        return text and (self.unit(text) or text)
 
     def country(self, text: str) -> str:
         """Return a code of ISO 3166-1, or an empty string."""

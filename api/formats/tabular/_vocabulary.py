@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 import unicodedata
+from collections.abc import Callable
 from dataclasses import dataclass
 from decimal import Decimal
 from functools import lru_cache
@@ -196,11 +197,7 @@ _CHARGE = (
     rf"{_DISCOUNT}|freight|shipping|delivery|insurance|vat|tax|handling|фрахт|доставка|перевозка|страхов\w+|ндс"
     r"|транспортные расходы|[海陆空]?运费|保险?费|税[费额]"
 )
-_CHARGE_WORD = re.compile(rf"\b({_CHARGE})\b")
-_CHARGE_LABEL = re.compile(rf"((sea|ocean|air|road|less|стоимость) )?({_CHARGE})( (costs?|charges?|fees?))?( \d+)*")
 _PALLETS = r"pallets?|tare|пал+ет\w*|поддон\w*|тар[аыой]+|托盘|栈板"
-_TARE_LABEL = re.compile(rf"((weight of|вес|масса) )?({_PALLETS})( weight| tare|重量?)?( \d+)*")
-_WITH_TARE = re.compile(rf"(\b(with|incl\w*|с|включая|с учетом)\.? |[含带连])({_PALLETS})")
 # Words of headings that no rule knows: those of other numbers than a figure, and those that suggest one.
 _OTHER_NUMBER = re.compile(
     r"\b(no|nr|id|code|number|date|year|volume|vol|cbm|m3|meas\w*|size|dimensions?|length|width|height|cm|mm|rate|tax"
@@ -220,7 +217,6 @@ _PER_PACKAGE = re.compile(r"per (ctn|carton|box|package|мест|кор|箱)|[�
 _INITIAL = re.compile(r"\b(?:[a-z](?=[^\w)\]]+[a-z])|[а-я](?=[^\w)\]]+[а-я]))")
 _MASSES = frozenset({"net_mass", "gross_mass"})
 _MULTIPLIER = re.compile(r"\b(thousands?|millions?|mln|mio|k|000s?|100(?! ?%)|1000|тыс\w*|млн)\b|[百万亿]|千(?!克)")
-_SUBDIVISION = re.compile(r"total|per \w+|each|unit|всего|итого|общий|1 мест[оа]|[每单][箱件]|总计?|合计")
 _PACKAGE_NUMBERS = re.compile(
     r"\b(c|ctns?|cartons?|box|case|pkg|package|pallet|bag) (nos?|numbers?|range)\b|[箱件]号|(номера?|no) (мест|короб)"
 )
@@ -232,21 +228,14 @@ _PLAIN_WORDS = re.compile(
     r"|валюта|товар\w*|груза|все|указан\w*|в|с|без|ндс|сша|us|примечание|[a-zа-я]|\d+)\b"
     r"|[毛净]重|重量|数量|金额|单位|合计|币[种制别]|货值|成交|备注|装箱单|[总价值]"
 )
-_REMARKS = re.compile(r"remark|note|comment|status|примечан|коммент|статус|备注|说明|状态")
-_PART = re.compile(r"\W*(of which|thereof|including|incl\b|в т\W*ч\b|в том числе|из них|其中)")
-_LOAD = re.compile(
-    r"(container|pallet|truck|wagon|контейнер|пал+ета?|поддон|вагон|集装箱号?|柜号|托盘)( no)?( \w*\d\w*)*"
-)
-_TARE_HEADING = re.compile(r"(total )?((weight|вес|масса) )?(tare|тар[аы]|皮重)( weight)?")
-_SIZE = re.compile(r"sizes?|(типо)?размер|尺[寸码]")
 _DITTO = re.compile(r"(?i)同上|ditto|do\.|то же|same as above|[-–— ]*(〃|[\"”“»«]{1,2}|''|//)[-–— ]*")
-_GROUP = re.compile(r"weight|mass|вес|масса|重量")
 
 
 @lru_cache(maxsize=4096)
 def _folded(text: str) -> str:
     folded = unicodedata.normalize("NFKC", text[:MAX_HEADING_CHARS]).casefold().replace("ё", "е").replace("_", " ")
     folded = re.sub(r"(?<=[a-zа-я])(?=[\u3400-\u9fff])|(?<=[\u3400-\u9fff])(?=[a-zа-я])", " ", folded)
+    folded = re.sub("[à-öø-ɏḀ-ỿ\u0307]", "x", folded)  # an accent must not split a word: `Brüt` names no tonnes
     for pattern, word in _ABBREVIATIONS:
         folded = pattern.sub(word, folded)
     return folded
@@ -327,18 +316,8 @@ def unexplained(text: str, figure: str) -> str:
     return " ".join(word for word in rest if figure != "quantity" or not re.fullmatch(_PIECES, word))
 
 
-def is_remarks_heading(text: str) -> bool:
-    return _REMARKS.search(_folded(text)) is not None
-
-
-def names_part(text: str) -> bool:
-    """Whether the label begins with "of which"."""
-    return _PART.match(text[:40].casefold()) is not None
-
-
-def names_load(text: str) -> bool:
-    """Whether the text only names a container, a pallet or a vehicle."""
-    return _is_only(_LOAD, text)
+def names_quantity(heading: str) -> bool:
+    return bool(_SUGGESTIONS["quantity"].search(_folded(heading))) and not mass_units_in(heading)
 
 
 def names_goods(text: str) -> bool:
@@ -349,18 +328,6 @@ def names_goods(text: str) -> bool:
 
 def is_ditto(text: str) -> bool:
     return len(text) < 20 and _DITTO.fullmatch(text) is not None
-
-
-def is_tare_heading(text: str) -> bool:
-    return _is_only(_TARE_HEADING, text)
-
-
-def is_size_heading(text: str) -> bool:
-    return _is_only(_SIZE, text)
-
-
-def says_total(heading: str) -> bool:
-    return re.search(_TOTAL, _folded(heading)) is not None
 
 
 def mass_units_in(text: str) -> set[str]:
@@ -395,23 +362,8 @@ def multiplier_in(text: str) -> str:
     return found[0] if found else ""
 
 
-def is_group_heading(text: str) -> bool:
-    """Whether this can stand above `net` and `gross`."""
-    phrases = _phrases(text)
-    return bool(phrases) and all(_GROUP.fullmatch(phrase) for phrase in phrases)
-
-
-def is_subdivision(text: str) -> bool:
-    """Whether this can stand below a heading to tell one package's figure from the line's, as `/CTN` and `TTL` do."""
-    return _is_only(_SUBDIVISION, text)
-
-
 def numbers_packages(heading: str) -> bool:
     return _PACKAGE_NUMBERS.search(" ".join(_phrases(heading))) is not None
-
-
-def mentions_tare(text: str) -> bool:
-    return re.search(_PALLETS, _folded(text)) is not None
 
 
 def mentions_total(text: str) -> bool:
@@ -420,7 +372,7 @@ def mentions_total(text: str) -> bool:
 
 def is_total_label(text: str) -> bool:
     """Whether the text says "total" and nothing else. A `Total station` is a surveyor's instrument."""
-    return _TOTAL_LABEL.match(text[:40].casefold()) is not None and _is_only(_TOTAL_LABEL, text)
+    return _TOTAL_LABEL.match(text[:40].casefold()) is not None and all(map(_TOTAL_LABEL.fullmatch, _phrases(text)))
 
 
 def is_total_phrase(text: str) -> bool:
@@ -429,27 +381,28 @@ def is_total_phrase(text: str) -> bool:
     return mentions_total(text) and all(map(_BESIDE_TOTAL.fullmatch, rest.split()))
 
 
-def mentions_charge(text: str) -> bool:
-    return _CHARGE_WORD.search(text[:MAX_HEADING_CHARS].casefold()) is not None
+def _only(label: str) -> Callable[[str], bool]:
+    """Return a test of whether a text is this label in each of its languages."""
+    return lambda text: bool(phrases := _phrases(text)) and all(re.fullmatch(label, each) for each in phrases)
 
 
-def is_charge_label(text: str) -> bool:
-    return _is_only(_CHARGE_LABEL, text)
+def _mentions(word: str) -> Callable[[str], bool]:
+    return lambda text: re.search(word, _folded(text)) is not None
 
 
-def mentions_discount(text: str) -> bool:
-    return re.search(_DISCOUNT, text[:MAX_HEADING_CHARS].casefold()) is not None
-
-
-def is_tare_label(text: str) -> bool:
-    return _is_only(_TARE_LABEL, text)
-
-
-def includes_tare(text: str) -> bool:
-    return _WITH_TARE.search(_folded(text)) is not None
-
-
-def _is_only(label: re.Pattern[str], text: str) -> bool:
-    """Whether the text is this label in each of its languages."""
-    phrases = _phrases(text)
-    return bool(phrases) and all(map(label.fullmatch, phrases))
+names_load = _only(
+    r"(container|pallet|truck|wagon|контейнер|пал+ета?|поддон|вагон|集装箱号?|柜号|托盘)( no)?( \w*\d\w*)*"
+)
+is_tare_heading = _only(r"(total )?((weight|вес|масса) )?(tare|тар[аы]|皮重)( weight)?")
+is_size_heading = _only(r"sizes?|(типо)?размер|尺[寸码]")
+is_charge_label = _only(rf"((sea|ocean|air|road|less|стоимость) )?({_CHARGE})( (costs?|charges?|fees?))?( \d+)*")
+is_tare_label = _only(rf"((weight of|вес|масса) )?({_PALLETS})( weight| tare|重量?)?( \d+)*")
+is_group_heading = _only(r"weight|mass|вес|масса|重量")
+is_subdivision = _only(r"total|per \w+|each|unit|всего|итого|общий|1 мест[оа]|[每单][箱件]|总计?|合计")
+is_remarks_heading = _mentions(r"remark|note|comment|status|примечан|коммент|статус|备注|说明|状态")
+includes_tare = _mentions(rf"(\b(with|incl\w*|с|включая|с учетом)\.? |[含带连])({_PALLETS})")
+mentions_charge = _mentions(rf"\b({_CHARGE})\b")
+names_part = _mentions(r"^\W*(of which|thereof|including|incl\b|в т\W*ч\b|в том числе|из них|其中)")
+says_total = _mentions(_TOTAL)
+mentions_tare = _mentions(_PALLETS)
+mentions_discount = _mentions(_DISCOUNT)

@@ -30,6 +30,7 @@ from comity.api.formats.errors import FormatError
 from comity.api.formats.model import plain
 from comity.api.formats.report import Report
 from comity.api.formats.tabular._grid import Kind, Sheet
+from comity.api.formats.tabular._mapping import lookup_key
 
 MAX_PARTS = 2_000
 MAX_SHEETS = 50
@@ -49,11 +50,11 @@ _EXCEL_DIGITS = 15
 _SURROGATE = re.compile("[\ud800-\udfff]")
 
 
-def read_sheets(data: bytes, report: Report) -> list[Sheet]:
+def read_sheets(data: bytes, report: Report, chosen: str) -> list[Sheet]:
     """Return every worksheet. Raise FormatError if the workbook is damaged or exceeds a limit."""
     check_part_count(data)
     with damage_refused():
-        return list(_sheets(data, report))
+        return list(_sheets(data, report, chosen))
 
 
 def check_part_count(data: bytes) -> None:
@@ -65,6 +66,14 @@ def check_part_count(data: bytes) -> None:
 def check_sheet_count(count: int) -> None:
     if count > MAX_SHEETS:
         raise FormatError("too_many", Message("sheet.too_many_sheets", limit=MAX_SHEETS, got=count, advice=_TRIM))
+
+
+def sheets_to_open(names: list[str], chosen: str) -> list[int]:
+    """Return the positions of all sheets or, if they are too many, of the chosen ones."""
+    found = [at for at, name in enumerate(names) if lookup_key(name) in lookup_key(chosen).split("/")]
+    found = found if found and len(names) > MAX_SHEETS else list(range(len(names)))
+    check_sheet_count(len(found))
+    return found
 
 
 @contextmanager
@@ -164,7 +173,7 @@ def _plain_text(string: Any) -> str:
     return "".join(run.findtext(_TEXT_TAG, "") for run in runs)
 
 
-def _sheets(data: bytes, report: Report) -> Iterator[Sheet]:
+def _sheets(data: bytes, report: Report, chosen: str) -> Iterator[Sheet]:
     reader: Any = ExcelReader(BytesIO(data), read_only=True, data_only=True, keep_links=False)
     archive = reader.archive = LimitedArchive(reader.archive)
     if archive.has("xl/workbook.bin"):
@@ -174,7 +183,7 @@ def _sheets(data: bytes, report: Report) -> Iterator[Sheet]:
     found = [(entry, link) for entry, link in reader.parser.find_sheets() if link.Type.endswith("/worksheet")]
     if not found:
         raise FormatError("unsupported_format", Message("sheet.strict"))
-    check_sheet_count(len(found))
+    found = [found[at] for at in sheets_to_open([entry.name for entry, _ in found], chosen)]
     sources = [archive.open(link.target) for _, link in found]  # every limit is checked before the slow part
     formats, struck = _styles(archive)
     dates = {style for style, code in formats.items() if is_date_format(code)}

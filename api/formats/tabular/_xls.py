@@ -16,10 +16,10 @@ from comity.api._messages import Message
 from comity.api.formats.errors import FormatError
 from comity.api.formats.report import Report
 from comity.api.formats.tabular._grid import Kind, Sheet
-from comity.api.formats.tabular._workbook import MAX_MERGED_RANGES, cell_text, check_sheet_count, damage_refused
+from comity.api.formats.tabular._workbook import MAX_MERGED_RANGES, cell_text, damage_refused, sheets_to_open
 
 
-def read_sheets(data: bytes, report: Report) -> list[Sheet]:
+def read_sheets(data: bytes, report: Report, chosen: str) -> list[Sheet]:
     """Return every worksheet. Raise FormatError if the workbook is damaged, encrypted or exceeds a limit."""
     with damage_refused():
         try:
@@ -28,9 +28,9 @@ def read_sheets(data: bytes, report: Report) -> list[Sheet]:
             if "encrypted" in str(error):
                 raise FormatError("unsupported_format", Message("sheet.encrypted")) from error
             raise
-        check_sheet_count(book.nsheets)
         sheets: list[Sheet] = []
-        for number, name in enumerate(book.sheet_names()):
+        for number in sheets_to_open(book.sheet_names(), chosen):
+            name = book.sheet_names()[number]
             sheets.append(Sheet(" ".join(name.split()), report, characters=sheets[-1].characters if sheets else 0))
             _fill(sheets[-1], book, number)
         return sheets

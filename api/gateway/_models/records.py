@@ -305,7 +305,14 @@ class _ImportReading(Model):
 
     label: _ImportText
     answers: dict[str, str] = Field(description="To choose it, import again with each as `answer=KEY=VALUE`.")
-    totals: _ImportText | None = Field(description="What the import would then add up to.")
+    totals: _ImportText | None = Field(description="Always null: import with the answers to see their totals.")
+
+
+class _LayoutDoubt(_ImportText):
+    """A reason to check the layout of a spreadsheet. Its first reading, if it has any, is the proposed one."""
+
+    path: str
+    readings: list[_ImportReading]
 
 
 class _ImportQuestion(_ImportText):
@@ -313,6 +320,7 @@ class _ImportQuestion(_ImportText):
 
     path: str
     readings: list[_ImportReading]
+    doubts: list[_LayoutDoubt] = Field([], description="Of the question that asks to confirm the layout.")
 
 
 class _ControlTotal(Model):
@@ -350,7 +358,7 @@ class ImportReport(Model):
     omitted: dict[str, int] = Field({}, description="How many entries each list lacks, if the report is cut short.")
     questions: list[_ImportQuestion] = []
     totals: list[_ControlTotal] = []
-    sheets: list[dict[str, Any]] = Field([], description="Each table: its columns' meanings, and some of its rows.")
+    sheets: list[dict[str, Any]] = Field([], description="Each sheet that is read, as a grid with its layout.")
     layouts: list[_SheetLayout] = []
 
 

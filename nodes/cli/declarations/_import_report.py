@@ -9,9 +9,9 @@ from typing import Any
 import click
 
 from comity.api.formats._control_totals import item_lines
+from comity.nodes.cli.declarations._import_grid import grid_lines
 
 _MAX_SHOWN_PROBLEMS = _MAX_SHOWN_ITEMS = 20
-_SAID_BY_QUESTIONS = ("sheet.no_unit", "sheet.several_units")
 _OPTION_OF_FIELD = {"home": "--home", "partner": "--partner"}
 
 
@@ -29,14 +29,12 @@ def _lines(report: dict[str, Any], full: bool) -> Iterator[str]:
     state = "ready" if report["ready"] else "NOT READY"
     yield f"{report['file']}: {state}: {report['kind'] or 'unknown kind'}{about} ({report['format']})"
     yield from (f"  WARNING: {warning}" for warning in report["warnings"])
+    for sheet in report["sheets"]:
+        yield from grid_lines(sheet, full)
     asked = {question["text"] for question in report["questions"]}
     others = [problem for problem in report["problems"] if problem["message"] not in asked]
-    # A question about a unit says the same, and its answer may also supply the gross mass.
-    others = [
-        each
-        for each in others
-        if not asked or (each.get("code") not in _SAID_BY_QUESTIONS and each["field"] != "gross_mass_kg")
-    ]
+    # An answer may also supply the gross mass.
+    others = [each for each in others if not asked or each["field"] != "gross_mass_kg"]
     problems = others if full else others[:_MAX_SHOWN_PROBLEMS]
     yield from (_problem(problem, report["format"]) for problem in problems)
     if len(problems) < len(others):
@@ -65,12 +63,15 @@ def _lines(report: dict[str, Any], full: bool) -> Iterator[str]:
     yield from (f"  LACKING: {message}" for message in report.get("lacking_documents", ()))
 
 
-def _question(question: dict[str, Any]) -> Iterator[str]:
-    yield f"  QUESTION: {': '.join(filter(None, (question['path'], question['text'])))}"
+def _question(question: dict[str, Any], title: str = "QUESTION: ") -> Iterator[str]:
+    if question["doubts"]:
+        yield "  CONFIRM: check the layout above and the result below, above all:"
+        yield from (f"  {line}" for doubt in question["doubts"] for line in _question(doubt, ""))
+    else:
+        yield f"  {title}{': '.join(filter(None, (question['path'], question['text'])))}"
     for reading in question["readings"]:
         options = " ".join(f"--answer {shlex.quote(f'{key}={text}')}" for key, text in reading["answers"].items())
-        totals = f" ({reading['totals']['text']})" if reading["totals"] else ""
-        yield f"    {reading['label']['text']}{totals}: {options}"
+        yield f"    {reading['label']['text']}: {options}"
 
 
 def _header(sheets: list[dict[str, Any]], content: object) -> Iterator[str]:

@@ -146,7 +146,8 @@ class _Arguments:
     "answers",
     multiple=True,
     metavar="KEY=VALUE",
-    help="Spreadsheets: answer a question of the report, as in mass_unit=kg. Repeat for each.",
+    help="Spreadsheets: change a part of the layout, as in items=5-20, columns.value=F, cells.consignor=B2 or "
+    "mass_unit=kg, or accept it with confirm=yes. Repeat for each.",
 )
 @click.option(
     "--mappings",
@@ -156,7 +157,7 @@ class _Arguments:
     show_envvar=True,
     help="Spreadsheets: a folder with one file for each supplier, which keeps your answers, codes and --set parties.",
 )
-@click.option("--sheet", default="", metavar="NAME", help="Spreadsheets: the sheet to read.")
+@click.option("--sheet", default="", metavar="NAME", help="Spreadsheets: the sheet to read, or several as A/B.")
 @click.option("--goods-sheet", default="", metavar="NAME", help="The sheet to read from --goods, if not --sheet.")
 @click.option(
     "--write-mapping",

@@ -91,10 +91,47 @@ export function withoutItem(content, at) {
   return { ...content, goods: content.goods.toSpliced(at, 1), documents: content.documents?.flatMap(renumbered) };
 }
 
-/** Remove what a goods list has filled in. */
-export function withoutGoods(values) {
-  const { value: _value, net_mass_g: _net, gross_mass_g: _gross, packages: _packages, ...head } = values.content;
-  return { ...values, content: { ...head, goods: [{}] }, original: undefined, remarks: [] };
+const isSame = (one, other) => JSON.stringify(one) === JSON.stringify(other);
+const documentKey = ({ kind, number }) => `${kind} ${number}`;
+
+/** Undo the change from `before` to `read`, except where `now` has been typed since. */
+function undone(now, read, before) {
+  if (isSame(now, read)) return before;
+  if (!now || !read || typeof now !== "object") return now;
+  if (Array.isArray(now)) {
+    const has = (list, item) => list?.some((each) => isSame(each, item));
+    return now.filter((item) => !has(read, item) || has(before, item));
+  }
+  const members = Object.keys({ ...before, ...now }).map((name) => [
+    name,
+    undone(now[name], read[name], before?.[name]),
+  ]);
+  return Object.fromEntries(members.filter(([, value]) => value !== undefined));
+}
+
+/** Return the content without its goods and their totals. A gross mass that is not their sum was stated by itself. */
+function headOf(values) {
+  const { goods: _goods, value: _value, net_mass_g: _net, packages: _packages, gross_mass_g, ...head } = values.content;
+  const sum = sumsOfItems(values).gross_mass_g ?? values.summed?.gross_mass_g;
+  return gross_mass_g === undefined || gross_mass_g === sum ? head : { ...head, gross_mass_g };
+}
+
+/** Remove what a file has filled in, and keep what was typed. If it is only read again, attached documents stay. */
+export function withoutFile(values, isReadAgain = false) {
+  if (!values.fromFile) return values;
+  const { before, read, documents } = values.fromFile;
+  const { subject, content } = undone({ subject: values.subject, content: headOf(values) }, read, before);
+  const isTyped = (each) => !documents.includes(documentKey(each)) || each.sha256 || (isReadAgain && each.file);
+  return {
+    ...values,
+    subject,
+    content: { ...content, goods: [{}], documents: content.documents?.filter(isTyped) },
+    fromFile: { before: {}, read: {}, documents },
+    original: undefined,
+    summed: undefined,
+    cleared: undefined,
+    remarks: [],
+  };
 }
 
 /** A copy is another declaration: files are sealed for one declaration only, and goods are cited only once. */
@@ -126,12 +163,12 @@ export function imported(values, report, file, keepsSubject) {
       });
   }
   // A goods list completes what was typed; a whole declaration replaces it. Attached files stay in any case.
-  const { value: _value, net_mass_g: _net, packages: _packages, ...head } = values.content;
+  const head = headOf(values);
   const containers = content.containers.length ? content.containers : head.containers;
   const hasInvoice = content.documents?.some(({ kind }) => kind === "invoice");
   const typed = head.documents?.filter(({ kind, sha256, file }) => !hasInvoice || kind !== "invoice" || sha256 || file);
-  const numbers = new Set(typed?.map(({ kind, number }) => `${kind} ${number}`));
-  const read = content.documents?.filter(({ kind, number }) => !numbers.has(`${kind} ${number}`)) ?? [];
+  const numbers = new Set(typed?.map(documentKey));
+  const read = content.documents?.filter((each) => !numbers.has(documentKey(each))) ?? [];
   const documents =
     read.length || typed ? [...(typed ?? []).map(({ items: _items, ...document }) => document), ...read] : undefined;
   const merged =
@@ -148,6 +185,11 @@ export function imported(values, report, file, keepsSubject) {
     content: merged,
     currency: currencyOf(merged),
     original: file,
+    fromFile: {
+      before: { subject: values.subject, content: head },
+      read: { subject, content: { ...headOf({ content: merged }), gross_mass_g: merged.gross_mass_g } },
+      documents: content.documents?.map(documentKey) ?? [],
+    },
     cleared: report.format === "tabular" ? values.cleared : undefined,
     remarks: [
       ...dropped,

@@ -3,7 +3,7 @@
 import { countryOptions } from "../../core/countries.js";
 import { useData } from "../../core/data.js";
 import { mass, ownCountry } from "../../core/format.js";
-import { authorities, countryOf, GatewayError, get, query } from "../../core/gateway.js";
+import { authorities, countryOf, get, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
 import { session } from "../../core/session.js";
@@ -47,13 +47,14 @@ import {
   imported,
   newReference,
   withCurrency,
-  withoutGoods,
+  withoutFile,
   withPrices,
 } from "./content.js";
 import { Party, Terms } from "./details.js";
 import { backTo } from "./files.js";
 import { GoodsEditor } from "./goods.js";
 import { COLUMNS, rememberedGoods } from "./items.js";
+import { forgetLayouts, readWithSaved, saveLayouts } from "./layouts.js";
 import { loadDeclarations } from "./list.js";
 import { mainFile, requestBody } from "./lists.js";
 import { contentAids, DeclarationReview, Remarks } from "./review.js";
@@ -67,7 +68,7 @@ import {
   SLOW_MS,
   sealedStatement,
 } from "./sealing.js";
-import { FileReading, saveAnswers, savedAnswers } from "./sheet.js";
+import { FileReading } from "./sheet.js";
 
 const UCR_PATTERN = "^[A-Z0-9/-]{1,35}$";
 export const CONTAINER_PATTERN = "^[A-Z]{3}[UJZR][0-9]{7}$";
@@ -77,7 +78,7 @@ function FromFile({ form, kind }) {
   const [reading, setReading] = useState(/** @type {any} */ (null));
   const { run, busy, error } = useAction(async (/** @type {File | File[]} */ chosen, /** @type {any} */ given) => {
     const file = Array.isArray(chosen) ? await mainFile(chosen) : chosen;
-    const { home, partner, content } = form.values;
+    const { home, partner, content } = withoutFile(form.values);
     // A sheet names no countries, and the gateway needs them to find an earlier lodging of it.
     const route = { "fields.dispatch_country": content.origin, "fields.destination_country": content.destination };
     const options = { method: "POST", ...(await requestBody(file)), timeout_ms: SLOW_MS };
@@ -87,29 +88,25 @@ function FromFile({ form, kind }) {
       );
       return get(query("v1/import", { home, partner, answer }), options);
     };
-    let report = await read(given ?? {});
-    const layout = given ? reading.layout : report.layouts[0]?.id;
-    let answers = given ?? savedAnswers(layout);
-    let isRemembered = !given && Object.keys(answers).length > 0;
-    if (isRemembered) {
-      try {
-        report = await read(answers);
-      } catch (refusal) {
-        // Answers that do not fit this file must not keep it from being read.
-        if (!(refusal instanceof GatewayError) || refusal.code !== "bad_document") throw refusal;
-        [answers, isRemembered] = [{}, false];
-      }
-    }
-    if (given) saveAnswers(layout, report.layouts);
-    setReading({ file, report, layout, answers, isRemembered });
-    // Figures of an earlier reading must not stay, and none are filled in while a question is open.
-    const values = given || (report.questions.length && form.values.original) ? withoutGoods(form.values) : form.values;
-    form.replace(report.questions.length ? values : imported(values, report, file, kind !== LODGE));
+    const found = given
+      ? { ...reading, report: await read({ ...reading.saved, ...given }) }
+      : await readWithSaved(read);
+    const { report } = found;
+    const isOpen = report.questions.length > 0 || Boolean(given && !given.confirm);
+    if (given && !isOpen) saveLayouts(found);
+    setReading({ ...found, file, given: given ?? {}, isOpen });
+    // Nothing of an earlier reading stays, and nothing is filled in until the layout is settled.
+    const typed = withoutFile(form.values, file === reading?.file);
+    form.replace(isOpen ? typed : imported(typed, report, file, kind !== LODGE));
     // A cell that could not be read is marked at once, when its row has appeared. What is only missing is not an error yet.
-    if (!report.questions.length && report.elements.some(({ fate, value }) => fate === "fault" && value))
+    if (!isOpen && report.elements.some(({ fate, value }) => fate === "fault" && value))
       setTimeout(() => form.validate());
   });
-  const answer = (more) => run(reading.file, { ...reading.answers, ...more });
+  const answer = (more) => run(reading.file, { ...reading.given, confirm: "", ...more });
+  const reset = () => {
+    forgetLayouts(reading);
+    run(reading.file, undefined);
+  };
   const { original } = form.values;
   const isFilled = Boolean(original || reading) || kind !== LODGE;
   const forget = () => form.replace({ ...form.values, original: undefined });
@@ -119,7 +116,7 @@ function FromFile({ form, kind }) {
     <//>
     ${error?.code === "bad_document" ? html`<${Notice} tone="danger" role="alert" title=${t("lodge.unreadable")}>${messageText(error.problem.detail_message, error.message)}<//>` : html`<${ErrorNotice} error=${error} />`}
     ${original && html`<${Notice} tone="success" title=${t("lodge.imported", { name: original.name })} action=${html`<${Button} small onClick=${forget}>${t("lodge.detach")}<//>`}>${t("lodge.imported.about")}<//>`}
-    ${reading && html`<${FileReading} reading=${reading} answer=${answer} reset=${() => run(reading.file, {})} busy=${busy} />`}
+    ${reading && html`<${FileReading} reading=${reading} answer=${answer} reset=${reset} busy=${busy} />`}
     <${Remarks} remarks=${form.values.remarks} />
   `;
 }

@@ -1,95 +1,45 @@
-// Shows how a file was read: its control totals, and for a spreadsheet the open questions and each column's meaning.
+// Shows how a file was read: its control totals, and for a spreadsheet the grid, the result and the confirmation.
 
-import { decimal } from "../../core/format.js";
+import { mass, money } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
-import { Button, Card, classes, html, messageSentence, messageText, Notice } from "../../ui/index.js";
+import { Button, Card, html, messageSentence, Notice } from "../../ui/index.js";
+import { quantityText } from "../../ui/payload.js";
+import { useLayoutEffect, useRef } from "../../vendor/hooks.js";
+import { fileOf, SheetGrid } from "./grid.js";
+import { listsOf } from "./lists.js";
 
-const storageKey = (layout) => `comity.sheet.${layout}`;
-
-/** Return the answers that this browser has for these headings, marked so that they only settle the same questions. */
-export function savedAnswers(layout) {
-  try {
-    const stored = (layout && JSON.parse(localStorage.getItem(storageKey(layout)) ?? "null")) || {};
-    return Object.fromEntries(Object.entries(stored).map(([key, text]) => [`saved.${key}`, text]));
-  } catch {
-    return {};
-  }
-}
-
-/** Keep the answers about all the files of a consignment. The form has the parties and the countries itself. */
-export function saveAnswers(layout, layouts) {
-  if (!layout) return;
-  const entries = layouts.flatMap((each) => Object.entries(each.answers));
-  const answers = Object.fromEntries(entries.filter(([key]) => !/^(supplier$|buyer$|fields\.)/.test(key)));
-  if (Object.keys(answers).length) localStorage.setItem(storageKey(layout), JSON.stringify(answers));
-  else localStorage.removeItem(storageKey(layout));
-}
+const CONFIRM = "sheet.confirm";
+const NO_UNIT = "sheet.no_unit"; // the grid has a chooser for it
+const SHOWN_ITEMS = 8;
 
 const sentence = (message) => messageSentence(message, message.text);
 
-const FIGURE = /\d+(\.\d+)?/g;
-
-/** The importer writes these masses in English, where 12,000 is what a Russian reader takes for twelve. */
-const questionText = (question) =>
-  question.code === "sheet.ask_mass_unit"
-    ? sentence(question).replace(/\d[\d,.]*(?= kg)/g, (figure) => decimal(figure.replaceAll(",", "")))
-    : sentence(question);
-
-function Question({ question, answer, busy }) {
-  // Totals help to choose only if their figures differ, which those of two currencies do not.
-  const areTelling = new Set(question.readings.map(({ totals }) => String(totals?.text.match(FIGURE)))).size > 1;
-  const reading = ({ label, totals, answers }) => html`
-    <li>
-      <${Button} small disabled=${busy} onClick=${() => answer(answers)}>${messageText(label, label.text)}<//>
-      ${totals && areTelling && html`<span class="small">${sentence(totals).replace(FIGURE, (figure) => decimal(figure))}</span>`}
-    </li>
-  `;
+function Question({ question, answer }) {
+  const reading = ({ label, answers }) =>
+    html`<li><${Button} small onClick=${() => answer(answers)}>${sentence(label)}<//></li>`;
   return html`
-    <${Notice} tone="warning">
-      <p><strong>${questionText(question)}</strong> <span class="small muted">${question.path}</span></p>
-      <ul class=${classes("readings", !areTelling && "actions")}>${question.readings.map(reading)}</ul>
-    <//>
+    <div>
+      <p>${sentence(question)} <span class="small muted">${question.path}</span></p>
+      ${question.readings.length > 0 && html`<ul class="readings actions">${question.readings.map(reading)}</ul>`}
+    </div>
   `;
 }
 
-function Sheet({ sheet, answer, busy }) {
-  const choose = (column, meaning) => {
-    // Only descriptions may fill several columns, so the column that had this meaning loses it.
-    const others = sheet.columns.filter(
-      (each) => each.meaning === meaning && !["none", "description"].includes(meaning),
-    );
-    answer({ ...Object.fromEntries(others.map(({ key }) => [key, "none"])), [column.key]: meaning });
-  };
-  const chooser = (column) => html`
-    <td>
-      <select aria-label=${t("lodge.sheet.meaning", { column: column.letter })} value=${column.meaning} disabled=${busy}
-        onChange=${(event) => choose(column, event.currentTarget.value)}>
-        ${Object.entries(sheet.meanings).map(([name, text]) => html`<option value=${name}>${messageText(text, text.text)}</option>`)}
-      </select>
-    </td>
-  `;
-  const unread = (at) => (sheet.columns[at].meaning === "none" ? "muted" : undefined);
-  const heading = ({ letter, heading: text, hidden }, at) =>
-    html`<th scope="col" class=${unread(at)}>${letter} · ${text}${hidden && ` (${t("lodge.sheet.hidden")})`}</th>`;
-  const row = ({ number, role, role_name: name, cells }) => html`
-    <tr data-role=${role}>
-      <th scope="row">${number} · ${messageText(name, name.text)}</th>
-      ${cells.map((text, at) => html`<td class=${unread(at)}>${text}</td>`)}
-    </tr>
-  `;
-  const shown = sheet.rows.filter(({ role }) => role === "item").length;
+function Result({ report: { sheets, payload } }) {
+  const facts = sheets.flatMap(({ header }) => header);
+  const isFirst = (fact) => fact === facts.find(({ field, text }) => field === fact.field && text === fact.text);
   const fact = ({ name, text, path }) =>
     html`<li>${sentence(name)}: <strong>${text}</strong> <span class="muted">${path}</span></li>`;
+  const item = ({ description, hs, quantities = [], gross_mass_g, value }) => {
+    const figures = [hs, ...quantities.map(quantityText), mass(gross_mass_g), value && money(value)];
+    return html`<li><strong class="clamped">${description}</strong> ${figures.filter(Boolean).join(" · ")}</li>`;
+  };
+  const goods = payload.content.goods ?? [];
   return html`
-    ${sheet.header.length > 0 && html`<ul class="sheet-header small">${sheet.header.map(fact)}</ul>`}
-    <div class="sheet" role="region" tabindex="0" aria-label=${sheet.name || t("lodge.sheet")}>
-      <table>
-        ${sheet.name && html`<caption>${sheet.name}</caption>`}
-        <thead><tr><td></td>${sheet.columns.map(chooser)}</tr><tr><td></td>${sheet.columns.map(heading)}</tr></thead>
-        <tbody>${sheet.rows.map(row)}</tbody>
-      </table>
-    </div>
-    ${shown < sheet.items && html`<p class="hint">${t("lodge.sheet.first", { shown, all: sheet.items })}</p>`}
+    <h3>${t("lodge.sheet.result")}</h3>
+    ${facts.length > 0 && html`<ul class="sheet-header small">${facts.filter(isFirst).map(fact)}</ul>`}
+    <ol class="sheet-items small">${goods.slice(0, SHOWN_ITEMS).map(item)}</ol>
+    ${goods.length > SHOWN_ITEMS && html`<p class="hint">${t("lodge.sheet.first", { shown: SHOWN_ITEMS, all: goods.length })}</p>`}
   `;
 }
 
@@ -111,21 +61,58 @@ function ControlTotals({ totals }) {
   `;
 }
 
-/** `answer` adds answers and reads the file again; `reset` reads it without any. */
-export function FileReading({ reading: { report, answers, isRemembered }, answer, reset, busy }) {
-  const { questions, sheets, totals } = report;
-  if (!sheets.length && !totals.length) return null;
-  const given = Object.entries(answers)
-    .filter(([key]) => !key.startsWith("saved.basis."))
-    .map(([key, text]) => `${key.replace(/^saved\./, "")} = ${text}`);
-  const forget = html`<${Button} small id="forget-answers" disabled=${busy} onClick=${reset}>${t("lodge.sheet.forget")}<//>`;
+function Confirmation({ report: { questions, sheets }, answer }) {
+  const doubts = questions.flatMap((each) => each.doubts);
+  const others = questions.filter(({ code }) => code !== CONFIRM);
+  const isIncomplete =
+    others.length > 0 ||
+    sheets.some(({ layout }) => Object.entries(layout).some(([key, text]) => key !== "items" && !text));
+  const show = (question) => html`<${Question} question=${question} answer=${answer} />`;
   return html`
-    <${Card} title=${t("lodge.sheet")} class="file-reading" actions=${given.length > 0 && forget}>
-      ${isRemembered && html`<${Notice} tone="warning" title=${t("lodge.sheet.remembered")}>${given.join("; ")}<//>`}
-      ${questions.length > 0 && html`<p role="alert">${t("lodge.sheet.questions")}</p>`}
-      ${questions.map((question) => html`<${Question} question=${question} answer=${answer} busy=${busy} />`)}
-      ${sheets.map((sheet) => html`<${Sheet} sheet=${sheet} answer=${answer} busy=${busy} />`)}
-      ${!questions.length && html`<${ControlTotals} totals=${totals} />`}
+    ${others.filter(({ code }) => code !== NO_UNIT).map((each) => html`<${Notice} tone="danger">${show(each)}<//>`)}
+    ${doubts.length > 0 && html`<${Notice} tone="warning"><div class="sheet-doubts">${doubts.map(show)}</div><//>`}
+    <${Button} variant="primary" id="confirm-layout" disabled=${isIncomplete} onClick=${() => answer({ confirm: "yes" })}>${t("lodge.sheet.confirm")}<//>
+    ${isIncomplete && html`<p class="hint">${t("lodge.sheet.open")}</p>`}
+  `;
+}
+
+/** `answer` adds answers and reads the file again; `reset` reads it without any. */
+export function FileReading({ reading: { file, report, saved, given, isOpen }, answer, reset, busy }) {
+  const { sheets, totals } = report;
+  // A control loses the focus while it is disabled.
+  const focused = useRef(/** @type {any} */ (null));
+  useLayoutEffect(() => {
+    if (busy) return;
+    if (document.activeElement === document.body) focused.current?.focus({ preventScroll: true });
+    focused.current = null;
+  }, [busy]);
+  const change = (answers) => {
+    focused.current ??= document.activeElement;
+    answer(answers);
+  };
+  if (!sheets.length)
+    return (
+      totals.length > 0 &&
+      html`<${Card} title=${t("lodge.sheet")} class="file-reading"><${ControlTotals} totals=${totals} /><//>`
+    );
+  const isRemembered = Object.keys(saved).length > 0;
+  const forget = html`<${Button} small id="forget-answers" disabled=${busy} onClick=${reset}>${t("lodge.sheet.forget")}<//>`;
+  const files = [...(report.format === "tabular" ? [file] : []), ...listsOf(file)];
+  const grid = (sheet) => {
+    const name = files[Number(fileOf(sheet).replace(/\D/g, "") || 1) - 1]?.name;
+    return html`<${SheetGrid} key="${name} ${sheet.prefix}" sheet=${sheet} sheets=${sheets} name=${name} given=${given} isOpen=${isOpen} answer=${change} />`;
+  };
+  return html`
+    <${Card} title=${t("lodge.sheet")} class="file-reading" actions=${(isRemembered || Object.keys(given).length > 0) && forget}>
+      ${isOpen ? html`<p role="alert">${t("lodge.sheet.questions")}</p>` : isRemembered && html`<p>${t("lodge.sheet.remembered")}</p>`}
+      <fieldset class="sheet-panes" disabled=${busy} aria-busy=${busy}>
+        <div class="sheet-grids">${sheets.map(grid)}</div>
+        <div class="sheet-result">
+          <${Result} report=${report} />
+          <${ControlTotals} totals=${totals} />
+          ${isOpen && html`<${Confirmation} report=${report} answer=${change} />`}
+        </div>
+      </fieldset>
     <//>
   `;
 }

@@ -18,7 +18,9 @@ HEADINGS = ["No.", "Description", "HS code", "Qty", "Unit", "Net weight (kg)", "
 WHEAT = [1, "Wheat", "1001990000", 490, "bags", 24500, 24600, 7200.5]
 BEEF = [2, "Beef", "0202309000", 40, "cartons", 1000.25, 1050, 4100]
 GOODS = [HEADINGS, WHEAT, BEEF]
-PARTIES = {"consignor.name": "A", "consignee.name": "B", "dispatch_country": "CN", "destination_country": "KZ"}
+COUNTRIES = {"dispatch_country": "CN", "destination_country": "KZ"}
+PARTIES = {"consignor.name": "A", "consignee.name": "B"} | COUNTRIES
+CONFIRM = {"confirm": "yes"}
 
 
 def changed(row, heading, value):
@@ -98,13 +100,24 @@ def rows_of(text):
     return [[cell or None for cell in line.split(";")] for line in text.splitlines()]
 
 
-def imported(data, answers=None, sheet="", **options):
+def imported(data, answers=None, sheet="", saved=(), parties=PARTIES, **options):
     """Import a file with what no spreadsheet has, and with one tariff code for the items that lack theirs."""
-    read_options = ReadOptions(columns=with_answers({}, answers or {}), sheet=sheet)
-    overrides = PARTIES | {"items[*].hs": "110100"}
+    read_options = ReadOptions(columns=with_answers({}, answers or {}), sheet=sheet, saved=saved)
+    overrides = parties | {"items[*].hs": "110100"}
     given = ImportOptions(home="cn-gacc", partner="kz-kgd", overrides=overrides, read=read_options, **options)
     return import_file(InputFile(data), given)
 
 
 def totals_of(result):
     return {total.name: total.declared for total in result.totals}
+
+
+def figures_of(result):
+    return ", ".join(f"{each.name} {each.declared or each.sum_of_items or 'none'}" for each in result.totals)
+
+
+def doubts_of(result):
+    """Return the reasons for the confirmation, of which there is at most one."""
+    asked = [each for each in result.questions if each.doubts]
+    assert len(asked) <= 1
+    return [doubt for each in asked for doubt in each.doubts]

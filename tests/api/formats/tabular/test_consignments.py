@@ -6,7 +6,15 @@ from openpyxl.styles import Font
 from comity.api.formats.importing import ImportOptions, import_file
 from comity.api.formats.interface import InputFile
 from tests.api.formats.support import wheat
-from tests.api.formats.tabular.sheets import as_csv, as_xlsx, imported, read_cleanly, rows_of, totals_of
+from tests.api.formats.tabular.sheets import (
+    as_csv,
+    as_xlsx,
+    doubts_of,
+    imported,
+    read_cleanly,
+    rows_of,
+    totals_of,
+)
 
 INVOICE = "Goods;HS code;Qty (pcs);Amount (USD)\nLamp;940521;90;900\nFan;841451;40;800\nTotal;;130;1700\n"
 PALLETS = "Pallet No.;Goods;Qty (pcs);CTNS;G.W. (kg)\n1;Lamp;60;6;120\n2;Fan;40;10;150\n3;Lamp;30;3;65\n"
@@ -238,8 +246,8 @@ def test_a_column_that_multiplies_to_the_amount_is_the_quantity():
     assert imported(sheet(text.format("Quantity per invoice (pcs)"))).totals[-1].sum_of_items == "200 H87"
     (question,) = imported(sheet(text.format("Кол-во, пар/шт"))).questions
     assert [each.answers for each in question.readings] == [{"unit": "H87"}, {"unit": "PR"}]
-    (question,) = imported(b"Goods;Qty (pcs);Sent;Price (USD);Amount (USD);G.W. (kg)\nSocks;250;200;3;600;20").questions
-    assert {"headings.Sent": "quantity"} in [each.answers for each in question.readings]
+    (doubt,) = doubts_of(imported(b"Goods;Qty (pcs);Sent;Price (USD);Amount (USD);G.W. (kg)\nSocks;250;200;3;600;20"))
+    assert "C (Sent) could each be the quantity" in doubt.message
 
 
 # The file, the true answer, and the items and the gross mass that it gives.
@@ -293,25 +301,19 @@ ASKED = {
 
 
 @pytest.mark.parametrize("name", ASKED)
-def test_a_doubtful_result_is_a_question_that_offers_the_true_reading(name):
+def test_a_doubtful_result_is_ready_only_with_an_answer(name):
     text, answers, expected = ASKED[name]
     (question,) = imported(sheet(text)).questions
-    assert answers in [each.answers for each in question.readings]
+    assert question.doubts or answers in [each.answers for each in question.readings]
     result = imported(sheet(text), answers)
     assert ([each for (each,) in goods(result, "description")], totals_of(result)["gross_mass"]) == expected
 
 
-def test_a_question_shows_what_differs_between_its_answers():
-    (question,) = imported(b"Goods;Qty (pcs);G.W.\nLamp;90;20").questions
-    assert question.message == "Is column C (G.W.) in kilograms (20 kg) or tonnes (20,000 kg)?"
-    assert [each.totals for each in question.readings] == ["gross mass 20 kg", "gross mass 20000 kg"]
-
-
 @pytest.mark.parametrize(("total", "is_asked"), [("", True), ("Total;270", True), ("Total;120", False)])
-def test_a_struck_out_row_is_a_question_unless_the_total_leaves_it_out(total, is_asked):
+def test_a_struck_out_row_is_in_doubt_unless_the_total_leaves_it_out(total, is_asked):
     def strike(book):
         book["Goods"]["A3"].font = Font(strike=True)
 
     result = imported(as_xlsx(rows_of(f"{TABLE}Fan;150\n{total}"), edit=strike))
-    assert ["struck out" in each.message for each in result.questions] == [True] * is_asked
+    assert ["struck out" in each.message for each in doubts_of(result)] == [True] * is_asked
     assert totals_of(result)["gross_mass"] == "120 kg"

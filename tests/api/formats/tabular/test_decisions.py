@@ -12,7 +12,15 @@ from comity.api.formats.interface import InputFile
 from comity.api.formats.tabular._mapping import ColumnMapping
 from comity.api.formats.tabular._units import Names
 from tests.api.formats.support import wheat
-from tests.api.formats.tabular.sheets import as_csv, as_xlsx, imported, rows_of, totals_of
+from tests.api.formats.tabular.sheets import (
+    as_csv,
+    as_xlsx,
+    doubts_of,
+    figures_of,
+    imported,
+    rows_of,
+    totals_of,
+)
 
 FLOUR = "Наименование;Кол-во, т;Сумма, USD;Брутто, кг\nМука;20;7000;20100\n"
 PALLETS = "№;Наименование;Код ТН ВЭД;Кол-во мест;Брутто, кг\n1;Мука;1101001500;20;1025\n2;;;20;1025\n3;;;20;1025\n"
@@ -62,39 +70,54 @@ READY = {
     "a row of pallets": (f"{TWO}Pallets;;120\nTotal;900;1120", {"items": "2", "gross_mass": "1120 kg"}),
     "a unit beside the mass": ("Goods;Gross weight;\nWheat;24.5;t", {"gross_mass": "24500 kg"}),
 }
-# The file, and for each answer that is offered a total that it gives.
+# The file, the key of an answer, and for each answer a total that it gives.
 ASKED = {
     "prices that are added up": (
         "Goods;Qty, pcs;Price, USD\nTea;2;10\nRice;3;20\nTotal;5;30",
+        "headings.Price, USD",
         {"value": "value 30 USD", "unit_price": "value none", "none": "value none"},
     ),
-    "a value under another name": ("Goods;Qty, pcs;Order value USD\nTea;2;4", {"value": "4 USD", "none": "value none"}),
+    "a value under another name": (
+        "Goods;Qty, pcs;Order value USD\nTea;2;4",
+        "headings.#C",
+        {"value": "4 USD", "none": "value none"},
+    ),
     "an item without a code that equals the others": (
         "Goods;HS code;Qty, pcs;G.W. (kg)\nSmall;090210;1;5\nMedium;090210;2;10\nLarge;;3;15",
+        "rows.Large",
         {"item": "30 kg", "total": "15 kg", "skip": "15 kg"},
     ),
     "goods named like a total": (
         "Goods;Qty, pcs;G.W. (kg)\nTripod;1;5\nTotal station;1;5",
+        "rows.Total station",
         {"item": "10 kg", "total": "5 kg", "skip": "5 kg"},
     ),
-    "T.G.W.": ("Goods;T.G.W.\nKettle;6\nToaster;3\nTOTAL;9", {"kg": "9 kg", "t": "9000 kg"}),
-    "G.Weight": ("品名;毛重 G.Weight\n电水壶;20", {"kg": "20 kg", "t": "20000 kg"}),
-    "equal pallets": (PALLETS, {"item": "3075 kg", "total": "1025 kg", "skip": "1025 kg"}),
+    "T.G.W.": ("Goods;T.G.W.\nKettle;6\nToaster;3\nTOTAL;9", "mass_unit", {"kg": "9 kg", "t": "9000 kg"}),
+    "G.Weight": ("品名;毛重 G.Weight\n电水壶;20", "mass_unit", {"kg": "20 kg", "t": "20000 kg"}),
+    "equal pallets": (PALLETS, "rows.#3-4", {"item": "3075 kg", "total": "1025 kg", "skip": "1025 kg"}),
     "an unknown total": (
         f"{FLOUR}Gesamt;20;7000;20100",
+        "rows.Gesamt",
         {"item": "14000 USD", "total": "7000 USD", "skip": "7000 USD"},
     ),
-    "an unknown charge": (f"{FLOUR}Комиссия;;50;", {"item": "7050 USD", "charge": "7000 USD", "skip": "7000 USD"}),
+    "an unknown charge": (
+        f"{FLOUR}Комиссия;;50;",
+        "rows.Комиссия",
+        {"item": "7050 USD", "charge": "7000 USD", "skip": "7000 USD"},
+    ),
     "a larger gross total": (
         f"{TWO}Total;900;1120",
+        "rows.Total",
         {"total_with_tare": "1120 kg", "item": "2120 kg", "skip": "1000 kg"},
     ),
     "a bare weight": (
         "Goods;HS code;Weight, kg\nTea;090210;5",
-        {"net_mass": "net mass 5 kg", "gross_mass": "gross mass 5 kg", "none": "gross mass none"},
+        "headings.Weight, kg",
+        {"net_mass": "net_mass 5 kg", "gross_mass": "gross_mass 5 kg", "none": "gross_mass none"},
     ),
     "a mass beside a count per carton": (
         "Goods;PCS/CTN;CTNS;G.W. (kg)\nKettle;12;50;12.2",
+        "multiply.gross_mass",
         {"none": "12.2 kg", "packages": "610 kg"},
     ),
 }
@@ -109,15 +132,14 @@ def test_an_ordinary_file_needs_no_question(name):
 
 
 @pytest.mark.parametrize("name", ASKED)
-def test_a_doubt_is_a_question_with_the_total_of_each_reading(name):
-    text, expected = ASKED[name]
+def test_a_doubt_stops_the_import_and_each_answer_gives_its_total(name):
+    text, key, expected = ASKED[name]
     result = imported(text.encode())
-    (question,) = result.questions
-    assert not result.ready
-    assert [next(iter(each.answers.values())) for each in question.readings] == list(expected)
-    for reading, total in zip(question.readings, expected.values(), strict=True):
-        assert re.search(rf"\b{total}\b", reading.totals)
-        assert imported(text.encode(), reading.answers).questions == ()
+    assert (result.ready, len(result.questions)) == (False, 1)
+    for answer, total in expected.items():
+        answered = imported(text.encode(), {key: answer})
+        assert answered.questions == ()
+        assert re.search(rf"\b{total}\b", figures_of(answered))
 
 
 def test_the_last_subtotal_is_not_taken_for_the_mass_of_the_whole():
@@ -131,9 +153,9 @@ def test_a_total_does_not_confirm_the_mass_of_an_item_below_it():
     assert problem.message.startswith("expected a gross mass")
 
 
-def test_all_doubts_come_in_one_report():
+def test_all_doubts_come_in_one_confirmation():
     text = "Goods;Qty;Amount, USD;Total, USD;G.W.;Menge\nTea;2;10;11;5;7\nRice;1;3;4;6;9\nGesamt;3;13;15;11;16"
-    assert {each.path for each in imported(text.encode()).questions} == {"B2", "E2", "C1", "F1", "A4"}
+    assert {each.path for each in doubts_of(imported(text.encode()))} == {"C1", "F1", "A4"}
 
 
 def test_a_hidden_column_never_beats_a_visible_one_and_is_not_read_unasked():
@@ -143,7 +165,7 @@ def test_a_hidden_column_never_beats_a_visible_one_and_is_not_read_unasked():
     rows = rows_of("Goods;G.W. (kg);采购总价(元);Amount (USD)\nKettle;610;15000;3000")
     assert totals_of(imported(as_xlsx(rows, edit=hide)))["value"] == "3000 USD"
     assert "C (采购总价(元)) and D (Amount (USD))" in imported(as_xlsx(rows)).questions[0].message
-    assert imported(as_xlsx([row[:3] for row in rows], edit=hide)).questions[0].path == "Goods!C1"
+    assert doubts_of(imported(as_xlsx([row[:3] for row in rows], edit=hide)))[0].path == "Goods!C1"
 
 
 def quantities(result):

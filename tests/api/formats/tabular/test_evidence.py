@@ -5,7 +5,15 @@ import pytest
 from comity.api.formats._questions import with_answers
 from comity.api.formats.importing import ImportOptions, import_file
 from comity.api.formats.interface import InputFile, ReadOptions
-from tests.api.formats.tabular.sheets import PARTIES, as_xlsx, imported, rows_of, totals_of
+from tests.api.formats.tabular.sheets import (
+    PARTIES,
+    as_xlsx,
+    doubts_of,
+    figures_of,
+    imported,
+    rows_of,
+    totals_of,
+)
 
 TABLE = "Goods;CTNS;G.W. (kg);Amount (USD)\nKettle;50;610;3000\nToaster;20;300;1600\n"
 BARE = "Goods;Qty (pcs);Gross weight;Amount\nKettle;600;610;3000\n"
@@ -34,7 +42,7 @@ READY = {
     "jin": ("品名;毛重(斤)\n水壶;1220", "gross_mass", "610 kg"),
     "a free item": (f"{TABLE}Iron;1;3;FOC\nTotal;71;913;4600", "value", "4600 USD"),
 }
-# The file, an answer that is offered, and a total that it gives.
+# The file, the true answer, and a total that it gives.
 ASKED = {
     **{
         heading: (DRUMS.format(heading), "multiply.gross_mass=packages", "17440 kg")
@@ -88,25 +96,31 @@ def test_text_that_completes_the_table_or_agrees_needs_no_question(name):
 
 
 @pytest.mark.parametrize("name", ASKED)
-def test_the_true_reading_is_offered_with_its_total(name):
+def test_a_doubtful_sheet_is_ready_only_with_an_answer(name):
     text, given, total = ASKED[name]
     data = "\n".join(line + ";" * (8 - line.count(";")) for line in text.splitlines()).encode()
     result = imported(data)
     (question,) = result.questions
     assert not result.ready
-    (reading,) = (each for each in question.readings if each.answers == answer(given))
-    assert total in (reading.totals or question.message)
-    assert imported(data, answer(given)).problems == ()
+    assert question.doubts or answer(given) in [each.answers for each in question.readings]
+    answered = imported(data, answer(given))
+    assert (answered.problems, total in figures_of(answered)) == ((), True)
 
 
 @pytest.mark.parametrize(
-    ("text", "reading", "mass"),
-    [(PARTS, 1, "680 kg"), *((DRUMS.format(each), 0, "17440 kg") for each in ("Брутто, кг/мешок", "每桶毛重(KG)"))],
+    ("text", "answers", "mass"),
+    [
+        (PARTS, {"rows.#4-5": "skip"}, "680 kg"),
+        *(
+            (DRUMS.format(each), {f"headings.{each}": "gross_mass", "multiply.gross_mass": "packages"}, "17440 kg")
+            for each in ("Брутто, кг/мешок", "每桶毛重(KG)")
+        ),
+    ],
 )
-def test_one_reading_settles_a_breakdown_or_a_mass_for_one_package(text, reading, mass):
+def test_pointing_settles_a_breakdown_or_a_mass_for_one_package(text, answers, mass):
     book = as_xlsx(rows_of(text))
-    (question,) = imported(book).questions
-    result = imported(book, question.readings[reading].answers)
+    assert doubts_of(imported(book))
+    result = imported(book, answers)
     assert (result.problems, totals_of(result)["gross_mass"]) == ((), mass)
 
 
@@ -130,10 +144,11 @@ def test_the_packing_list_of_another_invoice_is_not_joined(number, is_ready):
     assert imported(as_xlsx(invoice, Packing=packing)).ready == is_ready
 
 
-def test_leaving_out_hidden_rows_is_offered_when_the_total_differs():
+def test_hidden_rows_are_pointed_out_when_the_total_differs():
     rows = rows_of(f"{TABLE}Total;50;610;3000")
     book = as_xlsx(rows, edit=lambda book: book["Goods"].row_dimensions.group(3, hidden=True))
-    result = imported(book, imported(book).questions[0].readings[0].answers)
+    assert (imported(book).ready, "A3: the row is hidden" in imported(book).warnings[0]) == (False, True)
+    result = imported(book, {"skip_rows": "3"})
     assert (result.problems, totals_of(result)["gross_mass"]) == ((), "610 kg")
 
 

@@ -23,9 +23,9 @@ ASK = (*FILES, "--mappings", "suppliers", "--home", "cn-gacc", "--partner", "kz-
 WRITE = (*FILES, "--write-mapping", "mapping.toml")
 ANSWERS = ("--answer=mass_unit=kg", "--answer=codes.K-170=8516790000", "--answer=codes.T-200=8516720000")
 QUESTION = """\
-  QUESTION: pallet-list.csv:F4: Is column F (G.W.) in kilograms (366 kg) or tonnes (366,000 kg)?
-    kg (gross mass 910 kg): --answer mass_unit=kg
-    t (gross mass 910000 kg): --answer mass_unit=t
+  QUESTION: pallet-list.csv:F4: expected a unit of mass, got none: choose any with the key mass_unit
+    kg: --answer mass_unit=kg
+    t: --answer mass_unit=t
 """
 RESULT = """\
   invoice number  TS-0412 (A4)

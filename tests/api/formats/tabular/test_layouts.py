@@ -128,7 +128,9 @@ def test_a_wrong_total_is_refused_and_can_be_skipped():
 
 
 def test_an_item_without_a_description_is_not_taken_for_a_total():
-    assert only_problem(as_csv([*GOODS, [3, *[None] * 6, 99]])) == "A4: Is row 4 an item, or a total?"
+    assert (
+        "A4: check row 4 (3), marked “an item”" in read(as_csv([*GOODS, [3, *[None] * 6, 99]]))[1].questions[0].message
+    )
 
 
 def test_goods_whose_name_begins_with_total_are_an_item():
@@ -148,12 +150,13 @@ def test_a_total_above_the_items_is_checked_too():
 
 def test_a_total_in_an_unknown_language_is_asked_about():
     rows = [["Description", "Qty, pcs", "Amount, USD"], ["Tea", 2, 10], ["Rice", 1, 3], ["Gesamt", 3, 13]]
-    assert only_problem(as_csv(rows)) == "A4: Is row 4 (Gesamt) an item, or a total?"
+    assert only_problem(as_csv(rows)).endswith("A4: check row 4 (Gesamt), marked “a total”")
 
 
 def test_a_second_table_with_other_columns_is_not_read_as_more_items():
-    with pytest.raises(FormatError, match="B5: expected one table in a sheet"):
-        read(as_csv([*GOODS, [], [None, "Description", "Net kg", "Gross kg"], [None, "Wheat", 5, 6]]))
+    data = as_csv([*GOODS, [], [None, "Description", "Net kg", "Gross kg"], [None, "Wheat", 5, 6]])
+    assert "B5: another table begins here" in only_problem(data)
+    assert read_cleanly(data, confirm="yes") == EXPECTED
 
 
 def test_a_charge_below_the_total_is_no_item_and_is_pointed_out():
@@ -178,7 +181,7 @@ def test_two_columns_that_match_equally_are_refused_until_the_mapping_chooses():
     data = as_csv(
         [["Наименование", "Стоимость без НДС, тг", "Сумма НДС", "Стоимость с НДС, тг"], ["Чай", 100, 12, 112]]
     )
-    assert only_problem(data).startswith("B1: columns B (Стоимость без НДС, тг) and D (Стоимость с НДС, тг) could each")
+    assert "B1: columns B (Стоимость без НДС, тг) and D (Стоимость с НДС, тг) could each" in only_problem(data)
     for choice in ("B", "стоимость без ндс, тг"):
         assert read_cleanly(data, columns={"value": choice}).value == Money(100, "KZT")
 

@@ -13,6 +13,7 @@ from tests.api.formats.tabular.sheets import (
     WHEAT,
     as_csv,
     as_xlsx,
+    only_problem,
     read,
     read_cleanly,
     with_part,
@@ -83,7 +84,7 @@ def test_a_merged_range_over_the_whole_sheet_and_a_distant_cell_cost_nothing():
 
 def test_999_items_are_read_and_1000_are_refused():
     assert len(read_cleanly(as_csv([HEADINGS, *[WHEAT] * 999])).items) == 999
-    assert "at most 999 items, got 1000" in str(refusal(as_csv([HEADINGS, *[WHEAT] * 1000])))
+    assert "at most 999 items, got 1000" in only_problem(as_csv([HEADINGS, *[WHEAT] * 1000]))
 
 
 @pytest.mark.parametrize(
@@ -99,11 +100,8 @@ def test_999_items_are_read_and_1000_are_refused():
         (b"a,b\n" + b"," * 1_100_000, "1000000 fields"),
         (b'Goods,Qty\nTea,5\n"Rice,6\n', "row 3: expected CSV"),
         (b"Goods,Qty\nTe\0a,5\n", "line 2: expected text, got a zero byte"),
-        (b"name,age\nAsel,31\n", "got name | age"),
-        (b"HS code,Qty\n100199,5\n", "expected a column that describes the goods, got A (HS code), B (Qty)"),
-        (as_csv([HEADINGS]), "expected items below the headings"),
     ],
-    ids=range(10),
+    ids=range(7),
 )
 def test_a_refusal_names_its_cause(data, message):
     assert message in str(refusal(data))

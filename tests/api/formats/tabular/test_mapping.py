@@ -75,7 +75,12 @@ def test_a_mapping_fills_only_the_codes_that_are_missing():
     [
         ({"curency": "USD"}, "mapping: curency: expected one of the keys"),
         ({"currency": "dollars"}, "mapping: currency: expected an ISO 4217 code"),
-        ({"skip_rows": "4"}, "expected a list of row numbers"),
+        ({"skip_rows": "4-"}, "expected a list of row numbers"),
+        ({"items": "9-5"}, "items: expected a list of row numbers"),
+        ({"heading_row": "x"}, "heading_row: expected a row number"),
+        ({"cells": {"consignor": "7"}}, "cells.consignor: expected a cell such as B3"),
+        ({"sheet1": {"columns": "A"}}, "columns: expected"),
+        ({"unit": "heaps"}, "unit: expected a unit such as pcs"),
         ({"columns": {"weight": "F"}}, "columns.weight: expected one of"),
         ({"columns": {"value": "Betrag"}}, "columns.value: expected a column with the heading 'Betrag', got A (No.)"),
         ({"codes": {"Wheat": 100199}}, "codes.Wheat: expected text in quotation marks"),

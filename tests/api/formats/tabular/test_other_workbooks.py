@@ -81,4 +81,4 @@ def test_a_damaged_or_oversized_file_is_refused(data, message):
 def test_a_struck_out_row_of_an_ods_file_is_a_question():
     style = '<style:style style:name="s"><style:text-properties style:text-line-through-style="solid"/></style:style>'
     data = as_ods(style, row("Goods", "G.W. (kg)"), row("Lamp", 5), row(cell("Fan", 'table:style-name="s"'), 7))
-    assert [each.message[:19] for each in imported(data).questions] == ["Row 3 is struck out"]
+    assert ["A3: the row is struck out" in each.message for each in imported(data).questions] == [True]

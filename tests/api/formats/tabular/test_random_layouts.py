@@ -1,4 +1,6 @@
-"""A known consignment, written in random layouts, is imported as that consignment or as a question.
+"""A known consignment, written in random layouts, is imported as that consignment or is not ready.
+
+Pointing at its rows and columns always gives that consignment.
 
 Ordinary layouts use headings and labels that exporters use. Awkward ones also use words that the importer does not
 know, and leave out units and names. Both spell headings with random punctuation, and are model-written.
@@ -16,7 +18,7 @@ from itertools import pairwise
 import pytest
 
 from comity.api.formats.interface import InputFile
-from tests.api.formats.tabular.sheets import as_csv, as_xlsx, imported
+from tests.api.formats.tabular.sheets import CONFIRM, as_csv, as_xlsx, imported
 
 # By column: spellings in English, Russian and Chinese.
 HEADINGS = {
@@ -56,6 +58,8 @@ HEADERS = (
     "卖方：{seller};发票号：{number}|买方 Buyer;{buyer};日期;2026年11月2日|车牌号;{truck};成交方式：FCA Tacheng",
 )
 CONTINUATIONS = ("of stainless steel", "в разобранном виде", "model 2026, white")
+MEANINGS = {"no": "line_number", "name": "description", "hs": "tariff_code", "cartons": "packages", "net": "net_mass"}
+MEANINGS |= {"gross": "gross_mass", "price": "unit_price"} | {name: name for name in ("article", "quantity", "value")}
 SUMMED = ("cartons", "quantity", "value", "net", "gross")
 
 
@@ -65,6 +69,7 @@ class Layout:
     goods: list[InputFile]
     items: list[dict]
     tare: int
+    keys: dict  # that point at everything
     invoice: str = ""  # its number, if the sheets have a header
     is_unrelated: bool = False
 
@@ -112,7 +117,7 @@ def pallets(rng, items):
     return rows
 
 
-def table(rng, items, columns, language, awkward, tare, above=None):
+def table(rng, items, columns, language, awkward, tare, above=None, gap=0):
     def spelled(spellings):
         return rng.choice(spellings[language].split("|"))
 
@@ -120,7 +125,7 @@ def table(rng, items, columns, language, awkward, tare, above=None):
         return rng.choice(unknown) if awkward and rng.random() < 0.5 else usual
 
     def summed(text, rows):
-        return {"name": text} | {name: sum(row.get(name, 0) for row in rows) for name in SUMMED}
+        return {"name": text, "role": "total"} | {name: sum(row.get(name, 0) for row in rows) for name in SUMMED}
 
     headings = {name: spelled(HEADINGS[name]) for name in columns}
     if rng.random() < 0.2:
@@ -134,9 +139,15 @@ def table(rng, items, columns, language, awkward, tare, above=None):
     for group in (items[:cut], items[cut:]) if cut else (items,):
         rows += [*group, *([summed(label(SUBTOTALS[language], "Zwischensumme", None), group)] if cut else [])]
     if "value" in columns and rng.random() < 0.25:
-        extras.append({"name": label(CHARGES[language], "Fracht", "Комиссия"), "value": rng.choice([150, 900, -40])})
+        extras.append(
+            {
+                "name": label(CHARGES[language], "Fracht", "Комиссия"),
+                "value": rng.choice([150, 900, -40]),
+                "role": "charge",
+            }
+        )
     if "gross" in columns and tare:
-        extras.append({"name": label(PALLETS[language], "Paletten"), "gross": tare})
+        extras.append({"name": label(PALLETS[language], "Paletten"), "gross": tare, "role": "tare"})
     rows += extras
     if rng.random() < 0.8:
         rows.append(summed(label(spelled(TOTALS), "Gesamt", "Toplam", None), items + extras))
@@ -154,17 +165,26 @@ def table(rng, items, columns, language, awkward, tare, above=None):
     is_bare = "cartons" in columns and not any(
         re.search(r"T[\W_]|TTL|Общ|总", headings[name]) for name in ("net", "gross")
     )
+    keys = {"unit": "pcs", "mass_unit": "kg", "currency": "USD"}
     if awkward and is_bare and "per_carton" not in columns and not tare and rng.random() < 0.4:
         # The masses are those of one carton, and nothing says so.
+        keys |= {"multiply.net_mass": "packages", "multiply.gross_mass": "packages"}
         rows = [row | {"net": row["carton_net"], "gross": row["carton_gross"]} for row in items]
     if "value" in columns:  # the invoice breaks long names
         rows = [part for row in rows for part in broken(row)]
-    return [*above, list(headings.values()), *([row.get(name) for name in columns] for row in rows), *below], len(above)
+    numbered = dict(enumerate(rows, len(above) + 2 + gap))
+    keys |= {f"headings.#{chr(65 + at)}": MEANINGS.get(name, "none") for at, name in enumerate(columns)}
+    keys |= {f"rows.#{at}": row["role"] for at, row in numbered.items() if "role" in row}
+    keys["items"] = ",".join(str(at) for at, row in numbered.items() if "role" not in row)
+    if tare and "gross" in columns and "tare" not in keys.values():
+        keys[f"rows.#{max(numbered) + len(below)}"] = "total_with_tare"
+    keys["heading_row"] = str(len(above) + 1 + gap // 2)
+    return [*above, list(headings.values()), *([row.get(name) for name in columns] for row in rows), *below], keys
 
 
 def broken(row):
     first, _, rest = (row["name"] or "").partition(" + ")
-    return [row | {"name": first}, {"name": rest}] if rest else [row]
+    return [row | {"name": first}, {"name": rest, "role": "continuation"}] if rest else [row]
 
 
 def pair(seed, awkward):
@@ -185,12 +205,17 @@ def pair(seed, awkward):
         listed = consignment(rng, awkward)
     rows = pallets(rng, [item | {"name": item["name"].replace(" + ", " ")} for item in listed])
     rows = [row | {"no": at} for at, row in enumerate(rng.sample(rows, len(rows)), 1)]
-    first = table(rng, items, invoice, language, awkward, tare, number and header(language, number))[0]
-    second = table(rng, rows, packing, language, awkward, tare, number and header(language, their_number, **other))[0]
+    first = table(rng, items, invoice, language, awkward, tare, number and header(language, number))
+    second = table(rng, rows, packing, language, awkward, tare, number and header(language, their_number, **other))
     first, second = rng.choice([(first, second), (first, second), (second, first)])
-    if rng.random() < 0.3:
-        return Layout(as_xlsx(first, Second=second), [], items, tare, number, is_unrelated)
-    return Layout(as_csv(first, ";"), [InputFile(as_csv(second, ";"))], items, tare, number, is_unrelated)
+    return two_lists(first, second, "sheet" if rng.random() < 0.3 else "file", items, tare, number, is_unrelated)
+
+
+def two_lists(first, second, scope, items, tare, *rest):
+    keys = {f"{scope}{at}.{key}": text for at, each in enumerate((first, second), 1) for key, text in each[1].items()}
+    if scope == "sheet":
+        return Layout(as_xlsx(first[0], Second=second[0]), [], items, tare, keys, *rest)
+    return Layout(as_csv(first[0], ";"), [InputFile(as_csv(second[0], ";"))], items, tare, keys, *rest)
 
 
 def layout(seed, awkward):
@@ -203,28 +228,34 @@ def layout(seed, awkward):
     form = rng.choice(["one", "one", "one", "merged", "sheets", "files"])
     if form in ("one", "merged"):
         columns = naming + rng.sample(invoice + packing, len(invoice + packing))
+        rows, keys = table(rng, items, columns, language, awkward, tare, gap=2 * (form == "merged"))
         if form == "one":
-            return Layout(as_csv(table(rng, items, columns, language, awkward, tare)[0], ";"), [], items, tare)
-        rows, above = table(rng, items, columns, language, awkward, tare)
+            return Layout(as_csv(rows, ";"), [], items, tare, keys)
+        above = int(keys["heading_row"]) - 2
         # Every heading is merged over two rows, and a title over all columns.
         rows.insert(above + 1, [])
         merged = [f"{letter}{above + 2}:{letter}{above + 3}" for letter in "ABCDEFGHIJKLMNOP"[: len(columns)]]
-        return Layout(as_xlsx([["INVOICE"], *rows], merged=["A1:F1", *merged]), [], items, tare)
-    first = table(rng, items, naming + invoice, language, awkward, tare)[0]
+        return Layout(as_xlsx([["INVOICE"], *rows], merged=["A1:F1", *merged]), [], items, tare, keys)
+    first = table(rng, items, naming + invoice, language, awkward, tare)
     shuffled = [item | {"no": number} for number, item in enumerate(rng.sample(items, len(items)), 1)]
-    second = table(rng, shuffled, naming + packing, language, awkward, tare)[0]
-    if form == "sheets":
-        return Layout(as_xlsx(first, Packing=second), [], items, tare)
-    return Layout(as_csv(first, ";"), [InputFile(as_csv(second, ";"))], items, tare)
+    second = table(rng, shuffled, naming + packing, language, awkward, tare)
+    return two_lists(first, second, form.removesuffix("s"), items, tare)
 
 
 def is_asked(seed, awkward, write=layout):
-    """Return whether the layout gives a question. Otherwise it must give the true consignment."""
+    """Return whether the layout needs pointing. With it or without, it must give the true consignment."""
     written = write(seed, awkward)
     result = imported(written.data, goods=written.goods)
     if result.questions:
         assert not result.ready, seed
+        if not written.is_unrelated:
+            assert_true(imported(written.data, written.keys | CONFIRM, goods=written.goods), written, seed)
         return True
+    assert_true(result, written, seed)
+    return False
+
+
+def assert_true(result, written, seed):
     assert (result.problems, written.is_unrelated) == ((), False), seed
     content = result.payload["content"]
     if written.invoice:
@@ -248,7 +279,6 @@ def is_asked(seed, awkward, write=layout):
     ], seed  # fmt: skip
     assert content["gross_mass_g"] == (sum(item["gross"] for item in written.items) + written.tare) * 1000, seed
     assert content["value"]["amount"] == sum(item["value"] for item in written.items) * 100, seed
-    return False
 
 
 @pytest.mark.parametrize("awkward", [False, True])

@@ -7,7 +7,6 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from comity.api.formats.errors import FormatError
 from comity.api.formats.model import Money, Quantity
 from tests.api.formats.tabular.sheets import (
     HEADINGS,
@@ -96,8 +95,7 @@ def test_a_currency_is_taken_from_the_number_format_and_must_agree_with_the_head
     "heading", ["Amount, thousand USD", "Сумма, тыс. тенге", "金额(万元)", "净重(千吨)", "Qty ('000)"]
 )
 def test_figures_in_thousands_are_refused(heading):
-    with pytest.raises(FormatError, match="B1: expected figures written in full"):
-        read(masses(5, heading=heading))
+    assert "B1: expected figures written in full" in str(read(masses(5, heading=heading), confirm="yes")[1].problems[0])
 
 
 @pytest.mark.parametrize(
@@ -233,5 +231,4 @@ def test_a_rate_is_not_read_as_the_items_value_or_mass(heading):
 
 
 def test_figures_in_hundreds_are_refused():
-    with pytest.raises(FormatError, match="written in full"):
-        read(masses(245, heading="Net weight (100 kg)"))
+    assert "written in full" in only_problem(masses(245, heading="Net weight (100 kg)"))

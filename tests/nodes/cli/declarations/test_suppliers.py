@@ -226,6 +226,21 @@ def test_the_invoice_chooses_the_supplier_of_a_packing_list_that_names_none():
     assert all(each.name in alone.output for each in Path("suppliers").iterdir())
 
 
+def test_an_account_is_not_taken_for_the_invoice_number():
+    header = "Счет № 4471;;;\n" + HEADER.replace("Invoice No:", "Счет на оплату №")
+    assert not lodge("http://gateway.invalid", *SIGN, *FIRST, *ANSWERS, header=header).ready
+    lodge_first(*(f"--answer=file{at}.cells.invoice_number=A4" for at in (1, 2)), header=header)
+    second = lodge(header=header, number="A-2")
+    assert (second.outcome, second.payload["content"]["documents"][0]["number"]) == ("final", "A-2")
+
+
+def test_another_file_is_not_already_lodged_by_an_unconfirmed_number():
+    header = "Счет № 4471;;;\n" + HEADER.replace("Invoice No:", "Fatura")
+    lodge_first(header=header)
+    assert lodge(header=f"\ufeff{header}").outcome == "already_lodged"
+    assert lodge(header=header, number="A-2").outcome == "possibly_already_lodged"
+
+
 def test_corrected_goods_under_one_invoice_are_not_lodged_twice():
     lodge_first()
     assert lodge("--set", "gross_mass_kg=200").outcome == "declaration_already_lodged"

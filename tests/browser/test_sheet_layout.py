@@ -1,0 +1,121 @@
+"""A broker points at the parts of a sheet, confirms once, and changes files. All files are model-written."""
+
+from playwright.sync_api import expect
+
+from tests.api.formats.tabular.sheets import as_csv, as_xlsx, rows_of
+from tests.browser.console_support import sign, upload
+from tests.browser.corridor import KZ
+
+TURKISH = """Fatura no: {number}
+Satıcı;{seller}
+Alıcı;Tacheng Homeware
+Ürün;GTİP;Miktar;Brüt;Tutar
+Halı;570110;40;520;8000
+Havlu;630260;900;310;2700
+"""
+FIRST = TURKISH.format(number="UT-7", seller="Urzhar Tekstil") + "Toplam;;940;830;10700"
+NEXT = TURKISH.format(number="UT-8", seller="Urzhar Tekstil") + "Perde;630392;60;70;900\nToplam;;1000;900;11600"
+
+
+def drop(page, name, text):
+    upload(page, "#import", name, as_csv(rows_of(text)))
+    expect(page.locator(".sheet-layout h3")).to_have_text(name)
+
+
+def field(page, name):
+    return page.locator(f"[name='content.{name}']")
+
+
+def lodged(corridor, page):
+    expect(page.locator("main")).to_contain_text("Filled in from")
+    ucr = page.input_value("[name=subject]")
+    sign(page)
+    content = corridor.do(corridor.running.clients[KZ].open_content(ucr))["content"]
+    page.click("main a[href='#/lodge']")
+    assert (content["consignor"], content["consignee"]) == ("Urzhar Tekstil", "Tacheng Homeware")
+    assert {(each["quantities"][0]["unit"], each["value"]["currency"]) for each in content["goods"]} == {("H87", "TRY")}
+    return content["documents"][0]["number"], [
+        (
+            each["description"],
+            each["hs"],
+            each["quantities"][0]["amount"],
+            each["gross_mass_g"],
+            each["value"]["amount"],
+        )
+        for each in content["goods"]
+    ]
+
+
+def test_a_sheet_in_an_unknown_language_takes_at_most_twelve_actions_and_the_next_one_none(corridor, computers):
+    page = computers.enter(corridor, "declarant", link={"to": "lodge"})
+    actions = [
+        lambda: drop(page, "first.csv", FIRST),
+        lambda: page.click("[data-cell=A1]"),
+        lambda: page.click("[data-cell=B2]"),
+        lambda: page.click("[data-cell=B3]"),
+        lambda: page.get_by_label("What column C holds").select_option("quantity"),
+        lambda: page.get_by_label("What column D holds").select_option("gross_mass"),
+        lambda: page.get_by_label("What column E holds").select_option("value"),
+        lambda: page.select_option("[data-key=unit]", "H87"),
+        lambda: page.select_option("[data-key=mass_unit]", "kg"),
+        lambda: page.select_option("[data-key=currency]", "TRY"),
+        lambda: page.click("#confirm-layout"),
+    ]
+    assert len(actions) <= 12
+    for act in actions:
+        expect(field(page, "goods.0.hs")).to_have_value("")
+        act()
+    goods = [("Halı", "570110", "40", 520_000, 800_000), ("Havlu", "630260", "900", 310_000, 270_000)]
+    assert lodged(corridor, page) == ("UT-7", goods)
+
+    drop(page, "other.csv", FIRST.replace("Urzhar Tekstil", "Ayagoz Dokuma"))
+    expect(page.locator(".sheet-doubts")).to_contain_text("confirmed for another supplier")
+    page.select_option("[data-key=currency]", "EUR")
+    page.click("#confirm-layout")
+    expect(field(page, "consignor")).to_have_value("Ayagoz Dokuma")
+
+    drop(page, "next.csv", NEXT)
+    assert lodged(corridor, page) == ("UT-8", [*goods, ("Perde", "630392", "60", 70_000, 90_000)])
+
+    drop(page, "cut.csv", NEXT.rpartition("\n")[0])
+    expect(page.locator(".sheet-doubts")).to_contain_text("had a total")
+    page.click("#forget-answers")
+    expect(page.get_by_label("What column C holds")).to_have_value("none")
+
+
+def test_the_sheet_the_rows_a_cell_and_a_rare_unit_are_chosen_with_keys(corridor, computers):
+    page = computers.enter(corridor, "declarant", link={"to": "lodge"})
+    table = "Goods;HS code;Qty;G.W. (kg)\nHide;410792;800;61\nSuede;411410;300;22\nSample;411410;2;1"
+    upload(page, "#import", "hides.xlsx", as_xlsx(rows_of(table), May=rows_of(f"Copy;<b>Altai</b>\n{table}")))
+    page.get_by_label("May", exact=True).click()
+    page.get_by_role("checkbox", name="Goods").click()
+    expect(page.locator(".sheet-layout h3")).to_have_text(["hides.xlsx · May"])
+    page.press("[data-cell=A1]", "ArrowRight")
+    page.keyboard.press("2")
+    expect(page.locator(".sheet-header")).to_contain_text("<b>Altai</b>")
+    page.fill("[data-key=items]", "3-4")
+    page.keyboard.press("Enter")
+    expect(page.locator(".sheet-items li")).to_have_count(2)
+    expect(page.locator("#confirm-layout")).to_be_disabled()
+    page.select_option("[data-key=unit]", "other")
+    page.get_by_placeholder("FTK").fill("ftk")
+    page.keyboard.press("Enter")
+    page.click("#confirm-layout")
+    expect(field(page, "goods.1.quantities.0.unit")).to_have_value("FTK")
+    expect(field(page, "gross_mass_g")).to_have_value("83")
+
+
+def test_only_typed_values_survive_a_change_of_file(corridor, computers):
+    page = computers.enter(corridor, "declarant", link={"to": "lodge"})
+    reference = page.input_value("[name=subject]")
+    header = "Seller: Ili Lights\nBuyer: Sham\nInvoice No: L-3\nContainer: CSQU3054383\n"
+    drop(page, "lamps.csv", f"{header}Goods;HS code;G.W. (kg)\nLamp;940521;120")
+    field(page, "consignee").fill("Nur")
+    field(page, "goods.0.gross_mass_g").fill("125")
+    upload(page, "[name='content.documents.0.file']", "invoice.pdf", b"%PDF-1.7 lamps")
+    drop(page, "fans.csv", "Goods;HS code;Amount (USD)\nFan;841451;800")
+    for name, value in {"goods.0.hs": "841451", "consignee": "Nur", "consignor": "", "gross_mass_g": ""}.items():
+        expect(field(page, name)).to_have_value(value)
+    for name in ("documents.0.number", "containers.0"):
+        expect(field(page, name)).to_have_count(0)
+    expect(page.locator("[name=subject]")).to_have_value(reference)
