@@ -115,7 +115,7 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "Draft": "api.formats.interface:Draft",
     },
     "api.formats.importing": {
-        "answers_of": "api.formats.tabular._mapping:answers_of",
+        "answers_of": "api.formats.tabular._saved:answers_of",
         "layout_id": "api.formats.tabular._saved:layout_id",
     },
     "api.formats.wco.importer": {

@@ -171,9 +171,9 @@ def propose_cells(table: Table, given_fields: Collection[str] = ()) -> None:
         found = [cell for label in labels for own, _, cell in labelled if own == label]
         found = found or [cell for own, _, cell in labelled if own == weak and (has_title or field != NUMBER)]
         found += [cell for cell in cells if found and field == NUMBER and _LOOSE_NUMBER.match(cell.text)]
-        values = {cell: _value_in(cell, name) for cell in found if labelled_columns(table).keys().isdisjoint(labels)}
+        values = {} if labelled_columns(table).keys() & labels else {cell: _value_in(cell, name) for cell in found}
         # The seller may be named again as the payee, beside the number of its account.
-        odd = [cell for cell, text in values.items() if name_key(text) == seller or _NO_VALUE.search(text)]
+        odd = {cell for cell, text in values.items() if name_key(text) == seller or _NO_VALUE.search(text)}
         found, key = sorted(values, key=odd.__contains__), f"cells.{name}"
         if not (address := mapping.cells.get(name) or _recalled(table, name) or (found[0].address if found else "")):
             continue
@@ -212,7 +212,7 @@ def _label_of(sheet: Sheet, cell: Cell, name: str) -> str:
     """Return a digest of the words before a value: in its cell, to its left or above it. Without any, of its own."""
     left = [each for at, each in sorted(sheet.rows[cell.row].items()) if at < cell.column][-1:]
     beside = (each.text for each in (*left, sheet.rows.get(cell.row - 1, {}).get(cell.column), cell) if each)
-    label = cell.text[: max(cell.text.find(_value_in(cell, name)), 0)] or next(beside)
+    label = cell.text[: max(cell.text.find(_value_in(cell, name)), 0)] or f"beside {next(beside)}"
     return digest(name_key(re.split(r"[:：\d]", label)[0]), 10)
 
 

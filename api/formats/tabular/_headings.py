@@ -60,7 +60,7 @@ class Table:
     is_nameless: bool = False  # a packing list that only numbers its packages
     header: list[HeaderValue] = field(default_factory=list)
     has_price_only: bool = False  # and no amounts
-    is_only: bool = True  # no other sheet of the file is read
+    takes_bare_places: bool = True  # `#7` cannot be meant for another sheet
     completes_another: bool = False  # another sheet or file is read with it
     packages: dict[int, Decimal] = field(default_factory=dict)  # how many each row has
     evidence: dict[str, str] = field(default_factory=dict)  # by the key of an answer, what the sheet says about it
@@ -101,13 +101,13 @@ class Table:
 
     def look_up(self, name: str, answers: Mapping[str, str], position: str, label: str) -> str:
         """Return the answer for a row or column. A place needs the name of its sheet only if several are read."""
-        bare = POSITION + position.rpartition("!")[2].removeprefix(POSITION) if self.is_only else ""
+        bare = POSITION + position.rpartition("!")[2].removeprefix(POSITION) if self.takes_bare_places else ""
         keys = [key for key in map(lookup_key, (position, bare, label) if answers else ()) if key in answers]
         self.keys.update(f"{name}.{key}" for key in keys)
         return answers[keys[0]] if keys else ""
 
     def stated_role(self, row: int, label: str = "") -> str:
-        if any(row in each for each in self.mapping.skip_rows):
+        if row in self.mapping.skip_rows:
             return "skip"
         answers = self.mapping.rows
         spans = (key for key in answers if "-" in key and key[0] == POSITION and row in row_range(key[1:]))
@@ -175,8 +175,8 @@ def table_by_shape(sheet: Sheet, mapping: ColumnMapping) -> Table:
 
 
 def _top_rows(sheet: Sheet, mapping: ColumnMapping) -> list[int]:
-    rows = sorted(sheet.rows)[:MAX_ROWS_TO_HEADING]
-    return [row for row in rows if not _has_number(sheet, row) and all(row < each.start for each in mapping.items)]
+    rows, first = sorted(sheet.rows)[:MAX_ROWS_TO_HEADING], min(mapping.items, default=0)
+    return [row for row in rows if not _has_number(sheet, row) and not 0 < first <= row]
 
 
 def _score(sheet: Sheet, row: int, mapping: ColumnMapping) -> int:
@@ -198,7 +198,7 @@ def _heading_rows(sheet: Sheet, mapping: ColumnMapping) -> list[int] | None:
         rows.insert(0, main - 1)
     while len(rows) < 3 and _continues_headings(sheet, rows[-1] + 1, mapping, above=False):
         rows.append(rows[-1] + 1)
-    return [row for row in rows if not any(row in each for each in mapping.items)]
+    return [row for row in rows if row not in mapping.items]
 
 
 def _has_number(sheet: Sheet, row: int, share: int = 4) -> bool:

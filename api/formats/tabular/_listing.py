@@ -316,7 +316,9 @@ class TableReader:
         return self._only(units, Message("sheet.mass_unit"), "mass_unit")
 
     def _currency(self, row: Row, cell: Cell, written: str, to: str) -> str:
-        if written and not words.as_currency(written) and not (self._mapping.amounts and written.strip(".").isalpha()):
+        # The chosen currency also stands for a sign that is not known, but not for a mistyped digit or `mln`.
+        is_sign = re.fullmatch(r"[^\W\d]{2,4}\.?|[£₠-₿]", written) and not words.multiplier_in(written)
+        if written and not words.as_currency(written) and not (self._mapping.amounts and is_sign):
             self._table.layout.units.setdefault("amounts", "")
             raise UnparsableInput(Message("sheet.amount", got=f"{cell.text!r:.40}"))
         found = words.currencies_in(written) | self._stated(cell, words.currencies_in)
@@ -446,7 +448,8 @@ class TableReader:
         row, fields = line.row, (f"items[{lines.index(line)}].value", "items[*].value")
         is_free = any(text.casefold() in FREE_OF_CHARGE for text in row.texts)
         is_given = any(each.startswith(fields) for each in self._given_fields)
-        return is_free or is_given or bool(self._table.stated_role(row.number, row.label))
+        is_saved = self._mapping.saved.get(f"rows.{lookup_key(row.label)}") == Role.ITEM and not self._mapping.confirmed
+        return is_free or is_given or is_saved or bool(self._table.stated_role(row.number, row.label))
 
 
 def _converted(name: str, number: Decimal, unit: str) -> Any:

@@ -48,6 +48,7 @@ from typing import Any
 from comity.api._messages import Message
 from comity.api.formats._questions import with_answers
 from comity.api.formats.errors import FormatError
+from comity.api.formats.tabular._grid import MAX_CELLS
 from comity.ledger.parsing._toml_table import TomlTable
 from comity.ledger.parsing.text import CODE_PAGES
 
@@ -96,8 +97,8 @@ class ColumnMapping:
     sheet: str = ""
     encoding: str = ""
     heading_row: int | None = None  # 0 if the table has no headings
-    items: tuple[range, ...] = ()
-    skip_rows: tuple[range, ...] = ()
+    items: frozenset[int] = frozenset()
+    skip_rows: frozenset[int] = frozenset()
     cells: Mapping[str, str] = field(default_factory=dict)
     confirm: str = ""  # `yes`: the user has seen this file's layout
     confirmed: str = ""  # of a saved mapping: digests of what the confirmed files had
@@ -214,11 +215,12 @@ class _MappingTable(TomlTable):
         self.expect(bool(re.fullmatch(pattern, text)), key, _EXPECTED.get(pattern, pattern.replace("|", " or ")), text)
         return text
 
-    def ranges(self, key: str, given: object) -> tuple[range, ...]:
+    def ranges(self, key: str, given: object) -> frozenset[int]:
         parts = map(str, given) if isinstance(given, list) else re.split("[,;，]", str(given).strip("[] "))
         found = tuple(row_range(part) for part in parts if part)
         self.expect(all(found), key, "a list of row numbers, such as 5-20,22", given)
-        return found
+        self.expect(sum(map(len, found)) <= MAX_CELLS, key, f"at most {MAX_CELLS} rows", given)
+        return frozenset().union(*found)
 
     def strings(self, key: str) -> dict[str, str]:
         if key not in self:

@@ -86,7 +86,7 @@ from comity.api.formats.tabular._saved import Values, basis_of, find_saved, to_s
 from comity.api.formats.tabular._sheets import alike_sheets, join_sheets
 from comity.api.formats.tabular._units import Names
 from comity.api.formats.tabular._view import sheet_view
-from comity.api.formats.tabular._vocabulary import multiplier_in
+from comity.api.formats.tabular._vocabulary import column_of, multiplier_in, names_goods
 
 _ZIP = b"PK\x03\x04"
 _OPEN_DOCUMENT = b"opendocument.spreadsheet"
@@ -163,6 +163,8 @@ def _read_table(table: Table, options: ReadOptions, prefix: str) -> Listing:
     for reading in (reading for each in (*report.questions, *report.doubts) for reading in each.readings):
         if any(key.startswith(("rows.", "cells.", "multiply.")) for key in reading.answers):
             reading.answers = {prefix + key: text for key, text in reading.answers.items()}
+        elif "sheet" in reading.answers:
+            reading.answers = {f"{prefix.partition('sheet')[0]}sheet": reading.answers["sheet"]}
     return listing
 
 
@@ -190,7 +192,7 @@ def open_sheets(file: InputFile, options: ReadOptions, report: Report) -> tuple[
 def _seller(sheets: list[Sheet], given: Values, saved: Iterable[Values]) -> str:
     """Return the supplier who stands where its saved layout says, or else the proposed one."""
     text = name_key(" ".join(cell.text for sheet in sheets for row in sheet.rows.values() for cell in row.values()))
-    for own in (*(each for each in saved if name_key(each.get("supplier", "")) in text), {}):
+    for own in (*(each for each in saved if each.get("supplier") and name_key(each["supplier"]) in text), {}):
         for sheet in (each for each in sheets if each.rows and not each.hidden):
             mapping = _mapping_of(sheets.index(sheet), given, own, is_first=True)
             propose_cells(table := find_table(sheet, mapping) or table_by_shape(sheet, mapping))
@@ -257,8 +259,8 @@ def find_tables(sheets: list[Sheet], given: Values, saved: Values, options: Read
         found = [table_by_shape(sheets[at], _mapping_of(at, given, saved, is_first=True))]
     has_other_files = options.has_other_files
     for table in found:
-        table.is_only = len(found) == 1
-        table.completes_another = has_other_files or not table.is_only
+        table.takes_bare_places = len(found) == 1 or f"sheet{sheets.index(table.sheet) + 1}" in {*given, *saved}
+        table.completes_another = has_other_files or len(found) > 1
         ColumnProposer(table, Names(table.mapping, options.tables)).run(has_other_files)
     if has_other_files or any("description" in table.columns and "gross_mass" not in table.columns for table in found):
         for table in (each for each in found if "description" not in each.columns and "gross_mass" in each.columns):
@@ -282,7 +284,9 @@ def _name_rows_by_number(table: Table) -> None:
     """A packing list need not repeat the invoice's names. Its articles or the numbers of its packages mark the rows."""
     figures = {table.columns[name][0] for name in SUMMED if name in table.columns}
     others = table.columns.get("article") or sorted(table.headings.keys() - figures)[:1]
-    if others and "value" not in table.columns:
+    is_known = any(column_of((table.heading(at),)) for at in table.headings)
+    has_names = not is_known and all(names_goods(cell.text) for at in others for cell in table.column(at).values())
+    if others and "value" not in table.columns and not has_names:
         table.columns["description"], table.is_nameless = others, True
         table.columns.setdefault("line_number", others)
 

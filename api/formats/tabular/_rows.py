@@ -27,6 +27,7 @@ from comity.api.formats.tabular._totals import RunningSum
 _STARTS_AS_NUMBER = re.compile(r"\W*(?:[A-Za-z]{2,3}\W*)?\d")
 _ZERO = re.compile(r"0([.,]0+)?")
 _MAX_PARTS = 20  # rows that are tried as the breakdown of one item
+_MAX_KEPT = 30  # answers of one table, since the console sends them in a URL
 _COLONS = (":", "：")
 _COLUMN_NUMBER = re.compile(r"(\d\d?)[a-zа-я]?")
 _UNFINISHED = re.compile(r"(?i)(\b(of|for|with|and|in|для|из|с|и|в)|[,，、(-])$")
@@ -104,7 +105,7 @@ def _settle(table: Table, row: Row) -> None:
     if proposed is Role.DOUBT:
         row.role = Role.ITEM if row.marks and row.alternative is Role.TOTAL else row.alternative
     if table.mapping.items and (row.figures or row.role is Role.ITEM) and proposed is not Role.SECOND_QUANTITY:
-        if any(row.number in each for each in table.mapping.items):
+        if row.number in table.mapping.items:
             row.role = Role.ITEM if row.label or proposed is not Role.TEXT else proposed
         elif row.role is Role.ITEM:
             row.role = row.alternative if proposed is Role.DOUBT else Role.SKIP
@@ -130,10 +131,10 @@ def row_readings(table: Table, row: int, *roles: Role) -> list[Reading]:
 
 
 def _recalled(table: Table, rows: list[Row], stated: Mapping[int, Role]) -> Iterator[tuple[int, Role]]:
-    """A row has the role that is saved for its label, if it fills the same columns as it did then."""
+    """A row has the role that is saved for its label, unless it fills a column that it did not fill then."""
     for row in (row for row in rows if table.mapping.saved and row.figures and row.number not in stated):
         role = table.mapping.saved.get(key := f"rows.{lookup_key(row.label)}")
-        if role and {*row.shape.split()} == {*table.mapping.basis.get(key, "").split()}:
+        if role and {*row.shape.split()} <= {*table.mapping.basis.get(key, "").split()}:
             yield row.number, Role(role)
         elif role and role != Role.ITEM and "tariff_code" not in row.marks:
             table.doubt(Message("sheet.answer_outdated", answer=f"{row.label:.40} = {role}"), table.place(row.number))
@@ -148,7 +149,8 @@ def _keep_roles(table: Table, rows: list[Row], items: list[Row]) -> None:
         is_named = lookup_key(row.label) in table.mapping.rows or (row.role is Role.ITEM and key in table.mapping.saved)
         is_outside = not items[0].number < row.number < items[-1].number and not words.mentions_total(row.label)
         is_extra = row.role in (Role.TOTAL, Role.TOTAL_WITH_TARE, Role.CHARGE, Role.TARE)
-        if row.label and (is_named or is_extra or (row.role is Role.SKIP and is_outside)):
+        is_learnt = (is_extra or (row.role is Role.SKIP and is_outside)) and len(table.to_keep) < _MAX_KEPT
+        if row.label and (is_named or is_learnt):
             table.to_keep[key] = row.role.value
             table.evidence[key] = "?" if may_be_goods and not is_named else row.shape
         if row.role is not Role.ITEM and not may_be_goods:
@@ -168,7 +170,7 @@ def _rows(table: Table) -> Iterator[Row]:
         elif is_open and _starts_another_table(list(texts.values()), mapping):
             table.doubt(Message("sheet.second_table"), table.place(number), fact=sheet.row_text(number))
             has_ended = True
-        elif is_open and has_ended and not any(number in each for each in mapping.items):
+        elif is_open and has_ended and number not in mapping.items:
             sheet.skip_row(number, "in another table")
         else:
             own = {name: found[0] for name, found in cells.items() if found[0].row == number}

@@ -111,7 +111,11 @@ function RowHead({ sheet, row: { number, role }, change }) {
   const isBelowHeadings = number > Number(sheet.layout.heading_row) && role !== "heading";
   const isOffered = (name) => (isBelowHeadings ? !ONLY_PROPOSED.includes(name) : name === "heading");
   const choose = (chosen) =>
-    change(chosen === "heading" ? { heading_row: String(number) } : { [`rows.#${number}`]: chosen });
+    change(
+      chosen === "heading"
+        ? { heading_row: String(number) }
+        : { [`rows.#${sheet.name && `${sheet.name}!`}${number}`]: chosen },
+    );
   return html`
     <th scope="row">
       <span>${number}</span>

@@ -31,7 +31,7 @@ export async function readWithSaved(read) {
       found = { report: await read(saved), saved };
     } catch (refusal) {
       // Answers that do not fit this file must not keep it from being read.
-      if (!(refusal instanceof GatewayError) || refusal.code !== "bad_document") throw refusal;
+      if (!(refusal instanceof GatewayError) || !["bad_document", "bad_request"].includes(refusal.code)) throw refusal;
     }
   }
   return { ...found, id: ids[0] };

@@ -66,7 +66,7 @@ function Confirmation({ report: { questions, sheets }, answer }) {
   const others = questions.filter(({ code }) => code !== CONFIRM);
   const isIncomplete =
     others.length > 0 ||
-    sheets.some(({ layout }) => Object.entries(layout).some(([key, text]) => key !== "items" && !text));
+    sheets.some(({ layout }) => Object.entries(layout).some(([key, text]) => key.startsWith("units.") && !text));
   const show = (question) => html`<${Question} question=${question} answer=${answer} />`;
   return html`
     ${others.filter(({ code }) => code !== NO_UNIT).map((each) => html`<${Notice} tone="danger">${show(each)}<//>`)}

@@ -151,7 +151,7 @@ def test_a_saved_cell_follows_its_label_and_a_new_rival_or_line_of_text_is_in_do
     text = f"Seller: Ili\nAlıcı;Sham\n{TABLE.replace(' (USD)', '')}"
     saved = kept(imported(sheet(text), {"cells.consignee": "B2", "currency": "USD"}, parties=COUNTRIES), tmp_path)
     moved = imported(sheet("\n" + text.replace("Sham", "Nur")), saved=saved, parties=COUNTRIES)
-    assert (moved.ready, moved.payload["content"]["consignee"]) == (True, "Nur")
+    assert (moved.problems, moved.payload["content"]["consignee"]) == ((), "Nur")
     for other in (text.replace("Alıcı", "Banka"), f"Consignee: Nur\n{text}", f"{text}\nTutarlar lira"):
         assert doubts_of(imported(sheet(other), saved=saved, parties=COUNTRIES))
     assert "expected the consignee in D1" in imported(sheet(text), {"cells.consignee": "D1"}).problems[0].message
@@ -159,10 +159,11 @@ def test_a_saved_cell_follows_its_label_and_a_new_rival_or_line_of_text_is_in_do
 
 def test_any_unit_or_currency_can_be_chosen_also_against_the_sheet(tmp_path):
     assert "130 FTK" in figures_of(imported(sheet(TABLE.replace(" (pcs)", "")), {"unit": "FTK"}))
-    result = imported(sheet(TABLE), {"quantities": "YDK", "amounts": "mxn"})
+    text = TABLE.replace(" (USD)", "").replace("00\n", "00 USD\n")
+    result = imported(sheet(text), {"quantities": "YDK", "amounts": "mxn"})
     assert figures_of(result).endswith("value 1700 MXN, quantity 130 YDK")
     saved = kept(result, tmp_path)
-    assert [imported(sheet(TABLE.replace("USD", each)), saved=saved).ready for each in ("USD", "EUR")] == [True, False]
+    assert [imported(sheet(text.replace("USD", each)), saved=saved).ready for each in ("USD", "EUR")] == [True, False]
 
 
 def test_a_column_of_units_decides_a_heading_that_names_both_quantity_and_mass():
