@@ -37,7 +37,7 @@ def compare_with_saved(
     tables: dict[str, Table], given: Values, saved: Values, basis: dict[str, str], totals: str
 ) -> dict[str, Any]:
     """Show and check the saved answers that decided a figure. Return the mapping to keep, and complete its basis."""
-    first, earlier, applied = next(iter(tables.values())), saved.get("basis", {}), {}
+    first, earlier, applied = next(iter(tables.values())), saved.get("basis", {}), dict[str, str]()
     report = first.sheet.report
     is_confirmed = any(table.mapping.has_layout for table in tables.values()) and not report.doubts
     kept = scoped(lasting(saved, given), "sheet", 0, is_first=False)

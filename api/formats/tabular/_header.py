@@ -174,6 +174,7 @@ def propose_cells(table: Table, given_fields: Collection[str] = ()) -> None:
         values = {} if labelled_columns(table).keys() & labels else {cell: _value_in(cell, name) for cell in found}
         # The seller may be named again as the payee, beside the number of its account.
         odd = {cell for cell, text in values.items() if name_key(text) == seller or _NO_VALUE.search(text)}
+        odd |= {cell for cell in values if _heads_a_box(sheet, cell)}
         found, key = sorted(values, key=odd.__contains__), f"cells.{name}"
         if not (address := mapping.cells.get(name) or _recalled(table, name) or (found[0].address if found else "")):
             continue
@@ -192,6 +193,14 @@ def propose_cells(table: Table, given_fields: Collection[str] = ()) -> None:
             readings = [Reading(Message("text.located", place=at, text=own), {key: at}) for at, own in choices.items()]
             why = Message("sheet.check_cell", name=FIELD_NAMES[field], text=f"{text!r:.60}")
             table.doubt(why, cell.value.path if cell else "", readings, fact)
+
+
+def _heads_a_box(sheet: Sheet, cell: Cell) -> bool:
+    """Beside a box that is left empty stands the label of the next one, with its own value below it."""
+    left = next((sheet.rows[cell.row][at] for at in range(cell.column - 1, 0, -1) if at in sheet.rows[cell.row]), None)
+    if left is None or left.text.endswith((":", "：")) or _labels(cell.text[:_LONGEST_CELL]):
+        return False
+    return sheet.rows.get(cell.row + 1, {}).keys() & {left.column, cell.column} == {cell.column}
 
 
 def _recalled(table: Table, name: str) -> str:

@@ -58,6 +58,14 @@ def test_a_question_is_answered_once_for_a_supplier():
     assert "QUESTION" in run_command(*ASK[:2], "next.csv").stdout
 
 
+def test_the_command_prints_the_grid_and_takes_its_keys():
+    Path("long.csv").write_text("Ili,\nÜrün,Brüt\n" + "地毯,5\n" * 30, encoding="utf-8")
+    keys = ("heading_row=2", "items=3-31", "skip_rows=32", "columns.gross_mass=B", "cells.consignor=A1", "mass_unit=kg")
+    shown = run_command("import", "long.csv", *(f"--answer={each}" for each in keys)).stdout
+    lines = ("1           | [Ili]\n", "3 item      | 地毯        | 5\n", "    …\n", "32 skip", "items=3-31", "145 kg")
+    assert [each for each in (*lines, "--answer confirm=yes") if each not in shown] == []
+
+
 def test_the_connector_lodges_a_workbook_only_once_its_question_is_answered():
     fields = {"destination_country": "KZ"}
     source = Input("tacheng", None, frozenset(), mappings=Path("suppliers"), sheet_fields=fields)

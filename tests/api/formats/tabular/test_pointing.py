@@ -127,6 +127,12 @@ def test_every_file_that_opens_comes_back_as_a_grid(text):
     assert (result.ready, [row["cells"] for row in result.sheets[0]["rows"]]) == (False, rows_of(text))
 
 
+def test_the_label_beside_an_empty_box_is_not_taken_for_a_party_unconfirmed():
+    data = sheet(f"Seller: Ili\nConsignee;;Forwarder\n;;Dala Cargo\n{TABLE}")
+    assert [each.path for each in doubts_of(imported(data, parties=COUNTRIES))] == ["C2"]
+    assert imported(data).ready  # the parties are given
+
+
 def test_many_remarks_need_one_confirmation():
     data = sheet("Goods;G.W. (kg);Remarks" + "".join(f"\nLamp;5;lot {at}" for at in range(99)))
     assert (len(imported(data).problems), imported(data, CONFIRM).ready) == (1, True)
