@@ -9,15 +9,16 @@ A *condition* is something wrong, with a code, a severity, a cause and a remedy.
 gateway's list includes those of its validators. `comity status`, `comity doctor`, `/readyz`, the console's page
 *Network* and the metric `comity_condition` all show that list.
 
-| severity | meaning | `status` and `doctor` | alert |
+| severity | meaning | `comity doctor` | alert |
 | --- | --- | --- | --- |
-| `error` | Somebody must act now. | fail | `ComityError` |
-| `warning` | The border works, but act soon. | pass | `ComityWarning` |
-| `advice` | A setting is not the one for service. | pass | none |
+| `error` | Somebody must act now. | fails | `ComityError` |
+| `warning` | The border works, but act soon. | passes | `ComityWarning` |
+| `advice` | A setting is not the one for service. | passes | none |
 
 Routine work raises none: a restart, an election, a newcomer that waits for its admission, catching up, rebuilding an
 index, or two releases side by side. So some conditions appear only after they have lasted for a while. A node can be
-not ready meanwhile. The status code of `/readyz` says only that, whatever the conditions are.
+not ready meanwhile. The status code of `/readyz` says only that, whatever the conditions are. Scripts wait for
+`comity status`, so it fails only if the gateway is not ready, is too old or has a wrong clock, or nothing gets final.
 """
 
 from __future__ import annotations
@@ -119,6 +120,8 @@ CONDITION_TYPES = {
     ),
     "metrics_off": ConditionType(ADVICE, 0, "Set listen.metrics in gateway.toml, or listen.http in validator.toml."),
 }
+# With these, a gateway is of no use although it is ready.
+OUTAGES = ("waiting_for_cosignature", "gateway_too_old", "gateway_clock_wrong")
 
 
 class Observation(NamedTuple):

@@ -10,7 +10,7 @@ from typing import Any
 
 import click
 
-from comity.api._conditions import ERROR, Condition, of_earlier_release
+from comity.api._conditions import OUTAGES, Condition, of_earlier_release
 from comity.ledger import cbor
 from comity.ledger.atomic_files import PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError
@@ -425,7 +425,7 @@ def status(gateway: str, as_json: bool, participant_id: str | None = None, key: 
 
     With --as and --key of an officer, a registrar or an auditor, it also shows whose keys expire.
 
-    Exit status: 0 ready, 3 not ready, or a condition is an error.
+    Exit status: 0 ready, 3 not ready, nothing becomes final, or this gateway cannot do its work.
     """
     with open_client(gateway, participant_id, key) as client:
         document = client._run(client._driver.document("/v1/status", authenticated=True)) if key else client.status()
@@ -466,5 +466,5 @@ def status(gateway: str, as_json: bool, participant_id: str | None = None, key: 
         _show_further(document)
         for ending in document.get("endings", ()):
             click.echo(f"  {_describe_expiry(ending)}")
-    has_error = any(each.severity == ERROR for each in conditions)
-    raise SystemExit(0 if document["ready"] and not has_error else EXIT_UNAVAILABLE)
+    has_outage = any(each.code in OUTAGES for each in conditions)
+    raise SystemExit(0 if document["ready"] and not has_outage else EXIT_UNAVAILABLE)

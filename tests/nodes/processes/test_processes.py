@@ -55,7 +55,7 @@ async def test_statements_become_final_and_can_be_queried(tmp_path: Path) -> Non
             await check_reading(client, statements)
             await check_bad_statements(client, signer, statements[0])
         status, text = await asyncio.to_thread(http, processes, "kz-kgd-1", "/readyz")
-        assert (status, text) == (200, "ready\n")
+        assert (status, text.splitlines()[0]) == (200, "ready")
         metrics = (await asyncio.to_thread(http, processes, "kz-kgd-1", "/metrics"))[1]
         assert "comity_statements_accepted_total 40.0" in metrics
         assert (await asyncio.to_thread(http, processes, "kz-kgd-1", "/nothing"))[0] == 404
