@@ -6,19 +6,21 @@ They need only the state and the recent entries, so their cost does not grow wit
 from __future__ import annotations
 
 from collections.abc import Iterator
+from heapq import nlargest
 
 from comity.contracts.catalogue import read_record
-from comity.contracts.escort.record import movement_key, vehicle_key
+from comity.contracts.escort.record import container_key, movement_key, seal_key, vehicle_key
 from comity.contracts.kernel.working_set import WorkingSet
-from comity.contracts.queries.mentions import mentions
+from comity.contracts.queries.mentions import BATCH, Mention, mentions
 from comity.contracts.queries.work import LISTINGS
 from comity.ledger.chain._gap import OldEntriesMissing
 from comity.ledger.chain.chain import Chain
 from comity.ledger.merkle import TILE_WIDTH
-from comity.ledger.statement import STATEMENT_START, parse_statement
+from comity.ledger.statement import STATEMENT_START, parse_statement, parse_statement_header
 from comity.nodes.execution.log_index import NUMBER_BYTES, LookupMatch
 
-VEHICLE = "vehicle"
+_STATE_KEYS = {"vehicle": vehicle_key, "container": container_key, "seal": seal_key}
+_MOST_FOUND = 50
 RECENT_ENTRIES = 100_000
 
 
@@ -45,34 +47,38 @@ def _creation_times(chain: Chain, subject: str) -> Iterator[int]:
 
 
 class RecentMovements:
-    """Finds a vehicle's current movement, and those that name it in recent entries. Use from one thread at a time.
+    """Finds an identifier's current movement, and those that name it in recent entries. Use from one thread at a time.
 
-    The state has the current one from loading to arrival, however old it is. Only the entries have a mere plan.
+    The state has a vehicle's movement from loading to arrival, however old it is. Only the entries have a mere plan.
     """
 
     def __init__(self, chain: Chain) -> None:
         self._chain = chain
         self._scanned = 0
-        # By vehicle and MRN: the last entry that names both.
-        self._named: dict[str, dict[str, int]] = {}
+        # By identifier and MRN: the last entry that names both.
+        self._named: dict[Mention, dict[str, int]] = {}
 
-    def find(self, vehicle: str) -> list[LookupMatch]:
+    def find(self, kind: str, text: str) -> list[LookupMatch]:
         """Return the newest first. The number of an entry that is not at hand is 0."""
         self._scan()
-        current = WorkingSet(self._chain.state).row(vehicle_key(vehicle))
-        named = ({str(current[0]): 0} if current else {}) | self._named.get(vehicle, {})
+        named = dict(nlargest(_MOST_FOUND, self._named.get((kind, text), {}).items(), key=lambda each: each[1]))
+        if kind == "mrn" and self._chain.state.get(movement_key(text)) is not None:
+            named.setdefault(text, 0)
+        if kind in _STATE_KEYS and (row := WorkingSet(self._chain.state).row(_STATE_KEYS[kind](text))):
+            named.setdefault(str(row[0]), 0)
         return sorted((self._match(*each) for each in named.items()), key=lambda each: each.position, reverse=True)
 
     def _scan(self) -> None:
         size = self._chain.size
         first = max(self._scanned or size - RECENT_ENTRIES, _first_held(self._chain))
         for index, raw in enumerate(self._chain.entries(first, size), first):
-            # Most entries are positions, and searching is much cheaper than parsing.
-            if raw.startswith(STATEMENT_START) and (b"vehicle" in raw or b"trailer" in raw):
+            # Most statements are positions, which name nothing. The header is much cheaper to parse than the whole.
+            kind = parse_statement_header(raw)[1] if raw.startswith(STATEMENT_START) else ""
+            if kind.startswith("escort.") and kind != "escort.position":
                 statement = parse_statement(raw)
-                for kind, text in mentions(statement.kind, statement.sub, statement.payload):
-                    if kind == VEHICLE and statement.kind.startswith("escort."):
-                        self._named.setdefault(text, {})[statement.sub] = index
+                for mention in mentions(kind, statement.sub, statement.payload):
+                    if mention[0] != BATCH:
+                        self._named.setdefault(mention, {})[statement.sub] = index
         self._scanned = size
 
     def _match(self, mrn: str, last: int) -> LookupMatch:

@@ -330,9 +330,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         try:
             if request.recent:
                 size, more, loop = self._chain.size, False, asyncio.get_running_loop()
-                found = (await loop.run_in_executor(self._reading, self._recent.find, request.identifier))[
-                    :PAGE_MAX_FOUND
-                ]
+                found = await loop.run_in_executor(self._reading, self._recent.find, request.kind, request.identifier)
             else:
                 size, (found, more) = await self._read_consistently(read, context)
         except IndexIncomplete as error:

@@ -12,7 +12,8 @@ summary, it fetches all entries first.
 The old entries follow in the background. `comity status` shows the progress, and `comity_old_entries_missing` falls to
 0. Until then:
 
-- Lanes work. A plate finds the vehicle's current movement, and those that the recent entries name.
+- Lanes work. A plate finds the vehicle's current movement, and those that the recent entries name. For a lane, so
+  do a container, a seal and a pass.
 - A record that began within the recent entries has its page. A crossing has its certificate if its declarations began
   there too, as soon as the first 256 old entries have arrived.
 - Other look-ups, dwell times, the history of an older record and exports go to your other validator, or get 503.

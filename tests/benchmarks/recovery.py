@@ -154,6 +154,6 @@ async def _measure(
         until_complete = Cost(time.process_time() - began_s, sender.sent_bytes)
         # Measured last, so that it reads a full 100,000 entries whatever `recent_entries` is.
         began_s = time.process_time()
-        RecentMovements(chain).find("KZ/501ABC18")
+        RecentMovements(chain).find("vehicle", "KZ/501ABC18")
         first_lookup_s = time.process_time() - began_s
     return Recovery(until_cosigning, until_complete, old_entries, summarising_s, first_lookup_s)

@@ -257,7 +257,7 @@ class LookupPage(Model):
     found: list[FoundRecord]
     partial: bool = Field(
         default=False,
-        description="The index is being built, so these are only a vehicle's current and recent movements, and an "
+        description="The index is being built, so these are only the current and recent movements, and an "
         "unknown entry number is 0. `next` starts the whole search, which waits for the index; a terminal gets none.",
     )
     next: str | None

@@ -1,4 +1,4 @@
-"""The look-up by plate while none of the authority's validators has its index (`nodes.execution._recent`)."""
+"""The look-up of today's movements while none of the authority's validators has its index (`nodes.execution._recent`)."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ def lacks_index(pool: ValidatorPool) -> bool:
 
 
 class RecentMovementSource:
-    """A `RecordSource` with one page for each vehicle."""
+    """A `RecordSource` with one page for each identifier."""
 
     def __init__(self, pool: ValidatorPool) -> None:
         self._pool = pool

@@ -4,15 +4,18 @@ import asyncio
 import re
 import time
 from functools import partial
+from types import SimpleNamespace
 
 import httpx
 import pytest
 
+from comity.api.bridge._lane.identification import MovementFinder
 from comity.api.certificates.builder import require_valid_certificate
+from comity.api.client.http import AsyncClient, TokenSigner
 from comity.api.tokens import sign_token
 from comity.ledger.statement import parse_statement
 from comity.ledger.tlog.membership import Step, StepAction, appoint_step
-from tests.benchmarks.workload import FIRST_POSITION, STEPS_PER_PASS, Workload, _key_of
+from tests.benchmarks.workload import FIRST_POSITION, STEPS_PER_PASS, Workload, _container, _key_of
 from tests.nodes import network as nodes
 from tests.nodes.membership.operators import Operators
 from tests.nodes.network import Client, Signer, accepted, all_final, gateway_of, make_network, until, wait_ready
@@ -96,6 +99,16 @@ async def test_todays_trucks_need_no_old_entries(processes, monkeypatch):
             page = (await get("/v1/lookup", who, vehicle=f"fleet/BKT-{lane:05}")).json()
             assert ([each["subject"] for each in page["found"]], page["partial"]) == (found, True)
             assert (page["next"] is None) == (who == GATE)
+        signer = TokenSigner(
+            _key_of(workload._signers, GATE), participant=GATE, origin=network.origin, authority="kz-kgd"
+        )
+        async with AsyncClient(url, signer=signer) as link:
+            finder = MovementFinder(SimpleNamespace(signs=("reach_border",)), GATE, link)
+            seen = SimpleNamespace(
+                vehicle="fleet/MISREAD", trailer="", containers=[_container(0)], seals=["S0000000000"]
+            )
+            passage = SimpleNamespace(seen=seen, crossing_pass=b"", movement="", ticket=1)
+            assert [each["mrn"] for each in await finder.find(passage, 0)] == [old]
         await send(network, "kz-kgd-2", earlier[FIRST_POSITION:] + later[UNTIL_PLANNED:])
         await get(f"/v1/movements/{old}/status-proof")
         ucr = parse_statement(later[0]).sub

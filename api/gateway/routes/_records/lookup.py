@@ -29,6 +29,7 @@ from comity.contracts.queries._fingerprints import FINGERPRINT
 
 router = APIRouter(tags=["records"])
 
+_READ_BY_LANES = ("vehicle", "container", "seal", "mrn", "participant")
 EXAMPLE_CONTAINER = "CSQU3054383"
 _EXAMPLE = {
     "looked_for": [{"kind": "container", "identifier": EXAMPLE_CONTAINER}],
@@ -122,14 +123,15 @@ async def get_lookup(
     start = (
         LookupPosition() if cursor is None else LookupPosition.decode(decode_cursor(cursor, filters, gateway.cursors))
     )
-    vehicles = [each for each in questions if each.kind == "vehicle"]
-    is_partial = bool(vehicles) and cursor is None and lacks_index(gateway.pool)
+    is_lane = TERMINAL in caller.roles
+    urgent = [each for each in questions if each.kind in (_READ_BY_LANES if is_lane else ("vehicle",))]
+    is_partial = bool(urgent) and cursor is None and lacks_index(gateway.pool)
     if is_partial:
         page = await look_up(
-            RecentMovementSource(gateway.pool), gateway.access, caller, vehicles, start, page_size(gateway, limit)
+            RecentMovementSource(gateway.pool), gateway.access, caller, urgent, start, page_size(gateway, limit)
         )
         # A lane reads to the end, and wants only today's movements. Nobody else may take these for the whole history.
-        page = replace(page, next=None if TERMINAL in caller.roles and page.next is None else start)
+        page = replace(page, next=None if is_lane else start)
     else:
         page = await look_up(gateway.pool, gateway.access, caller, questions, start, page_size(gateway, limit))
     identified = [each for each in questions if each.kind in INDEX_KINDS.values()]
