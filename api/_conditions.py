@@ -69,7 +69,7 @@ CONDITION_TYPES = {
     "no_validator": ConditionType(ERROR, 3, "Start your validators, and check [[validators]] in gateway.toml."),
     "gateway_too_old": ConditionType(ERROR, 0, "Install your validators' release at this gateway, and restart it."),
     "gateway_clock_wrong": ConditionType(ERROR, 3, _NTP),
-    "storage_unavailable": ConditionType(ERROR, _ELECTION_S, "Run comity doctor at the gateway: it names the reason."),
+    "storage_unavailable": ConditionType(ERROR, _ELECTION_S, "Read the reason in its log, and run comity doctor."),
     "store_missing": ConditionType(
         ERROR,
         0,

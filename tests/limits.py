@@ -123,6 +123,7 @@ INTERNAL = """
     nodes.cli.proofs.evidence nodes.demo.* nodes.docgen.* nodes.execution.* nodes.finality.* nodes.intake.*
     api.formats.tabular._rows api.bridge.config
     nodes.membership.* nodes.monitoring.* nodes.ordering.* nodes.protocol_versions nodes.statesync.* nodes.storage.*
+    nodes.peer_messages
     nodes.transport.*
 """.split()  # noqa: SIM905
 _UNITS = {

@@ -1,4 +1,4 @@
-"""The look-up of today's movements while none of the authority's validators has its index (`nodes.execution._recent`)."""
+"""The look-up of today's movements while no validator has its index (`nodes.execution._recent`)."""
 
 from __future__ import annotations
 
