@@ -89,6 +89,7 @@ class Validator(ValidatorComponents):
         self._halted_permanently = False
         self._not_halted = asyncio.Event()
         self._not_halted.set()
+        self._health: HealthServer | None = None
         self._tasks: list[asyncio.Task[None]] = []
         self._ended: asyncio.Future[int] = asyncio.get_running_loop().create_future()
         super().__init__(config, identity, environment or Environment(), spoken)
@@ -107,7 +108,6 @@ class Validator(ValidatorComponents):
             self.finality.signed(signed.checkpoint, signed.lines)
         await self.transport.start()
         self._grpc = await self.environment.serve(self.service, self.config)
-        self._health: HealthServer | None = None
         if self.config.http_address is not None:
             self._health = HealthServer(
                 self.config.http_address,

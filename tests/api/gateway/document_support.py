@@ -161,7 +161,9 @@ class Corridor:
             **{"envelope_keys": (PRIVATE_KEYS[authority],), **settings},
         )
         made, stop, listening = [], asyncio.Event(), asyncio.get_running_loop().create_future()
-        self._monkeypatch.setattr(serve, "Gateway", lambda *given: made.append(Gateway(*given)) or made[0])
+        self._monkeypatch.setattr(
+            serve, "Gateway", lambda *given, **more: made.append(Gateway(*given, **more)) or made[0]
+        )
         serving = asyncio.create_task(
             serve.serve_gateway(config, stop=stop, on_listening=listening.set_result, handle_signals=False)
         )
