@@ -74,7 +74,8 @@ def make_truck(seed, number, *, diesel=False, consecutive=False, fraud=""):
     (kind,) = dice.choices([*GOODS], [each[0] for each in GOODS.values()])
     plates = any_plate(dice, 3), any_plate(dice, 2)
     if consecutive:
-        plates = f"KZ/{100 + number % 900}ABC18", f"KZ/{100 + number % 900}KLM16"
+        series, serial = string.ascii_uppercase[number // 900], 100 + number % 900
+        plates = f"KZ/{serial}AB{series}18", f"KZ/{serial}KL{series}16"
     marks = {
         "plate": [plates[0]],
         "trailer": [plates[1]],
