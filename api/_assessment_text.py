@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import asdict
 from datetime import UTC, datetime, timedelta
 from typing import Any, NamedTuple
 
 from comity.api._messages.formatting import labelled, mass, translate, word
+from comity.contracts.escort._summary.table import TOPICS
 from comity.contracts.proofs._assessment.result import (
     Assessment,
     Current,
@@ -17,7 +19,8 @@ from comity.contracts.proofs._assessment.result import (
     Remark,
     Severity,
 )
-from comity.contracts.proofs._assessment.table import TOPICS
+
+_ORDINARY_PLACES = {place for place, severity in TOPICS["goods"].values.items() if severity is None}
 
 
 class Answer(NamedTuple):
@@ -118,9 +121,17 @@ def _sentence(remark: Remark, language: str) -> str:
     return translate(language, f"journey.{remark.value}", **values)
 
 
+def whereabouts(masses_g: Mapping[str, int], language: str = "en") -> str:
+    """Say how much of a load is where."""
+    places = (f"{word(language, 'timeline.account', place)} {mass(masses_g[place], language)}" for place in masses_g)
+    return translate(language, "timeline.one", each=tuple(places))
+
+
 def _crossing(crossing: Overview, language: str) -> list[str]:
     lines = [translate(language, "answer.truck", vehicle=crossing.vehicle, carrier=crossing.carrier, mrn=crossing.mrn)]
     lines += [_goods(each, language) for each in crossing.goods] or [translate(language, "answer.empty")]
+    if not _ORDINARY_PLACES.issuperset(crossing.masses_g):
+        lines.append(translate(language, "answer.whereabouts", places=whereabouts(crossing.masses_g, language)))
     way = {"exit": _place(crossing.exit_post, language), "entry": _place(crossing.entry_post, language)}
     if crossing.crossed_ms is None:
         return [*lines, translate(language, "answer.not_crossed", **way)]

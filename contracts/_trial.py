@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from comity.contracts.catalogue import CONTRACT_NAMES, kind_parts
+from comity.contracts.escort._proposals import live_proposals
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.execute import BlockExecution
@@ -85,7 +86,7 @@ class _Trial(BlockExecution):
         if issuer is None or not isinstance(record, Movement):
             return None
         own = (issuer.authority, kind_parts(statement.kind)[1])
-        if all((each.authority, each.event) != own for each in timeline_of(record).proposals):
+        if all((each.authority, each.event) != own for each in live_proposals(timeline_of(record))):
             return None
         plan = record.plan
         other = replace(issuer, authority=plan.destination if issuer.authority == plan.departure else plan.departure)

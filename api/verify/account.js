@@ -5,10 +5,21 @@ import { JOURNEY } from "./tables.js";
 
 const STATUS_OF_PLACE = { delivered: "crossed", taken_off: "returned", missing: "missing" };
 
+const totalLossOf = ({ steps }) =>
+  steps.some(({ what, event }) => what === "aborted" && event === "incident") ? "destroyed" : "lost";
+
+// Return what was delivered of a declaration while the truck went on.
+export function deliveredEarly({ lots, supplement }, ucr) {
+  const sum = (rows) => rows.filter((each) => each.ucr === ucr).reduce((total, { mass_g }) => total + mass_g, 0);
+  const whole_g = sum(lots.filter(({ place }) => place === "delivered"));
+  const rest_g = whole_g && whole_g - sum(supplement.removed.filter(({ abroad }) => abroad));
+  return rest_g + sum(supplement.removed.filter(({ fate }) => fate === "delivered"));
+}
+
 // Return the entries of a timeline from `readTimeline`, as `comity verify --json` has them.
-export const accountOf = (timeline) =>
+export const accountOf = (timeline, totalLoss = totalLossOf(timeline)) =>
   timeline.lots.flatMap((lot) =>
-    [...partsOf(timeline, lot)]
+    [...partsOf(timeline, lot, totalLoss)]
       .filter(({ mass_g }) => mass_g > 0)
       .map((part) => ({
         ...part,
@@ -39,7 +50,7 @@ export function balanceOf(timeline) {
   };
 }
 
-function* partsOf(timeline, lot) {
+function* partsOf(timeline, lot, totalLoss) {
   let removed_g = 0;
   for (const { ucr, container, mass_g, fate, abroad, undeclared } of timeline.supplement.removed) {
     if (ucr !== lot.ucr) continue;
@@ -49,7 +60,7 @@ function* partsOf(timeline, lot) {
   let rest_g = lot.mass_g - removed_g;
   const isAboard = lot.place === "aboard";
   const crossed = isAboard ? timeline.custody.at(-1).authority === timeline.destination : lot.place === "delivered";
-  const status = isAboard ? statusAboard(timeline, lot, crossed) : STATUS_OF_PLACE[lot.place];
+  const status = isAboard ? statusAboard(timeline, lot, crossed, totalLoss) : STATUS_OF_PLACE[lot.place];
   // What the declaration counts as gone did not come back.
   if (isAboard && !crossed && lot.booked !== "under_way") {
     const stayed_g = Math.max(0, lot.booked_g - removed_g);
@@ -65,9 +76,9 @@ function* partsOf(timeline, lot) {
     yield { container, status, mass_g, crossed };
 }
 
-function statusAboard({ steps, phase, milestone }, lot, isAbroad) {
+function statusAboard({ steps, phase, milestone }, lot, isAbroad, totalLoss) {
   if (steps.some((step) => step.what === "aborted" && ["incident", "rule"].includes(step.event) && !step.void))
-    return "destroyed";
+    return totalLoss;
   if (isAbroad) return "crossed";
   if (JOURNEY.includes(phase) || lot.booked === "under_way") return "under_way";
   if (phase === "planned") return milestone === "planned" ? "planned" : "loaded";

@@ -1,8 +1,6 @@
 // Whether a file is authentic, in order and current (contracts/proofs/_assessment). The result has
 // the fields that `comity verify --json` prints, and tests compare the two.
 
-import { accountOf } from "./account.js";
-import { grossMassOf } from "./legs.js";
 import { overviewOf } from "./overview.js";
 import { hasKey, readRecord } from "./records.js";
 import {
@@ -11,6 +9,7 @@ import {
   ofDeclaration,
   ofDocument,
   ofDocuments,
+  ofExcess,
   ofMovement,
   ofStatements,
   specificKind,
@@ -18,7 +17,6 @@ import {
 import { DECISIONS, SEVERITIES } from "./tables.js";
 import { readMovement } from "./timeline.js";
 
-const EXCESS_MARGIN_G = 500_000;
 const EMPTY = { remarks: [], as_of_ms: null, signers: [], crossings: [], expired: false, comparisons: [] };
 export const NOT_AUTHENTIC = { authentic: false, ...EMPTY, in_order: "unknown", current: "unknown" };
 
@@ -52,30 +50,18 @@ export function assessCertificate(certificate, signers, replayed) {
   const ucrs = movement?.timeline ? movement.declarations : replayed.declarations;
   const declarations = new Map(ucrs.map((ucr) => [ucr, states.get(`declaration/${ucr}`) ?? null]));
   const remarks = movement ? ofMovement(movement) : [...classified("movement", replayed.state), ...notShown("record")];
+  for (const [ucr, value] of declarations)
+    if (value) remarks.push(...ofDeclaration(value), ...ofExcess(movement.timeline, ucr, value));
+  if (certificate.states !== null) remarks.push(...ofDocuments(movement, states));
   if (!movement?.timeline) remarks.push(...ofStatements(statements, certificate.mrn, !movement));
   for (const [ucr, value] of declarations)
-    remarks.push(
-      ...(value ? ofDeclaration(value) : [...notShown("declaration", ucr), ...ofStatements(statements, ucr)]),
-    );
-  if (certificate.states !== null)
-    remarks.push(...ofDocuments(movement, states), ...ofExcess(movement.timeline, declarations));
+    if (!value) remarks.push(...notShown("declaration", ucr), ...ofStatements(statements, ucr));
   return assessed({
     remarks,
     as_of_ms: certificate.entries.findLast(({ block }) => block).block.time_ms,
     signers,
     crossings: movement ? [overviewOf(certificate.genesis, movement, declarations)] : [],
   });
-}
-
-// Yield goods that crossed far beyond their declaration: after a partial unloading, `escort` 5 records no breach.
-function* ofExcess(timeline, declarations) {
-  for (const [ucr, value] of declarations) {
-    const crossed = accountOf(timeline).filter((each) => each.ucr === ucr && each.status === "crossed");
-    const seen = crossed.reduce((sum, { mass_g }) => sum + mass_g, 0);
-    const expected = value ? grossMassOf(value) : seen;
-    if (seen - expected > Math.max(Math.floor(expected / 10), EXCESS_MARGIN_G))
-      yield* classified("breach", "excess", ucr, { expected, seen });
-  }
 }
 
 // `signedAt` maps each signer to its time in seconds, or to 0 if its signature has none.

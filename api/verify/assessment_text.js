@@ -30,7 +30,10 @@ export function lead({ crossings, signers }, language) {
   return signers.length ? [...lines, say(language, "answer.signers", { names: signers })] : lines;
 }
 
-function crossingLines({ mrn, vehicle, carrier, goods, exit_post, entry_post, crossed_ms, is_closed }, language) {
+function crossingLines(
+  { mrn, vehicle, carrier, goods, exit_post, entry_post, crossed_ms, is_closed, masses_g },
+  language,
+) {
   const place = ({ code, names }) => {
     const name = names[language] ?? names.en;
     return name ? `${name} (${code.slice(0, 2)})` : code;
@@ -39,11 +42,20 @@ function crossingLines({ mrn, vehicle, carrier, goods, exit_post, entry_post, cr
   return [
     say(language, "answer.truck", { vehicle, carrier, mrn }),
     ...(goods.length ? goods.map((each) => goodsLine(each, language)) : [say(language, "answer.empty")]),
+    ...(isUnusual(masses_g) ? [say(language, "answer.whereabouts", { places: whereabouts(masses_g, language) })] : []),
     crossed_ms === null
       ? say(language, "answer.not_crossed", way)
       : say(language, "answer.crossed", { ...way, time: time(crossed_ms, entry_post.utc_offset_min ?? 0) }),
     ...(crossed_ms !== null && is_closed ? [say(language, "answer.closed")] : []),
   ];
+}
+
+export const isUnusual = (masses_g) => Object.keys(masses_g).some((place) => TOPICS.goods.values[place] !== null);
+
+// Say how much of a load is where.
+export function whereabouts(masses_g, language) {
+  const place = ([name, mass_g]) => `${word(language, "timeline.account", name)} ${mass(mass_g, language)}`;
+  return say(language, "timeline.one", { each: Object.entries(masses_g).map(place) });
 }
 
 function massText({ mass_g, declared_g }, language) {

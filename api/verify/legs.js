@@ -1,7 +1,7 @@
 // What is compared between the legs of a journey, read from the proven records of a certificate
 // (contracts/proofs/_journey/legs.py, contracts/declaration/_citations.py). Tests compare the two.
 
-import { accountOf } from "./account.js";
+import { accountOf, deliveredEarly } from "./account.js";
 import { decode, hex } from "./cbor.js";
 import { declaredTotals, HS_DIGITS } from "./quantities.js";
 import { readRecord } from "./records.js";
@@ -97,9 +97,15 @@ export const itemsOf = (value) =>
 export const grossMassOf = (value) => contentOf(decode(value, MAX_RECORD_BYTES)[CONTENT]).gross_mass_g;
 
 // Return when the destination side last got custody, or null if it never had it.
-export function crossedAt({ custody, destination }) {
+export function crossedAt(timeline) {
+  const { custody, destination, rulings } = timeline;
   const isAbroad = (at) => custody[at]?.authority === destination;
-  return custody.findLast((_, at) => isAbroad(at) && !isAbroad(at - 1))?.happened_ms ?? null;
+  const handover = custody.findLast((_, at) => isAbroad(at) && !isAbroad(at - 1));
+  if (!handover) return null;
+  // Both sides may since have ruled that the goods never left.
+  const isAnnulled = rulings.some((each) => each.result === "departing" && each.recorded_ms >= handover.recorded_ms);
+  const isAtHome = !isAbroad(custody.length - 1) && !accountOf(timeline).some(({ crossed }) => crossed);
+  return isAnnulled && isAtHome ? null : handover.happened_ms;
 }
 
 function declaredGoods(genesis, ucr, value) {
@@ -141,7 +147,7 @@ function lostSinceCount({ lots, measures, supplement }) {
 function transportOf(mrn, value, timeline) {
   const { vehicle, seals } = readRecord(`escort/${mrn}`, value);
   const [masses_g, crossed_g] = [new Map(), new Map()];
-  for (const { ucr, status, mass_g, crossed } of accountOf(timeline)) {
+  for (const { ucr, status, mass_g, crossed } of accountOf(timeline, "destroyed")) {
     if (status === "returned") continue;
     const isGone = ["destroyed", "seized", "missing"].includes(status) || (status === "lost" && !crossed);
     const left_g = isGone ? 0 : mass_g;
@@ -150,6 +156,8 @@ function transportOf(mrn, value, timeline) {
   }
   const crossed_ms = crossedAt(timeline);
   const lost_g = lostSinceCount(timeline);
+  const wasForwarded = timeline.steps.some((step) => step.what === "forwarded" && !step.void);
+  const gone_g = (ucr) => (lost_g.get(ucr) ?? 0) + (wasForwarded ? deliveredEarly(timeline, ucr) : 0);
   const weighing = timeline.readings.findLast(({ mass_g, goods_g }) => mass_g && goods_g !== null);
   const containers = sorted(timeline.containers);
   return {
@@ -168,7 +176,7 @@ function transportOf(mrn, value, timeline) {
     started_ms: timeline.steps.find((step) => step.event === "start" && !step.void)?.happened_ms ?? crossed_ms,
     crossed_ms,
     crossed_g,
-    arrived_g: new Map([...crossed_g].map(([ucr, mass_g]) => [ucr, Math.max(0, mass_g - (lost_g.get(ucr) ?? 0))])),
+    arrived_g: new Map([...crossed_g].map(([ucr, mass_g]) => [ucr, Math.max(0, mass_g - gone_g(ucr))])),
     tare_g: weighing ? weighing.mass_g - weighing.goods_g : 0,
   };
 }

@@ -1,9 +1,9 @@
 // What a person first asks about a crossing: the truck, its goods, its way and when it crossed
 // (contracts/proofs/_assessment/certificate.py). Tests compare the two.
 
-import { accountOf } from "./account.js";
+import { accountOf, deliveredEarly } from "./account.js";
 import { crossedAt, grossMassOf, itemsOf } from "./legs.js";
-import { DEFAULT_PARAMETERS, PILOT_POSTS } from "./tables.js";
+import { DEFAULT_PARAMETERS, PILOT_POSTS, PLACES } from "./tables.js";
 
 const MAX_ITEMS_NAMED = 3;
 const MAX_DESCRIPTION_CHARS = 80;
@@ -23,12 +23,32 @@ export function overviewOf(genesis, movement, declarations) {
     mrn: movement.mrn,
     vehicle: vehicleAt(movement, crossed_ms),
     carrier: movement.carrier,
-    goods: [...declarations].map(([ucr, value]) => goodsOf(ucr, masses_g.get(ucr) ?? null, value)),
+    goods: [...declarations].map(([ucr, value]) =>
+      goodsOf(ucr, masses_g.get(ucr) ?? null, value, codesOf(movement.timeline, ucr)),
+    ),
     exit_post: placeOf(corridor, movement.exit_post),
     entry_post: placeOf(corridor, movement.entry_post),
     crossed_ms,
     is_closed: movement.state === "discharged" && movement.isAbroad,
+    masses_g: movement.timeline ? massesOf(movement.timeline) : {},
   };
+}
+
+function massesOf(timeline) {
+  const found = Object.fromEntries(PLACES.map((place) => [place, 0]));
+  for (const { status, mass_g } of accountOf(timeline)) found[status] += mass_g;
+  if (timeline.phase === "returning") {
+    found.sent_back = timeline.lots.reduce((rest_g, { ucr }) => rest_g - deliveredEarly(timeline, ucr), found.crossed);
+    found.crossed -= found.sent_back;
+  }
+  return Object.fromEntries(Object.entries(found).filter(([, mass_g]) => mass_g > 0));
+}
+
+// Return the tariff codes that were loaded of a declaration, if somebody named them.
+function codesOf(timeline, ucr) {
+  const { items = [], removed = [] } = timeline?.supplement ?? {};
+  const codes = (rows) => rows.filter((each) => each.ucr === ucr && each.hs).map(({ hs }) => hs);
+  return codes(items).length ? codes([...items, ...removed]) : [];
 }
 
 // Return the vehicle that crossed, although another may have taken the goods on.
@@ -39,8 +59,10 @@ function vehicleAt({ timeline, vehicle }, crossed_ms) {
   return later.flatMap(({ changes }) => changes).find(([name]) => name === "vehicle")?.[1] ?? vehicle;
 }
 
-function goodsOf(ucr, mass_g, value) {
-  const all = value ? itemsOf(value) : [];
+function goodsOf(ucr, mass_g, value, codes) {
+  const declared = value ? itemsOf(value) : [];
+  const named = declared.filter(([code]) => codes.some((hs) => code.startsWith(hs) || hs.startsWith(code)));
+  const all = named.length ? named : declared;
   const items = all.slice(0, MAX_ITEMS_NAMED).map(([code, , description]) => {
     const chars = [...description];
     const short =

@@ -1,14 +1,17 @@
 // Reads the remarks from proven records, by the table that the command uses too
-// (contracts/proofs/_assessment/remarks.py). Tests compare the two.
+// (contracts/escort/_summary/remarks.py). Tests compare the two.
 
 import { accountOf, balanceOf } from "./account.js";
 import { decode, hex } from "./cbor.js";
+import { isResolved, lastDeliveryRuling } from "./cures.js";
+import { grossMassOf, itemsOf } from "./legs.js";
 import {
   DECISIONS,
   ENDINGS,
   FLAGS,
   JOURNEY,
   MAX_NOTES_KEPT,
+  REPORTED_STEPS,
   TIMELINE_ENTRIES,
   TOPICS,
   UNKNOWN_VALUE,
@@ -17,7 +20,8 @@ import { documentOf, documentRows, listsDocuments, named } from "./timeline.js";
 
 const MAX_RECORD_BYTES = 1024 * 1024;
 // Positions in a declaration's record (contracts/declaration/record.py).
-const [UCR, STATUS, RECOGNITION, EXTENSION] = [1, 2, 23, 28];
+const [UCR, STATUS, AMENDMENT, INVALIDATION, RECOGNITION, EXTENSION] = [1, 2, 17, 19, 23, 28];
+const EXCESS_MARGIN_G = 500_000;
 export const isAdverse = ({ severity }) => ["critical", "major", "minor"].includes(severity);
 const idOf = (statement) => (statement === null ? null : hex(statement));
 
@@ -60,20 +64,16 @@ function* ofTimeline(state, timeline) {
   // A later ruling that the goods never crossed keeps the entry, and clears the flag.
   for (const { kind, subject } of timeline.breaches)
     yield* classified("breach", kind, subject, { resolved: !timeline.flags.includes("breach") });
-  const restored_ms = wholeLoadRuledAt(timeline);
-  for (const { kind, subject, expected, seen, verdict, recorded_ms } of timeline.findings) {
-    const isOverturned = kind === "mass" && recorded_ms <= restored_ms;
-    const isCured = Boolean(verdict) && (TOPICS.finding.curable.includes(kind) || isOverturned);
-    const resolved = isCured || ["misread", "vehicle"].includes(verdict);
+  for (const finding of timeline.findings) {
+    const { kind, subject, expected, seen, verdict } = finding;
+    const resolved = isResolved(timeline, finding);
     yield* classified("finding", kind, subject, { resolved, expected, seen, answer: verdict || "open" });
   }
   for (const { status, ucr, mass_g } of accountOf(timeline)) yield* classified("goods", status, ucr, { seen: mass_g });
   yield* ofMass(timeline);
   yield* ofStates(state, timeline);
   for (const { result } of timeline.rulings) yield* classified("ruling", result);
-  // A first signature lapses when the movement takes another step. Its last field is its time.
-  if (timeline.proposals.some((each) => timeline.steps.every((step) => each.at(-1) >= step.recorded_ms)))
-    yield* classified("proposal", "ruling");
+  if (hasLiveProposal(timeline)) yield* classified("proposal", "ruling");
   for (const [name] of timeline.amendments.flatMap(({ changes }) => changes)) yield* classified("amendment", name);
   const reasons = [
     ...timeline.amendments.map(({ reason_code }) => reason_code),
@@ -83,13 +83,36 @@ function* ofTimeline(state, timeline) {
   yield* ofNotes(timeline.notes);
 }
 
-const lastDeliveryRuling = (rulings) => (rulings.at(-1)?.result === "delivered" ? rulings.at(-1) : null);
+// A first signature lapses with the next decision (contracts/escort/_proposals.py). Its last field is its time.
+function hasLiveProposal({ proposals, steps, readings, custody }) {
+  const decisions = steps.filter(({ what }) => !REPORTED_STEPS.includes(what));
+  const changes = [...decisions, ...readings.filter(({ event }) => event === "load"), custody.at(-1)];
+  const since_ms = Math.max(...changes.map(({ what, recorded_ms }) => recorded_ms + Number(what === "amended")));
+  return proposals.some((each) => each.at(-1) >= since_ms);
+}
 
-// Return when both sides ruled that the mass before any difference was delivered after all, or else 0.
-function wholeLoadRuledAt({ rulings, findings }) {
-  const ruling = lastDeliveryRuling(rulings);
-  const loaded_g = findings.find(({ kind }) => kind === "mass")?.expected ?? null;
-  return ruling !== null && loaded_g !== null && ruling.goods_g === loaded_g ? ruling.recorded_ms : 0;
+const isFarBeyond = (amount_g, limit_g) => amount_g - limit_g > Math.max(Math.floor(limit_g / 10), EXCESS_MARGIN_G);
+
+// Return goods that crossed far beyond their declaration: after a partial unloading, `escort` 5 records no breach.
+export function ofExcess(timeline, ucr, value) {
+  const crossed = accountOf(timeline).filter((each) => each.ucr === ucr && each.status === "crossed");
+  const [seen, expected] = [crossed.reduce((sum, { mass_g }) => sum + mass_g, 0), grossMassOf(value)];
+  return isFarBeyond(seen, expected) ? classified("breach", "excess", ucr, { expected, seen }) : [];
+}
+
+function* ofFigures(value, number, figures) {
+  const goods = decode(figures, MAX_RECORD_BYTES).get("goods");
+  const exported = new Set(itemsOf(value).map(([code]) => code.slice(0, 4)));
+  const others = new Set(goods.map((each) => each.get("hs")).filter((code) => !exported.has(code.slice(0, 4))));
+  if (others.size) yield* classified("figures", "goods", number, { seen: [...others].sort().join(", ") });
+  const [seen, expected] = [goods.reduce((sum, each) => sum + (each.get("mass_g") ?? 0), 0), grossMassOf(value)];
+  if (isFarBeyond(seen, expected)) yield* classified("figures", "mass", number, { expected, seen });
+}
+
+function ofOverdraft({ subject, unit, used, quantity }) {
+  if (quantity === null || !(unit === "mass" ? isFarBeyond(used, quantity) : used > quantity)) return [];
+  const [expected, seen] = [quantity, used].map((each) => (unit === "mass" ? each : String(each)));
+  return classified("use", "overdrawn", subject, { expected, seen });
 }
 
 function ofMass(timeline) {
@@ -127,10 +150,13 @@ export function ofDeclaration(value) {
   return [
     ...classified("declaration", record[STATUS], ucr),
     ...classified("recognition", record[RECOGNITION][0], ucr),
-    ...imports.flatMap(([number, state], at) => {
+    ...(record[INVALIDATION] && record[STATUS] !== "invalidated" ? classified("request", "invalidation", ucr) : []),
+    ...(record[AMENDMENT] ? classified("request", "amendment", ucr) : []),
+    ...imports.flatMap(([number, state, , , , , , figures], at) => {
       const { curable } = TOPICS.import;
       const resolved = curable.includes(state) && imports.slice(at + 1).some(([, later]) => !curable.includes(later));
-      return classified("import", state, number, { resolved });
+      const differences = figures && !curable.includes(state) ? ofFigures(value, number, figures) : [];
+      return [...classified("import", state, number, { resolved }), ...differences];
     }),
     ...ofNotes(notes, ucr),
   ];
@@ -159,7 +185,11 @@ function ofInspection({ content, subject }) {
 
 export function ofDocument(value, time_ms) {
   const document = documentOf(value);
-  return [...classified("document", standing(document, time_ms), document.subject), ...ofInspection(document)];
+  return [
+    ...classified("document", standing(document, time_ms), document.subject),
+    ...ofOverdraft(document),
+    ...ofInspection(document),
+  ];
 }
 
 // Yield the remarks on the documents that a movement used, and on inspections that no finding has taken up.
@@ -174,6 +204,7 @@ export function* ofDocuments({ mrn, timeline }, states) {
     // The contract checked that it was in force at the crossing. It has merely run out or been renewed since.
     else if (!["expired", "awaiting_recognition"].includes(standing(document)))
       yield* classified("document", standing(document), document.subject);
+    if (document !== null) yield* ofOverdraft(document);
   }
   for (const id of presented) {
     const document = load(id);

@@ -762,6 +762,30 @@ export const JOURNEY = [
   "returning"
 ];
 
+export const PLACES = [
+  "planned",
+  "loaded",
+  "under_way",
+  "crossed",
+  "returned",
+  "destroyed",
+  "seized",
+  "lost",
+  "missing",
+  "sent_back"
+];
+
+export const REPORTED_STEPS = [
+  "truck_at_border",
+  "gate_at_border",
+  "offered",
+  "offer_lapsed",
+  "late",
+  "found",
+  "disputed",
+  "held"
+];
+
 export const BY_RULE = "rule";
 
 export const EXTENSION = [
@@ -1287,6 +1311,29 @@ export const TOPICS = {
     "curable": [
       "cancelled"
     ]
+  },
+  "figures": {
+    "words": "remark.figures",
+    "values": {
+      "goods": "critical",
+      "mass": "critical"
+    },
+    "curable": []
+  },
+  "request": {
+    "words": "remark.request",
+    "values": {
+      "invalidation": "pending",
+      "amendment": "pending"
+    },
+    "curable": []
+  },
+  "use": {
+    "words": "remark.use",
+    "values": {
+      "overdrawn": "major"
+    },
+    "curable": []
   },
   "document": {
     "words": "document.state",

@@ -316,9 +316,12 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "place_of": "contracts.escort.v3.guards:place_of",
     },
     "contracts.escort.views": {
+        "CLOSED": "contracts.escort.timeline:CLOSED",
+        "HELD": "contracts.escort.timeline:HELD",
         "View": "contracts.kernel.plain_view:View",
         "course_of": "contracts.escort.changeover:course_of",
         "course_view": "contracts.escort._timeline_views:timeline_view",
+        "pending_view": "contracts.kernel.plain_view:pending_view",
     },
     "contracts.kernel.notes": {
         "View": "contracts.kernel.plain_view:View",

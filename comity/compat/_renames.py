@@ -20,6 +20,8 @@ MODULES: Final[dict[str, str]] = {
     "api.bridge._indicators.xk3190": "api.bridge._drivers.indicators.xk3190",
     "api.bridge._mqtt_connection": "api.bridge._drivers.mqtt_connection",
     "api.bridge._opcua": "api.bridge._drivers.opcua",
+    "contracts.proofs._assessment.remarks": "contracts.escort._summary.remarks",
+    "contracts.proofs._assessment.table": "contracts.escort._summary.table",
     "api.bridge._plates": "api.bridge._lane.plates",
     "api.bridge.barrier": "api.bridge._drivers.barrier",
     "api.bridge.calling": "api.bridge.alerts",

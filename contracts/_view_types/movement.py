@@ -221,8 +221,36 @@ class _CoreView(TypedDict):
     pending: list[PendingView]
 
 
+class CarriedGoodsView(TypedDict):
+    """The goods of one declaration on a truck: their tariff codes, if they were named, and how much is where now."""
+
+    ucr: str
+    codes: list[str]
+    masses_g: dict[str, int]
+
+
+class AdverseFactView(TypedDict):
+    topic: str
+    value: str
+    severity: str
+    subject: str | None
+
+
+class MovementSummaryView(TypedDict):
+    """What became of a truck, by its own record. `vehicle` is the one that crossed, and the worst fact comes first."""
+
+    goods: list[CarriedGoodsView]
+    loaded_g: int | None
+    masses_g: dict[str, int]
+    crossed_ms: int | None
+    vehicle: str
+    stopped_by: str | None
+    adverse: list[AdverseFactView]
+
+
 class MovementView(_CoreView, ParticularsView, TimelineView):
     """One truck's trip across the border: its plan, its state, what was found, and where its goods are."""
 
     account: list[AccountEntryView]
     balance: BalanceView
+    summary: MovementSummaryView

@@ -206,6 +206,7 @@ class TimelineView(TypedDict):
     finding_details: list[FindingView]
     amendments: list[MovementAmendmentView]
     proposed_rulings: list[ProposedRulingView]
+    lapsed_rulings: list[ProposedRulingView]
     rulings: list[RulingView]
     breaches: list[BreachView]
     notes: list[NoteView]

@@ -13,7 +13,7 @@ gross, without the vehicle, and `balance.basis` says if they rest on an estimate
 | `crossed` | handed over; `breach` says whether that was against the rules |
 | `returned` | at home, and may be shipped again |
 | `destroyed`, `seized` | gone, and their documents stay used |
-| `lost` | gone, as a scale has confirmed, and no removal accounts for them |
+| `lost` | gone, as a scale or a joint ruling has confirmed, and no removal accounts for them |
 | `missing` | declared, but were never on the vehicle |
 
 Goods stay exported, whatever happens to them after the handover. Declarations share a load in proportion, unless
@@ -89,7 +89,7 @@ class Balance(NamedTuple):
 
 def balance_of(record: Movement) -> Balance:
     timeline, masses_g = timeline_of(record), Counter[str]()
-    for entry in account(record.plan, timeline):
+    for entry in account_of(record):
         masses_g[entry.status] += entry.mass_g
     is_assumed = timeline.assumed_tare_g or timeline.supplement.additions.tare_unknown
     basis = "assumed_tare" if record.extension.tare_g is None and is_assumed else "weighed"
@@ -125,14 +125,19 @@ def undeclared_abroad_g(plan: Plan, timeline: Timeline, lot: Lot) -> int:
 
 
 def account_of(record: Movement) -> list[Entry]:
-    return account(record.plan, timeline_of(record))
+    """Return the account as it is reported. The contract treats a load that was ruled lost as if it were destroyed."""
+    timeline = timeline_of(record)
+    is_destroyed = not timeline.rulings or any(
+        (step.what, step.event) == ("aborted", "incident") for step in timeline.steps
+    )
+    return account(record.plan, timeline, DESTROYED if is_destroyed else LOST)
 
 
-def account(plan: Plan, timeline: Timeline) -> list[Entry]:
+def account(plan: Plan, timeline: Timeline, total_loss: str = DESTROYED) -> list[Entry]:
     return [
         Entry(lot.ucr, container, status, mass_g, crossed, crossed and bool(lot.breached or code), code)
         for lot in timeline.lots
-        for container, status, mass_g, crossed, code in _parts(plan, timeline, lot)
+        for container, status, mass_g, crossed, code in _parts(plan, timeline, lot, total_loss)
         if mass_g > 0
     ]
 
@@ -154,7 +159,9 @@ def last_handover(plan: Plan, timeline: Timeline) -> CustodyPeriod | None:
     return handover
 
 
-def _parts(plan: Plan, timeline: Timeline, lot: Lot) -> Iterator[tuple[str, str, int, bool, str]]:
+def _parts(
+    plan: Plan, timeline: Timeline, lot: Lot, total_loss: str = DESTROYED
+) -> Iterator[tuple[str, str, int, bool, str]]:
     """Yield container, status, mass, whether they are abroad, and the code of undeclared goods."""
     supplement = timeline.supplement
     for each in supplement.removed:
@@ -167,7 +174,7 @@ def _parts(plan: Plan, timeline: Timeline, lot: Lot) -> Iterator[tuple[str, str,
     if lot.place != ABOARD:
         status, abroad = _STATUS_OF_PLACE[lot.place], lot.place == DELIVERED
     elif _is_lost(timeline):
-        status = DESTROYED
+        status = total_loss
     elif abroad:
         status = CROSSED
     elif timeline.phase in JOURNEY or lot.booked == UNDER_WAY:

@@ -7,7 +7,8 @@ from typing import Any, NamedTuple
 
 from comity.contracts._view_types.timeline import TimelineView
 from comity.contracts.declaration.quantities import from_millionths
-from comity.contracts.escort.timeline import GRAMS, Timeline
+from comity.contracts.escort._proposals import live_proposals
+from comity.contracts.escort.timeline import GRAMS, Proposal, Timeline
 from comity.contracts.kernel.notes import notes_view
 from comity.ledger.cbor import decode
 
@@ -29,8 +30,12 @@ def _maps(names: tuple[str, ...], rows: Iterable[tuple[Any, ...]] | None) -> Any
     return None if rows is None else [dict(zip(names, map(_plain, row), strict=True)) for row in rows]
 
 
+def _proposal(proposal: Proposal) -> Any:
+    return _entry(proposal, terms=_plain(decode(proposal.terms)))
+
+
 def timeline_view(timeline: Timeline) -> TimelineView:
-    mass = timeline.measure(GRAMS)
+    mass, live = timeline.measure(GRAMS), live_proposals(timeline)
     signature = ("authority", "by", "statement", "reason_code", "reason")
     manifest, additions = timeline.manifest, timeline.supplement.additions
     return {
@@ -69,7 +74,8 @@ def timeline_view(timeline: Timeline) -> TimelineView:
         "amendments": [
             _entry(each, changes=_maps(("field", "old", "new"), each.changes)) for each in timeline.amendments
         ],
-        "proposed_rulings": [_entry(each, terms=_plain(decode(each.terms))) for each in timeline.proposals],
+        "proposed_rulings": [_proposal(each) for each in live],
+        "lapsed_rulings": [_proposal(each) for each in timeline.proposals if each not in live],
         "rulings": [_entry(each, signatures=_maps(signature, each.signatures)) for each in timeline.rulings],
         "breaches": [_entry(each) for each in timeline.breaches],
         "notes": notes_view(timeline.notes),

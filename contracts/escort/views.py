@@ -9,16 +9,17 @@ from comity.contracts._view_types.movement import (
     AccountEntryView,
     BalanceView,
     HandoverReadingView,
+    MovementSummaryView,
     MovementView,
     ParticularsView,
 )
-from comity.contracts.escort import record as states
 from comity.contracts.escort._account import account_of, balance_of
+from comity.contracts.escort._summary.movement import MovementSummary, added_up, summarise
+from comity.contracts.escort._summary.next_steps import next_steps
 from comity.contracts.escort._timeline_views import timeline_view
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, Reading
-from comity.contracts.escort.timeline import CLOSED, HELD
-from comity.contracts.kernel.plain_view import hex_view, pending_view
+from comity.contracts.kernel.plain_view import hex_view
 
 
 def _reading_view(reading: Reading | None) -> HandoverReadingView | None:
@@ -33,71 +34,29 @@ def _reading_view(reading: Reading | None) -> HandoverReadingView | None:
     }
 
 
-# The next expected step in each state: event, side (an attribute of the plan, or custody), role.
-_NEXT: dict[str, tuple[str, str, str]] = {
-    states.PLANNED: ("load", "departure", "terminal"),
-    states.LOADED: ("seal", "departure", "customs or terminal"),
-    states.SEALED: ("start or refuse_start", "departure", "customs"),
-    states.AT_BORDER: ("offer or turn_back", "departure", "terminal or officer"),
-    states.OFFERED: ("accept, accept_with_differences or refuse_handover", "destination", "terminal"),
-    states.HANDED_OVER: ("arrive", "destination", "terminal"),
-    states.ARRIVED: ("unload", "destination", "customs"),
-    states.UNLOADED: ("discrepancy", "destination", "customs"),
-    states.DISCREPANCY: ("recover or discharge", "custody", "customs"),
-    states.RECOVERY: ("discharge", "custody", "customs"),
-    states.RETURNED: ("discharge", "custody", "customs"),
-    states.ABORTED: ("recover or discharge", "custody", "customs"),
-    states.HELD: ("resume or abort", "custody", "officer"),
-    states.OVERDUE: ("resolve_overdue", "custody", "officer"),
-    states.SENT_BACK: ("take_back", "departure", "customs or terminal"),
-}
-_NEED_A_RULING = ("out_of_place", "undeclared")
-
-
 def movement_pending(record: Movement) -> list[PendingView]:
     """Return the events that the movement waits for: answers, signatures and consents, then its next step."""
-    timeline = record.timeline
-    if timeline is None or not (timeline.flags or timeline.proposals or timeline.nominees):
-        return _next_steps(record)
-    plan, found = record.plan, timeline.open_findings()
-    # A cancelled plan keeps its findings unanswered. Only an inspection's still matters after the end.
-    due = [each for each in found if timeline.phase != CLOSED or each.kind == "inspection"]
-    sides = dict.fromkeys(each.authority for each in due if each.kind not in _NEED_A_RULING)
-    pending = [pending_view("answer", side, "officer") for side in sides]
-    proposed = [each.authority for each in timeline.proposals if each.event == "rule"]
-    if proposed or any(each.kind in _NEED_A_RULING for each in found):
-        unsigned = [side for side in (plan.departure, plan.destination) if side not in proposed]
-        pending += [pending_view("rule", side, "officer") for side in unsigned or proposed]
-    pending += [pending_view("consent", party, "carrier") for _, party in timeline.nominees if timeline.phase != CLOSED]
-    only_findings = record.state == states.HELD and HELD not in timeline.flags
-    is_being_ruled = record.state == states.DISPUTED and bool(proposed)
-    return pending if only_findings or is_being_ruled else pending + _next_steps(record)
+    return next_steps(record)
 
 
-def _next_steps(record: Movement) -> list[PendingView]:
-    plan = record.plan
-    sides = {"departure": plan.departure, "destination": plan.destination, "custody": record.custody.authority}
-    if record.state == states.STARTED:
-        pending = []
-        if record.truck_at_border_ms is None and record.truck:
-            pending.append(pending_view("reach_border", record.truck, "truck"))
-        if record.gate_at_border_ms is None:
-            pending.append(pending_view("reach_border", plan.departure, "terminal"))
-        return pending
-    if record.state == states.DISPUTED:
-        decisions = ((plan.departure, record.departure_decision), (plan.destination, record.destination_decision))
-        undecided = [pending_view("resolve", side, "officer") for side, made in decisions if not made]
-        return undecided or [pending_view("resolve (the decisions differ)", side, "officer") for side, _ in decisions]
-    if record.state not in _NEXT:
-        return []
-    event, side, role = _NEXT[record.state]
-    if record.state == states.PLANNED and record.extension.empty:
-        event, role = "start or refuse_start", "customs"
-    return [pending_view(event, sides[side], role)]
+def _summary_view(summary: MovementSummary) -> MovementSummaryView:
+    return {
+        "goods": [{"ucr": each.ucr, "codes": [*each.codes], "masses_g": added_up([each])} for each in summary.goods],
+        "loaded_g": summary.loaded_g,
+        "masses_g": summary.masses_g,
+        "crossed_ms": summary.crossed_ms,
+        "vehicle": summary.vehicle,
+        "stopped_by": summary.stopped_by,
+        "adverse": [
+            {"topic": each.topic, "value": each.value, "severity": str(each.severity), "subject": each.subject or None}
+            for each in summary.adverse
+        ],
+    }
 
 
 def movement_view(record: Movement) -> MovementView:
     plan, custody, position = record.plan, record.custody, record.position
+    summary = summarise(record)
     return {
         "mrn": plan.mrn,
         "state": record.state,
@@ -192,7 +151,7 @@ def movement_view(record: Movement) -> MovementView:
         "reason": record.reason or None,
         "guarantee_free_ms": record.guarantee_free_ms,
         "flagged": record.flagged,
-        "pending": movement_pending(record),
+        "pending": summary.next_steps,
         **_particulars_view(record),
         **timeline_view(timeline_of(record)),
         "account": [
@@ -203,6 +162,7 @@ def movement_view(record: Movement) -> MovementView:
             for each in account_of(record)
         ],
         "balance": cast(BalanceView, balance_of(record)._asdict()),
+        "summary": _summary_view(summary),
     }
 
 

@@ -17,13 +17,14 @@ from typing import Any
 from comity.contracts.catalogue import kind_parts
 from comity.contracts.declaration.record import Declaration, declaration_key, decode_declaration
 from comity.contracts.escort import record as escort
+from comity.contracts.escort._summary.remarks import document_row_keys as document_row_keys
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import Step
 from comity.contracts.kernel.working_set import WorkingSet
-from comity.contracts.official_documents.indexes import movement_index_key, presented_for_movement
+from comity.contracts.official_documents.indexes import presented_for_movement
 from comity.contracts.official_documents.record import OfficialDocument, load_document
-from comity.contracts.official_documents.write_offs import DocumentUse, movement_documents, uses_key
+from comity.contracts.official_documents.write_offs import DocumentUse, movement_documents
 from comity.contracts.proofs.certificate import belongs_in_certificate
 from comity.contracts.proofs.crossing_history import (
     DECLARATION,
@@ -46,11 +47,6 @@ class SupportingDocument:
 
     use: DocumentUse
     record: OfficialDocument | None
-
-
-def document_row_keys(mrn: str) -> tuple[str, str]:
-    """Return the state keys of the rows that list a movement's documents."""
-    return uses_key(mrn), movement_index_key(mrn)
 
 
 def documents_of(mrn: str, states: States) -> list[DocumentUse]:

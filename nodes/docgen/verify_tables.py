@@ -9,8 +9,11 @@ from typing import Any
 from comity.api.certificates.translations import EVENTS
 from comity.contracts._corridors.in_force import pilot_corridor
 from comity.contracts.catalogue import CONTRACTS
+from comity.contracts.escort._proposals import REPORTED_STEPS
 from comity.contracts.escort._rules.quantities import _MEASURED
 from comity.contracts.escort._special_cases import ENDINGS
+from comity.contracts.escort._summary import table
+from comity.contracts.escort._summary.movement import PLACES
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.record import BROKEN, OPENED, progress_names
 from comity.contracts.escort.record_extension import MovementExtension
@@ -34,7 +37,6 @@ from comity.contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
 from comity.contracts.kernel.notes import MAX_NOTES_KEPT, Note
 from comity.contracts.kernel.parameters import PARAMETERS
 from comity.contracts.official_documents.record import OfficialDocument
-from comity.contracts.proofs._assessment import table
 from comity.contracts.proofs._assessment.result import Severity
 from comity.contracts.proofs._journey.comparison import ASPECTS
 from comity.contracts.proofs._journey.legs import Tolerance
@@ -94,6 +96,8 @@ def tables_js() -> str:
         "SUPPLEMENT_DEFAULTS": {**Supplement()._asdict(), "additions": {}},
         "REMOVAL": list(Removal._fields),
         "JOURNEY": list(JOURNEY),
+        "PLACES": PLACES,
+        "REPORTED_STEPS": REPORTED_STEPS,
         "BY_RULE": BY_RULE,
         "EXTENSION": [each.name for each in fields(MovementExtension)],
         "DOCUMENT": [each.name for each in fields(OfficialDocument)],

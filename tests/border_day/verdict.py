@@ -1,7 +1,7 @@
 """Compares the records of a day with what the model knows."""
 
 from comity.contracts.escort._account import balance_of
-from comity.contracts.proofs._assessment.remarks import of_movement
+from comity.contracts.escort._summary.remarks import of_movement
 from comity.contracts.queries._figures.interventions import causes_of
 
 # Two weighings within their limits, and their rounding.

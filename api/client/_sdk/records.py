@@ -390,6 +390,37 @@ class Balance(Record):
     basis: str
 
 
+class CarriedGoods(Record):
+    """The goods of one declaration on a truck: their tariff codes, if they were named, and how much is where
+    now.
+    """
+
+    ucr: str
+    codes: list[str]
+    masses_g: dict[str, int]
+
+
+class AdverseFact(Record):
+    topic: str
+    value: str
+    severity: str
+    subject: str | None
+
+
+class MovementSummary(Record):
+    """What became of a truck, by its own record. `vehicle` is the one that crossed, and the worst fact comes
+    first.
+    """
+
+    goods: list[CarriedGoods]
+    loaded_g: int | None
+    masses_g: dict[str, int]
+    crossed_ms: int | None
+    vehicle: str
+    stopped_by: str | None
+    adverse: list[AdverseFact]
+
+
 class Movement(Record):
     """One truck's trip across the border: its plan, its state, what was found, and where its goods are."""
 
@@ -497,6 +528,7 @@ class Movement(Record):
     finding_details: list[Finding]
     amendments: list[MovementAmendment]
     proposed_rulings: list[ProposedRuling]
+    lapsed_rulings: list[ProposedRuling]
     rulings: list[Ruling]
     breaches: list[Breach]
     notes: list[Note]
@@ -506,6 +538,7 @@ class Movement(Record):
     assistance: list[Assistance]
     account: list[AccountEntry]
     balance: Balance
+    summary: MovementSummary
 
     @property
     def open_findings(self) -> list[Finding]:

@@ -363,6 +363,31 @@ export interface Balance {
   basis: string;
 }
 
+/** The goods of one declaration on a truck: their tariff codes, if they were named, and how much is where now. */
+export interface CarriedGoods {
+  ucr: string;
+  codes: Array<string>;
+  masses_g: Record<string, number>;
+}
+
+export interface AdverseFact {
+  topic: string;
+  value: string;
+  severity: string;
+  subject: string | null;
+}
+
+/** What became of a truck, by its own record. `vehicle` is the one that crossed, and the worst fact comes first. */
+export interface MovementSummary {
+  goods: Array<CarriedGoods>;
+  loaded_g: number | null;
+  masses_g: Record<string, number>;
+  crossed_ms: number | null;
+  vehicle: string;
+  stopped_by: string | null;
+  adverse: Array<AdverseFact>;
+}
+
 /** One truck's trip across the border: its plan, its state, what was found, and where its goods are. */
 export interface Movement {
   mrn: string;
@@ -449,6 +474,7 @@ export interface Movement {
   finding_details: Array<Finding>;
   amendments: Array<MovementAmendment>;
   proposed_rulings: Array<ProposedRuling>;
+  lapsed_rulings: Array<ProposedRuling>;
   rulings: Array<Ruling>;
   breaches: Array<Breach>;
   notes: Array<Note>;
@@ -458,6 +484,7 @@ export interface Movement {
   assistance: Array<Assistance>;
   account: Array<AccountEntry>;
   balance: Balance;
+  summary: MovementSummary;
 }
 
 /** An amount in the currency's smallest unit. */

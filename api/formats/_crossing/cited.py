@@ -13,9 +13,9 @@ from comity.api.formats.model import Document
 from comity.api.formats.report import Report
 from comity.contracts.declaration._citations import CITATION_KIND, Citation
 from comity.contracts.declaration.record import Declaration
+from comity.contracts.escort._summary.remarks import of_movement
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, decode_movement
-from comity.contracts.proofs._assessment.remarks import of_movement
 from comity.contracts.proofs._journey.comparison import Arrival, is_whole
 from comity.contracts.proofs._journey.legs import (
     FAILS,

@@ -1,7 +1,8 @@
 """Replays the entries of a movement to track its plan, vehicle, containers, seals in force, custody and liability.
 
 Nothing is validated again, since the contracts have accepted these statements. Only what the EPCIS events need is
-tracked. From `escort` 4, custody and amendments come from the timeline in the movement's record.
+tracked. From `escort` 4, the state, custody, amendments and confirmed findings come
+from the timeline in the movement's record.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from typing import Any
 
 from comity.api.history import History, RecordedStatement
 from comity.contracts.escort.incidents import INCIDENTS
+from comity.contracts.escort.timeline import CONFIRMED
 
 HANDED_OVER, RETURNED = "handed_over", "returned"
 # Reports, which are not decisions and cannot be undone.
@@ -42,6 +44,7 @@ class MovementTracker:
         self.vehicle = ""
         self.containers: tuple[str, ...] = ()
         self.seals: dict[str, str] = {}  # in force: seal number to container, empty for the load compartment
+        self.state = ""  # as the timeline has it; empty without one
         self.custody = ""
         self.liable = ""
         self.declarations: tuple[str, ...] = ()  # the declarations whose goods are on the movement
@@ -59,6 +62,18 @@ class MovementTracker:
             return
         periods = (each for each in timeline.custody if each.statement == recorded.statement.id)
         self.custody, self.liable = next(((each.authority, each.liable) for each in periods), custody)
+        own = [each for each in timeline.steps if each.statement == recorded.statement.id]
+        earlier = [each for each in timeline.steps if each.recorded_ms < recorded.block_time_ms]
+        self.state = next((each.state for each in reversed(own or earlier)), "")
+        confirmed = (
+            each
+            for each in timeline.findings
+            if (each.verdict, each.answer_statement) == (CONFIRMED, recorded.statement.id)
+        )
+        ended = {each.subject for each in confirmed if each.kind in ("seal_broken", "seal_missing")}
+        self._take_off(ended - new_seals(payload).keys())
+        if own and "account" in payload and recorded.statement.sub == self._history.entries[0].statement.sub:
+            self.declarations = tuple(dict.fromkeys(each["ucr"] for each in payload["account"]))
         for amendment in timeline.amendments:
             if amendment.statement == recorded.statement.id:
                 self._amend({name: new for name, _, new in amendment.changes})

@@ -4,7 +4,7 @@
 
 The document is valid under GS1's JSON Schema, and uses the Core Business Vocabulary (CBV) 2.0. Every copy of the ledger
 gives the same bytes, and a longer one only appends events. Each entry gives at least one event. A deadline that passes
-is no entry, and gives none.
+is no entry, and gives none. An adverse inspection gives an event without an entry. A held truck is never `in_transit`.
 
 | field | value |
 | --- | --- |
@@ -18,6 +18,7 @@ is no entry, and gives none.
 | `sourceList`, `destinationList` | the liable party before and after the handover |
 | `comity:entry`, `comity:statement` | log index and statement id, for fetching a proof |
 | `comity:issuer`, `comity:authority` | the signer and its side |
+| `comity:voids` | the earlier statements that this one has undone or replaced |
 | `comity:custody`, `comity:liable` | custody and liability after the event |
 
 Other fields of the statement also have the prefix `comity`, which is `urn:comity:epcis:`. No GS1 keys are used.
@@ -52,6 +53,7 @@ from comity.api.formats.epcis.mapping import (
 from comity.api.history import History, RecordedStatement
 from comity.contracts.escort._special_cases import specific_kind
 from comity.contracts.escort.incidents import ABORTED, INCIDENTS, SAME
+from comity.contracts.escort.timeline import Finding
 
 CONTEXT = "https://ref.gs1.org/standards/epcis/2.0.0/epcis-context.jsonld"
 SCHEMA_VERSION = "2.0"
@@ -62,6 +64,7 @@ MILLIMETRE_A_SECOND = "C16"  # UN/ECE Recommendation 20
 GRAM = "GRM"
 
 Event = dict[str, Any]
+_DISPOSITION_OF_STATE = {"held": "non_conformant", "disputed": "non_conformant", "sent_back": "returned"}
 # The business step and disposition for each result of a joint ruling.
 _RULED = {
     "departing": ("inspecting", "in_transit"),
@@ -76,7 +79,11 @@ def movement_events(mrn: str, history: History) -> list[Event]:
     """Return the EPCIS events of a movement, in log order."""
     crossing = MovementTracker(history)
     events: list[Event] = []
+    # An inspection's result is an entry about a document, and holds the truck all the same.
+    unsigned = [each for each in (history.timeline.findings if history.timeline else ()) if each.statement is None]
     for recorded in history.entries:
+        while unsigned and unsigned[0].recorded_ms < recorded.block_time_ms:
+            events.append(_finding_event(mrn, crossing, unsigned.pop(0)))
         contract, _, name = specific_kind(recorded.statement.kind, recorded.statement.payload).partition(".")
         if contract != CONTRACT:
             continue
@@ -86,7 +93,35 @@ def movement_events(mrn: str, history: History) -> list[Event]:
         crossing.take(name, recorded, payload)
         builder = _EventBuilder(mrn, crossing, recorded, payload)
         events += [_with_id(event) for event in builder.events(name, before, seals)]
-    return events
+    return events + [_finding_event(mrn, crossing, each) for each in unsigned]
+
+
+def _finding_event(mrn: str, crossing: MovementTracker, finding: Finding) -> Event:
+    event = {
+        "type": OBJECT,
+        "eventTime": names.time(finding.happened_ms),
+        "recordTime": names.time(finding.recorded_ms),
+        "eventTimeZoneOffset": "+00:00",
+        "epcList": _epc_list(crossing),
+        "action": OBSERVE,
+        "bizStep": "inspecting",
+        "disposition": "non_conformant",
+        "bizTransactionList": _transactions(mrn, crossing.declarations),
+        f"{names.PREFIX}:authority": finding.authority,
+        f"{names.PREFIX}:custody": crossing.custody,
+        f"{names.PREFIX}:findings": [finding.text()],
+    }
+    return _with_id(event)
+
+
+def _transactions(mrn: str, declarations: Iterable[str]) -> list[dict[str, str]]:
+    references = [("mrn", mrn), *(("ucr", ucr) for ucr in declarations)]
+    return [{"type": names.urn("btt", kind), "bizTransaction": names.urn(kind, number)} for kind, number in references]
+
+
+def _epc_list(crossing: MovementTracker) -> list[str]:
+    vehicle = [names.urn("vehicle", crossing.vehicle)] if crossing.vehicle else []
+    return vehicle + [names.container(number) for number in crossing.containers]
 
 
 def movement_document(mrn: str, history: History) -> bytes:
@@ -133,20 +168,22 @@ class _EventBuilder:
         row = ROWS.get(name, OTHER)
         custody, liable, vehicle, containers = before
         step, disposition = self._step(name, row)
+        if disposition == "in_transit":  # the kind of event suggests it, and the record may know better
+            disposition = _DISPOSITION_OF_STATE.get(self._crossing.state, disposition)
         event = self._common(row, step, disposition)
         if row.event_type == TRANSACTION:
-            yield {**event, "epcList": self._epc_list()}
+            yield {**event, "epcList": _epc_list(self._crossing)}
         elif name == "unload" and self._is_partial_unloading():  # the containers stay on the vehicle
-            yield {**event, "type": OBJECT, "action": OBSERVE, "epcList": self._epc_list()}
+            yield {**event, "type": OBJECT, "action": OBSERVE, "epcList": _epc_list(self._crossing)}
         elif row.event_type == AGGREGATION:
             yield from self._aggregated(event, row, containers or self._crossing.containers)
         elif row.event_type == ASSOCIATION and not self._new_seals():  # a load that cannot be sealed
-            yield {**event, "type": OBJECT, "action": OBSERVE, "epcList": self._epc_list()}
+            yield {**event, "type": OBJECT, "action": OBSERVE, "epcList": _epc_list(self._crossing)}
         elif row.event_type == ASSOCIATION:
             yield from self._sealed(event, self._new_seals(), row.action)
         else:
             passed = custody and (custody, liable) != (self._crossing.custody, self._crossing.liable)
-            yield {**event, "epcList": self._epc_list(), **(self._possession(liable) if passed else {})}
+            yield {**event, "epcList": _epc_list(self._crossing), **(self._possession(liable) if passed else {})}
         if name == "unload" and seals:
             yield from self._sealed(self._common(row, "removing", "container_open"), seals, DELETE)
         if name in ("unload", "send_back") and self._new_seals():
@@ -206,7 +243,7 @@ class _EventBuilder:
             "action": row.action,
             "bizStep": step,
             "disposition": disposition,
-            "bizTransactionList": self._transactions(),
+            "bizTransactionList": _transactions(self._mrn, payload.get("declarations", crossing.declarations)),
         }
         where = self._where(row)
         event.update({"readPoint": {"id": where}} if where else {})
@@ -230,17 +267,18 @@ class _EventBuilder:
             "seals": [f"{seal['id']} {seal['state']}" for seal in payload.get("seals", ()) if "state" in seal],
             "findings": [each.text() for each in self._findings] or list(map(str, payload.get("findings", ()))),
             "breaches": [f"{each.kind} {each.subject}".strip() for each in self._breaches],
-            "void": names.time(self._steps[0].void) if self._steps and all(each.void for each in self._steps) else "",
+            "voids": [names.urn("statement", each.hex()) for each in self._voided()],
         }
         event.update({f"{names.PREFIX}:{name}": value for name, value in extension.items() if value not in ("", [])})
         return event
 
-    def _transactions(self) -> list[dict[str, str]]:
-        declarations = self._payload.get("declarations", self._crossing.declarations)
-        references = [("mrn", self._mrn), *(("ucr", ucr) for ucr in declarations)]
-        return [
-            {"type": names.urn("btt", kind), "bizTransaction": names.urn(kind, number)} for kind, number in references
-        ]
+    def _voided(self) -> list[bytes]:
+        """Return the statements whose steps this one has made void. Their own events never change."""
+        timeline, time_ms = self._crossing.timeline, self._recorded.block_time_ms
+        steps = (
+            timeline.steps if timeline and self._steps and self._steps[0].event in ("undo", "rule", "resolve") else ()
+        )
+        return [*dict.fromkeys(each.statement for each in steps if each.void == time_ms and each.statement)]
 
     def _where(self, row: EventMapping) -> str:
         fix = self._payload.get("fix")
@@ -265,10 +303,6 @@ class _EventBuilder:
             device["startTime"], device["endTime"] = names.time(batch["from_ms"]), names.time(batch["until_ms"])
             device["rawData"] = names.urn("telemetry", batch["sha256"].hex())
         return [{"sensorMetadata": device, "sensorReport": reports}] if reports else []
-
-    def _epc_list(self) -> list[str]:
-        vehicle = [names.urn("vehicle", self._crossing.vehicle)] if self._crossing.vehicle else []
-        return vehicle + [names.container(number) for number in self._crossing.containers]
 
     def _aggregated(
         self, event: Event, row: EventMapping, containers: tuple[str, ...], vehicle: str = ""

@@ -3,18 +3,20 @@
 from __future__ import annotations
 
 from collections import OrderedDict
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Sequence
 from hashlib import sha256
 from typing import Any, NamedTuple
 
 from comity.api.gateway._access.access import Principal, Viewers, named_by_movement
+from comity.api.gateway._access.viewers import RECORDS_PER_QUERY
 from comity.api.gateway._models.records import Model
 from comity.api.gateway._records.lists import BATCH_MAX_RECORDS, viewers_of
 from comity.api.gateway._records.periods import Period, records_within
 from comity.api.gateway.core import Gateway
 from comity.api.proto import validator_pb2 as wire
 from comity.contracts.catalogue import read_record
-from comity.contracts.escort.timeline import MISSING, PLANNED
+from comity.contracts.escort._summary.movement import MovementSummary, summarise
+from comity.contracts.escort.record import Movement, decode_movement
 from comity.contracts.queries._figures.posts import concerns_post, posts_of
 from comity.contracts.queries.lists import TRIPS
 
@@ -28,12 +30,11 @@ _STAGES = {
 }
 _STAGE_OF = {state: stage for stage, states in _STAGES.items() for state in states}
 _ENDED = "ended"
-_OFFER_STEPS = ("offered", "handover_refused")
-_TROUBLED = frozenset(("held", "disputed", "overdue", "unloaded", "discrepancy", "recovery", "sent_back", "aborted"))
+_OF_THE_PLAN = ("mrn", "carrier", "departure", "destination", "exit_post", "entry_post", "planned_ms")
 # About 12,000 usual rows: enough for the largest board and the longest history that a console lists.
-_CACHE_BYTES = 52 * 1024 * 1024
+_CACHE_BYTES = 57 * 1024 * 1024
 # The memory that a row takes, and that each place, declaration or participant in it adds.
-_ROW_BYTES = 2_600
+_ROW_BYTES = 3_000
 _NAME_BYTES = 130
 
 
@@ -43,13 +44,22 @@ class TripPosition(Model):
     longitude_udeg: int
 
 
+class WorstFact(Model):
+    topic: str
+    value: str
+
+
 class Trip(Model):
-    """A movement as a row of a board. `trouble` is an incident code, a finding or a state; null if all is well."""
+    """A movement as a row of a board. `trouble` is an incident code, a finding or a state; null if nothing stops it.
+
+    `adverse` is the worst that stands on its record. `mass_g` was loaded, and `masses_g` says where that is now.
+    """
 
     mrn: str
     state: str
     stage: str
     trouble: str | None = None
+    adverse: WorstFact | None = None
     vehicle: str
     truck: str
     carrier: str
@@ -59,55 +69,32 @@ class Trip(Model):
     entry_post: str
     declarations: list[str]
     mass_g: int | None = None
+    masses_g: dict[str, int] | None = None
     planned_ms: int
     since_ms: int
     deadline_ms: int | None = None
     position: TripPosition | None = None
 
 
-def mass_of(view: Mapping[str, Any]) -> int | None:
-    """Return the gross mass of the goods that were loaded, by their account; None before that."""
-    return sum(each["mass_g"] for each in view["account"] if each["status"] not in (PLANNED, MISSING)) or None
-
-
-def trip_of(view: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the `Trip` for the view of a movement."""
-    position = view["position"]
+def trip_row(record: Movement, summary: MovementSummary) -> dict[str, Any]:
+    """Return the `Trip` of a movement."""
+    plan, position = record.plan, record.position
+    state = record.came_from if record.state in ("held", "overdue") else record.state
     return {
-        **{name: view[name] for name in ("mrn", "state", "carrier", "departure", "destination")},
-        "stage": _stage(view),
-        "trouble": _trouble(view),
-        "vehicle": view["vehicle"] or "",
-        "truck": view["truck"] or "",
-        "exit_post": view["exit_post"],
-        "entry_post": view["entry_post"],
-        "declarations": [each["ucr"] for each in view["declarations"]],
-        "mass_g": mass_of(view),
-        "planned_ms": view["planned"]["time_ms"],
-        "since_ms": view["since"]["time_ms"],
-        "deadline_ms": view["legs"]["deadline_ms"],
-        "position": position and {name: position[name] for name in TripPosition.model_fields},
+        **{name: getattr(plan, name) for name in _OF_THE_PLAN},
+        "state": record.state,
+        "stage": _STAGE_OF.get(state, _ENDED),
+        "trouble": summary.stopped_by,
+        "adverse": next(({"topic": each.topic, "value": each.value} for each in summary.adverse), None),
+        "vehicle": record.vehicle,
+        "truck": record.truck,
+        "declarations": [ucr for ucr, _ in plan.declarations],
+        "mass_g": summary.loaded_g,
+        "masses_g": summary.masses_g,
+        "since_ms": record.since_ms,
+        "deadline_ms": None if record.deadline_s is None else record.deadline_s * 1000,
+        "position": position and dict(zip(TripPosition.model_fields, position, strict=False)),
     }
-
-
-def _stage(view: Mapping[str, Any]) -> str:
-    state = view["came_from"] if view["state"] in ("held", "overdue") else view["state"]
-    return _STAGE_OF.get(state, _ENDED)
-
-
-def _trouble(view: Mapping[str, Any]) -> str | None:
-    state: str = view["state"]
-    findings = [each["kind"] for each in view["finding_details"] if each["open"]]
-    # An incident explains a stop only if it began that stop.
-    incidents = [each["code"] for each in view["incidents"] if each["statement"] == view["since"]["statement"]]
-    if causes := (incidents if state == "held" else []) or findings:
-        return str(causes[-1])
-    if state in _TROUBLED:
-        return state
-    offers = [each["what"] for each in view["steps"] if each["what"] in _OFFER_STEPS and not each["void"]]
-    if state == "at_border" and offers[-1:] == ["handover_refused"]:
-        return "handover_refused"
-    return "breach" if view["breaches"] and state != "discharged" else None
 
 
 def view_of(raw: bytes) -> dict[str, Any]:
@@ -166,10 +153,9 @@ class BoardRows:
 
 
 def _board_row(raw: bytes) -> BoardRow:
-    record_type, record = read_record("escort", raw)
-    view = record_type.view(record)
-    places = tuple(view["route"] or (view["exit_post"], view["entry_post"]))
-    return BoardRow(trip_of(view), (places, view["corridor_m"]), posts_of(record), named_by_movement(record))
+    record = decode_movement(raw)
+    corridor = (record.plan.route or (record.plan.exit_post, record.plan.entry_post), record.plan.corridor_m)
+    return BoardRow(trip_row(record, summarise(record)), corridor, posts_of(record), named_by_movement(record))
 
 
 board_row = BoardRows().of
@@ -201,3 +187,15 @@ async def planned_within(
     """Yield the caller's movements that were planned within a period, newest first."""
     async for listed in records_within(gateway, TRIPS, (await viewers_of(gateway, caller),), period, after):
         yield listed
+
+
+async def movements_naming(gateway: Gateway, ucr: str) -> list[str]:
+    """Return the MRNs of all movements that name a declaration. Its own record keeps only the latest ones."""
+    mrns: list[str] = []
+    after = b""
+    while True:
+        reply = await gateway.pool.find("ucr", ucr, after, RECORDS_PER_QUERY, oldest_first=True)
+        mrns += (each.key.removeprefix("escort/") for each in reply.found if each.key.startswith("escort/"))
+        if not reply.more or not reply.found:
+            return mrns
+        after = reply.found[-1].position

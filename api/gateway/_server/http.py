@@ -47,6 +47,7 @@ from comity.api.gateway.routes._records import contracts, formats, gates, inboun
 from comity.api.gateway.routes._records import firms as _firms
 from comity.api.gateway.routes._records import fleet as _fleet
 from comity.api.gateway.routes._records import trials as _trials
+from comity.api.gateway.routes._records import whereabouts as _whereabouts
 from comity.api.gateway.routes._reports import mirror as _mirror
 from comity.api.gateway.routes._reports import statistics
 from comity.api.gateway.routes._reports import traffic as _traffic
@@ -72,6 +73,7 @@ ROUTES = (
     formats,  # before `records`: a UCR may contain slashes, so those routes match any suffix
     inbound,
     _citations,
+    _whereabouts,
     work,
     records,
     lookup,

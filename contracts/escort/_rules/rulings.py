@@ -42,6 +42,7 @@ from typing import cast
 
 from comity.contracts.escort import record as states
 from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort._proposals import decided_ms
 from comity.contracts.escort._rules import superseded_counts as counts
 from comity.contracts.escort._rules import superseded_version_4 as version_4
 from comity.contracts.escort._rules.answers import close_findings, confirm_own_findings
@@ -98,8 +99,6 @@ _ENDINGS = (StepKind.CANCELLED, StepKind.RETURNED, StepKind.ABORTED, StepKind.DI
 _JOURNEY_ENDS = (StepKind.UNLOADED, StepKind.FORWARDED, StepKind.RETURNED, StepKind.TAKEN_BACK, StepKind.ABORTED)
 BEFORE_CROSSING = (StepKind.TRUCK_AT_BORDER, StepKind.GATE_AT_BORDER, StepKind.OFFERED)
 _DENIABLE = (*BEFORE_CROSSING, StepKind.ARRIVED)
-# Devices and deadlines cause these steps. They are no decisions, so a signature outlasts them.
-_REPORTED = (*BEFORE_CROSSING, StepKind.OFFER_LAPSED, StepKind.LATE, StepKind.FOUND, StepKind.DISPUTED, StepKind.HELD)
 _MILESTONES = {"delivered": states.UNLOADED, "returned": states.RETURNED, "lost": states.ABORTED}
 
 
@@ -191,13 +190,7 @@ def begin_ruling(rules: Rules, ctx: Context, record: Movement) -> MovementDraft:
 
 def last_decided_ms(record: Movement) -> int:
     """Return the time from which a signature is about the movement as it is now. Reports from devices do not count."""
-    timeline = timeline_of(record)
-    # An amendment may follow a signature in the same block.
-    times = [
-        step.recorded_ms + (step.what == StepKind.AMENDED) for step in timeline.steps if step.what not in _REPORTED
-    ]
-    times += [each.recorded_ms for each in timeline.readings if each.event == "load"]
-    return max(timeline.custody[-1].recorded_ms, *times)
+    return decided_ms(timeline_of(record))
 
 
 def proposal_of(draft: MovementDraft) -> Proposal:

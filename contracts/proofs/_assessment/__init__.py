@@ -1,7 +1,7 @@
 """The three answers about a verified file: is it authentic, is it in order, and is it current?
 
-`table` classifies everything that a record can say. `remarks` applies it to the proven records, and `of_files` collects
-the remarks for each kind of file into one `result.Assessment`. Text, JSON and PDF only render that result.
+`contracts.escort._summary` reads the remarks from the proven records. `certificate` and `proofs` collect them, for each
+kind of file, into one `result.Assessment`. Text, JSON and PDF only render that result.
 `api/verify/assessment.js` repeats these modules with the same table, and tests compare the two.
 
 ## The three answers
@@ -29,6 +29,10 @@ reason counts by its code, and free text is not judged. A value that the verifie
 An event, such as a confirmed loss, stays adverse after the discharge. A condition, such as a stop, is marked as
 resolved when it ends. So is a reading that an officer declared wrong, and a loss after both sides have ruled that the
 whole load was `delivered`.
+
+The order of events does not matter: another tractor, trailer or further seal is resolved once customs has recorded it,
+and so is an excess that was declared before the crossing. Another container stays adverse. A mass that one officer
+corrected as `data_error` is resolved only when somebody else has weighed the same, and the audit lists it.
 
 **An authentic file exits with 0 even if it records a loss**, unless you add `--require in-order`. One that is out of
 date does so too, unless you add `--against` and `--require current`. A journey with bad news, and a pass that may not

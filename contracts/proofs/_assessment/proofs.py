@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING
 
 from comity.contracts.escort._special_cases import specific_kind
+from comity.contracts.escort._summary.table import DECISIONS, classified
 from comity.contracts.proofs._assessment.result import Assessment, Remark, worst_first
-from comity.contracts.proofs._assessment.table import DECISIONS, classified
 
 if TYPE_CHECKING:
     from comity.contracts.proofs.crossing_pass import PassFacts
@@ -31,9 +31,9 @@ def assess_status(proof: StatusProof, signers: Iterable[str]) -> Assessment:
 def _of_record(proof: StatusProof) -> Iterator[Remark]:
     # Imported here, because the proof of a statement needs no contract.
     from comity.contracts.declaration.record import decode_declaration
+    from comity.contracts.escort._summary import remarks
     from comity.contracts.escort.record import decode_movement
     from comity.contracts.official_documents.record import OfficialDocument
-    from comity.contracts.proofs._assessment import remarks
     from comity.contracts.registry.record import decode_participant
 
     (contract, _, name), time_ms = proof.key.partition("/"), proof.block.time_ms
@@ -49,7 +49,7 @@ def _of_record(proof: StatusProof) -> Iterator[Remark]:
     elif contract == "document":
         document = OfficialDocument.decode(proof.value)
         yield from classified("document", document.standing(time_ms), name)
-        yield from remarks.of_inspection(document)
+        yield from (*remarks.of_overdraft(document), *remarks.of_inspection(document))
     elif contract == "registry":
         if not any(key.usable(time_ms) for key in decode_participant(proof.value).keys):
             yield from classified("file", "no_key", name)

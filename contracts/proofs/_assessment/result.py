@@ -2,24 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-
-class Severity(StrEnum):
-    """How much a remark matters, worst first. The first three are adverse."""
-
-    CRITICAL = "critical"  # goods are lost or are not those on record, or they crossed against the rules
-    MAJOR = "major"  # a decision or a seal no longer stands, or the goods did not cross
-    MINOR = "minor"  # the trip was disturbed
-    PENDING = "pending"  # something has not ended, or is not decided yet
-    NOT_SHOWN = "not_shown"  # the file does not prove a part of the record, which may be adverse
-    NOTICE = "notice"  # lawful, but worth knowing
-
-    @property
-    def is_adverse(self) -> bool:
-        return self in (Severity.CRITICAL, Severity.MAJOR, Severity.MINOR)
+from comity.contracts.escort._summary.remark import Remark as Remark
+from comity.contracts.escort._summary.remark import Severity as Severity
+from comity.contracts.escort._summary.remark import worst_first as worst_first
 
 
 class InOrder(StrEnum):
@@ -41,38 +30,6 @@ class Current(StrEnum):
     EXPIRED = "expired"  # a pass outside its validity
     NOT_ASKED = "not_asked"
     UNKNOWN = "unknown"  # the file is not authentic
-
-
-@dataclass(frozen=True, slots=True)
-class Remark:
-    """One fact on record that a reader must know, or one thing that the file does not show.
-
-    Attributes:
-        topic: What it is about, such as `finding`, `incident` or `recognition`.
-        value: What the record says, such as `mass`, `seal_broken` or `withdrawn`.
-        severity: How much it matters.
-        subject: The declaration, document, seal or container, if it is about one.
-        resolved: True if the record shows that it was a mistake, or that it is no longer so.
-        expected: What was on record before a difference. An integer is a mass in grams.
-        seen: What was found instead. An integer is a mass in grams.
-        answer: An officer's answer to a finding: `open`, `confirmed` or `misread`.
-        leg: The number of its leg in a journey file, from 1.
-    """
-
-    topic: str
-    value: str
-    severity: Severity
-    subject: str = ""
-    resolved: bool = False
-    expected: int | str | None = None
-    seen: int | str | None = None
-    answer: str = ""
-    leg: int | None = None
-
-    @property
-    def stands(self) -> bool:
-        """True if it is adverse and not resolved."""
-        return self.severity.is_adverse and not self.resolved
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,7 +60,7 @@ class Overview:
     """What a person first asks about a crossing.
 
     `crossed_ms` is None if the goods were never handed over. `is_closed` says that customs discharged the movement in
-    the country of destination.
+    the country of destination. `masses_g` says how much of the load is where now, such as `crossed` or `seized`.
     """
 
     mrn: str
@@ -114,6 +71,7 @@ class Overview:
     entry_post: Place
     crossed_ms: int | None
     is_closed: bool = False
+    masses_g: Mapping[str, int] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
@@ -178,9 +136,3 @@ class Assessment:
 
 
 NOT_AUTHENTIC = Assessment(authentic=False)
-
-
-def worst_first(remarks: Iterable[Remark]) -> tuple[Remark, ...]:
-    """Sort remarks and drop repeated ones. Those of one severity keep their order."""
-    ranks = list(Severity)
-    return tuple(sorted(dict.fromkeys(remarks), key=lambda each: (each.resolved, ranks.index(each.severity))))

@@ -5,8 +5,8 @@ from __future__ import annotations
 from decimal import Decimal
 from typing import Any, NamedTuple
 
+from comity.contracts.escort._summary.table import classified
 from comity.contracts.proofs._assessment.result import Remark, Severity
-from comity.contracts.proofs._assessment.table import classified
 from comity.ledger.time_format import time_text
 
 # The catalogue has the same texts as `journey.<kind>`, with their translations.

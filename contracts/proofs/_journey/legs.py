@@ -15,8 +15,10 @@ from comity.contracts.declaration._citations import Citation, citations_of
 from comity.contracts.declaration.comparison import declared_totals, six_digit_codes
 from comity.contracts.declaration.quantities import Totals
 from comity.contracts.declaration.record import Declaration, declaration_key, decode_declaration
-from comity.contracts.escort._account import RETURNED, account_of, crossed_at_ms
+from comity.contracts.escort._account import RETURNED, account
 from comity.contracts.escort._rules.quantities import _MEASURED
+from comity.contracts.escort._summary.crossing import crossing_time_ms
+from comity.contracts.escort._summary.movement import delivered_early_g
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import INTACT, LOADED, PLANNED, Movement
 from comity.contracts.escort.timeline import ABOARD, DESTROYED, GRAMS, LOST, MISSING, SEIZED, Timeline
@@ -169,7 +171,7 @@ def transport_of(record: Movement) -> Transport:
     timeline = timeline_of(record)
     masses_g: dict[str, int] = {}
     crossed_g: dict[str, int] = {}
-    for each in account_of(record):
+    for each in account(record.plan, timeline):
         if each.status != RETURNED:
             is_gone = each.status in (DESTROYED, SEIZED, MISSING) or (each.status == LOST and not each.crossed)
             left_g = 0 if is_gone else each.mass_g
@@ -177,17 +179,20 @@ def transport_of(record: Movement) -> Transport:
             if each.crossed and left_g:
                 crossed_g[each.ucr] = crossed_g.get(each.ucr, 0) + left_g
     starts = (step.happened_ms for step in timeline.steps if step.event == "start" and not step.void)
-    crossed_ms = crossed_at_ms(record.plan, timeline)
+    crossed_ms = crossing_time_ms(record)
     stated_g = (*(each.goods_g for each in timeline.readings), *(each.goods_g for each in timeline.rulings))
     tares_g = [each.mass_g - each.goods_g for each in timeline.readings if each.mass_g and each.goods_g is not None]
     lost_g = _lost_since_count_g(timeline)
+    is_forwarded = any(step.what == "forwarded" and not step.void for step in timeline.steps)
+    # What was delivered before the truck was forwarded does not go on with it.
+    gone_g = {ucr: lost_g.get(ucr, 0) + is_forwarded * delivered_early_g(timeline, ucr) for ucr in crossed_g}
     return Transport(
         mrn=record.plan.mrn,
         masses_g=masses_g,
         is_loaded=timeline.milestone != PLANNED,
         is_sealed=timeline.milestone not in (PLANNED, LOADED),
         is_weighed=any(each is not None for each in stated_g),
-        is_forwarded=any(step.what == "forwarded" and not step.void for step in timeline.steps),
+        is_forwarded=is_forwarded,
         vehicle=record.vehicle,
         trailer=timeline.trailer,
         containers=tuple(sorted(record.plan.containers)),
@@ -196,7 +201,7 @@ def transport_of(record: Movement) -> Transport:
         started_ms=next(starts, crossed_ms),
         crossed_ms=crossed_ms,
         crossed_g=crossed_g,
-        arrived_g={ucr: max(0, mass_g - lost_g.get(ucr, 0)) for ucr, mass_g in crossed_g.items()},
+        arrived_g={ucr: max(0, mass_g - gone_g[ucr]) for ucr, mass_g in crossed_g.items()},
         tare_g=tares_g[-1] if tares_g else 0,
     )
 

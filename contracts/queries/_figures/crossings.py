@@ -21,13 +21,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import Any, NamedTuple
 
-from comity.contracts.escort._account import account, last_handover
+from comity.contracts.escort._account import account_of
+from comity.contracts.escort._summary.crossing import crossing_time_ms, vehicle_at
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
-from comity.contracts.escort.timeline import Timeline
 from comity.contracts.kernel._plates import parse_any_vehicle
 from comity.contracts.queries._figures.interventions import causes_of
-from comity.contracts.queries._figures.steps import departing_rulings
 from comity.contracts.queries.dwell import date_text, day_of, post_code
 
 
@@ -84,16 +83,11 @@ def route_of(record: Movement) -> Route:
 
 def crossing_of(record: Movement) -> Crossing | None:
     """Return a movement's crossing, at the time of its last handover, or None if it has not crossed."""
-    plan, timeline = record.plan, timeline_of(record)
-    handover = last_handover(plan, timeline)
-    if handover is None:
+    crossed_ms = crossing_time_ms(record)
+    if crossed_ms is None:
         return None
-    crossed_ms = handover.happened_ms
-    mass_g = sum(entry.mass_g for entry in account(plan, timeline) if entry.crossed)
-    is_annulled = any(each.recorded_ms >= handover.recorded_ms for each in departing_rulings(timeline))
-    if is_annulled and not mass_g and timeline.custody[-1].authority == plan.departure:
-        return None
-    return Crossing(plan.mrn, route_of(record), crossed_ms, _vehicle_at(record, timeline, crossed_ms), mass_g)
+    mass_g = sum(entry.mass_g for entry in account_of(record) if entry.crossed)
+    return Crossing(record.plan.mrn, route_of(record), crossed_ms, vehicle_at(record, crossed_ms), mass_g)
 
 
 def traffic_of(records: Iterable[Movement]) -> Iterator[Traffic]:
@@ -155,7 +149,7 @@ def vehicle_entries(record: Movement) -> Iterator[VehicleEntry]:
     """Yield an entry for each time that custody passed to the other authority, if the vehicle is known."""
     timeline, route = timeline_of(record), route_of(record)
     for before, period in pairwise(timeline.custody):
-        if period.authority != before.authority and (vehicle := _vehicle_at(record, timeline, period.happened_ms)):
+        if period.authority != before.authority and (vehicle := vehicle_at(record, period.happened_ms)):
             posts = route.exit_post, route.entry_post
             left, entered = posts[::-1] if period.authority == route.departure else posts
             plan = record.plan
@@ -165,13 +159,3 @@ def vehicle_entries(record: Movement) -> Iterator[VehicleEntry]:
 def home_country(entry: VehicleEntry, carriers_countries: Mapping[str, str]) -> str:
     """Return the country of a vehicle's plate. One without a plate is at home where its carrier is enrolled."""
     return parse_any_vehicle(entry.vehicle).country or carriers_countries[entry.carrier]
-
-
-def _vehicle_at(record: Movement, timeline: Timeline, time_ms: int) -> str:
-    """Return the vehicle that had the goods at a time; empty if a record before version 4 has forgotten it."""
-    for amendment in timeline.amendments:
-        for name, old, _ in amendment.changes:
-            if name == "vehicle" and amendment.happened_ms > time_ms:
-                return str(old)
-    is_forgotten = not timeline.amendments and (record.vehicle_since_ms or 0) > time_ms
-    return "" if is_forgotten else record.vehicle

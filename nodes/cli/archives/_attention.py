@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from itertools import islice
 
 from comity.api._messages import catalogue, render
-from comity.contracts.proofs._assessment.table import TOPICS
+from comity.contracts.escort._summary.table import TOPICS
 from comity.ledger.audit._attention import Attention, Category, Notice
 from comity.ledger.safe_text import escape_controls
 from comity.ledger.time_format import SHORT, time_text

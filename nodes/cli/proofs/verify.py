@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import glob
 import json
+import sys
 import time
 from collections.abc import Sequence
 from contextlib import ExitStack, suppress
@@ -74,6 +75,11 @@ _START_BYTES = 64
     type=click.Choice(("in-order", "current")),
     help="Exit with 1 unless this answer is yes too. May be repeated. current needs --against.",
 )
+@click.option(
+    "--verbose/--brief",
+    default=None,
+    help="Also print the checks that passed, and what such a file cannot prove. Default: brief only in a terminal.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print the answers and the checks as JSON.")
 def verify(
     files: tuple[Path, ...],
@@ -83,11 +89,12 @@ def verify(
     against: str | tuple[str, ...] | None = None,
     required: tuple[str, ...] = (),
     max_age_s: int | None = None,
+    verbose: bool | None = None,
 ) -> None:
     """Say whether files are authentic, in order and current.
 
     A FILE may be a crossing certificate, journey, proof, receipt, pass, disclosure or evidence. The command prints what
-    it is about, the three answers, each check, and what such a file cannot prove. Only --against uses a network.
+    it is about, the three answers, and each check that fails. Only --against uses a network.
 
     An authentic file can record a loss, and still exits with 0. To stop on bad news, add --require in-order.
 
@@ -113,7 +120,8 @@ def verify(
     if max_age_s is not None:
         for _, each in found:
             _refuse_old_answers(each, at_s - max_age_s)
-    report(found, as_json, required)
+    # Scripts may search the lines of the checks, so piped output keeps them.
+    report(found, as_json, required, verbose=not sys.stdout.isatty() if verbose is None else verbose)
 
 
 def _verify_one(file: Path, statement_path: Path | None, context: Context) -> Verification:
@@ -156,7 +164,9 @@ def _refuse_old_answers(found: Verification, oldest_s: int) -> None:
             stop(f"{each.source}: its answer holds as of {dated}, which is older than --max-age", EXIT_UNAVAILABLE)
 
 
-def report(found: list[tuple[Path, Verification]], as_json: bool, required: tuple[str, ...] = ()) -> None:
+def report(
+    found: list[tuple[Path, Verification]], as_json: bool, required: tuple[str, ...] = (), *, verbose: bool = True
+) -> None:
     """Print the verification results. Exit with 0 if all checks pass and each `required` answer is yes, else with 1."""
     from comity.contracts.proofs.file_verifier import all_not_checked
 
@@ -166,10 +176,13 @@ def report(found: list[tuple[Path, Verification]], as_json: bool, required: tupl
         click.echo(json.dumps({"proofs": proofs, "not_checked": not_checked}, indent=2))
     else:
         for file, each in found:
-            _print(file, each)
-        click.echo("not checked:" if not_checked else "not checked: the file is not in any known format")
-        for line in not_checked:
-            click.echo(f"  {escape_controls(line)}")
+            _print(file, each, verbose=verbose)
+        if not not_checked:
+            click.echo("not checked: the file is not in any known format")
+        elif verbose:
+            click.echo("\n  ".join(("not checked:", *map(escape_controls, not_checked))))
+        else:
+            click.echo("Add --verbose for every check, and for what such a file cannot prove.")
         failed = [check for _, each in found for check in each.checks if _lacks_signers(check)]
         if failed and not any("comity trust update" in check.detail for check in failed):
             click.echo(stale_policy_hint("the policy file"), err=True)
@@ -184,7 +197,7 @@ def report(found: list[tuple[Path, Verification]], as_json: bool, required: tupl
     raise SystemExit(EXIT_OK if all(each.holds for _, each in found) and not unmet else EXIT_FAILED)
 
 
-def _print(file: Path, found: Verification) -> None:
+def _print(file: Path, found: Verification, *, verbose: bool) -> None:
     from comity.api._assessment_text import answers, lead
     from comity.nodes.cli.proofs._answers import echo_answer, plain
 
@@ -196,10 +209,12 @@ def _print(file: Path, found: Verification) -> None:
     click.echo()
     for answer in answers(found.assessment):
         echo_answer(answer)
-    click.echo("\n  checks:")
-    for check in found.checks:
+    checks = [each for each in found.checks if verbose or each.verdict.value == "fails"]
+    if checks:
+        click.echo("\n  checks:")
+    for check in checks:
         click.echo(f"  {check.number} {check.name:<10} {check.verdict.value:<11} {escape_controls(check.detail)}")
-    if found.summary:
+    if found.summary and (verbose or not lead(found.assessment)):
         click.echo(f"  {escape_controls(found.summary)}")
     click.echo()
 

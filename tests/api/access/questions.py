@@ -139,6 +139,8 @@ def _of_official_documents(story: s.Story[Any]) -> Iterator[Question]:
     yield Question(f"/v1/declarations/{s.UCR}/required-documents")
     yield Question(f"/v1/movements/{s.MRN}/required-documents", found=_listed("kinds", "kind"))
     yield Question(f"/v1/movements/{s.MRN}/obstacles")
+    yield Question("/v1/fleet/obstacles")
+    yield Question(f"/v1/declarations/{s.UCR}/summary")
     yield Question("/v1/document-checks", "", "POST", b"{}", "application/json")
 
 

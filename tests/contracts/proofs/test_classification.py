@@ -10,10 +10,10 @@ from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.document.v1.payloads import FINDING_CODES
 from comity.contracts.escort import _account, record, timeline
 from comity.contracts.escort._rules import amendments
+from comity.contracts.escort._summary.table import DECISIONS, FLAGS, TOPICS, classified
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.official_documents import record as documents
 from comity.contracts.proofs._assessment.result import Assessment
-from comity.contracts.proofs._assessment.table import DECISIONS, FLAGS, TOPICS, classified
 from tests.contracts.escort.v4.post_support import KZ, WHY, Post
 
 # What each of these decided is in the record, or is no bad news. All other events are in `DECISIONS`, where

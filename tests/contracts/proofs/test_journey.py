@@ -2,7 +2,7 @@
 
 import pytest
 
-from comity.contracts.proofs._assessment.table import TOPICS
+from comity.contracts.escort._summary.table import TOPICS
 from comity.contracts.proofs._journey.differences import DIFFERENCES
 from comity.contracts.proofs._journey.file import MAX_JOURNEY_BYTES, MAX_LEGS, TAG, encode_journey, parse_journey
 from comity.contracts.proofs._journey.legs import by_ledger, check_leg

@@ -13,7 +13,20 @@ import { t } from "../../core/i18n.js";
 import { documentNumber, participantName } from "../../core/names.js";
 import { href, setQuery } from "../../core/router.js";
 import { authorityName } from "../../core/terms.js";
-import { Badge, Card, EntryLink, Facts, html, Payload, RecordLink, Status, Table, Time } from "../../ui/index.js";
+import {
+  Badge,
+  Card,
+  EntryLink,
+  Facts,
+  html,
+  outlooks,
+  Payload,
+  RecordLink,
+  Status,
+  Table,
+  Time,
+} from "../../ui/index.js";
+import { stoppedTrucks } from "../movement/describe.js";
 import { OpenFile } from "../records/files.js";
 import { RecordList } from "../records/list.js";
 import { Comparison, inOrder, Reason } from "../records/parts.js";
@@ -145,6 +158,8 @@ function Certificates({ query }) {
   `;
   return html`<${RecordList} contract="document" filter=${query} columns=${columns} controls=${controls} about=${t("certificate.about")} />`;
 }
+
+outlooks.set("document", (_, result) => stoppedTrucks(result));
 
 export const screens = { certificates: Certificates };
 

@@ -69,11 +69,6 @@ function NationalNumber({ form, schema, isNeeded = false }) {
 const NumberOnAcceptance = (context) =>
   !Object.values(context.record.numbers)[0] && html`<${NationalNumber} ...${context} isNeeded />`;
 
-const RestOfGoods = ({ form, schema: { properties }, record }) =>
-  properties.rest &&
-  record.consignment?.to_come_g > 0 &&
-  html`<${SchemaField} form=${form} name="rest" schema=${properties.rest} optional />`;
-
 const openImports = (/** @type {Declaration} */ record) => record.imports.filter(({ state }) => state !== "cancelled");
 
 const ImportNumber = ({ form, record }) =>
@@ -114,7 +109,7 @@ export const FORMS = {
   control: { fields: { control: {}, note: {} } },
   control_result: { fields: { result: {}, content: CorrectedContent, note: {} } },
   release: { intro: notice("declaration.release.about"), fields: { note: {} } },
-  clear: { fields: { rest: RestOfGoods, note: {} } },
+  clear: { fields: { rest: {}, note: {} } },
   recognise: {
     ...withNewVersion,
     intro: notice("declaration.recognise.about"),

@@ -1,7 +1,8 @@
 // The page of a declaration: what is declared, with which documents, and what each side has decided.
 
+import { useData } from "../../core/data.js";
 import { mass, money } from "../../core/format.js";
-import { pair, t } from "../../core/i18n.js";
+import { pair, t, word } from "../../core/i18n.js";
 import { participantLabel } from "../../core/names.js";
 import { readReason } from "../../core/reasons.js";
 import { href } from "../../core/router.js";
@@ -21,10 +22,9 @@ import {
   Time,
   valueName,
 } from "../../ui/index.js";
-import { vehicleName } from "../../ui/map.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { NextLeg, PreviousLeg } from "../journeys/index.js";
-import { obstacleText } from "../movement/describe.js";
+import { capitalised, stoppedTrucks } from "../movement/describe.js";
 import { loadSteps } from "../records/decision.js";
 import { Comparison, declarantOf, inOrder, nextText, Reason } from "../records/parts.js";
 import { actionsOf, eventOf, preloadRecord, profiles } from "../records/profiles.js";
@@ -33,12 +33,13 @@ import { Changes, ChangesCard } from "./changes.js";
 import { Consignment } from "./content.js";
 import { Concerns } from "./figures.js";
 import { FORMS, loadBasis } from "./forms.js";
-import { Confidential, DangerNotice, Documents, GoodsTable, useContent } from "./goods.js";
+import { Confidential, DangerNotice, Documents, declarationPath, GoodsTable, useContent } from "./goods.js";
 import { Imports } from "./imports.js";
-import { hasGoodsLeft } from "./remainder.js";
+import { hasGoodsLeft, isScaleDifference } from "./remainder.js";
 
 /** @import { Declaration } from "../../records.js" */
 
+const SUMMARY_REFRESH_MS = 5_000;
 // Members of the content that have a card of their own, or that mean nothing to people.
 const ELSEWHERE = /^(documents|goods_list|commitments|envelope_sha256|attachments|original)$/;
 
@@ -130,23 +131,24 @@ function Body({ view, caller }) {
   `;
 }
 
-/** How much of the goods has crossed, and on which trucks the rest is. */
+/** How much of the goods is where, and which trucks are on their way. */
 function Side({ view: { record } }) {
-  const { consignment } = record;
-  if (!consignment || !(consignment.gone_g || consignment.under_way_g)) return null;
-  const trucks = consignment.under_way.map(
+  const summary = useData(`${declarationPath(record.ucr)}/summary`, { every_ms: SUMMARY_REFRESH_MS }).data;
+  const places = Object.entries(summary?.masses_g ?? {});
+  if (!places.length) return null;
+  const trucks = record.consignment?.under_way.map(
     ({ mrn }) => html`<div><${RecordLink} contract="escort" subject=${mrn} /></div>`,
   );
-  const isScaleDifference = consignment.to_come_g > 0 && !hasGoodsLeft(record);
+  const rest_g = summary.not_shipped_g;
+  const isSlight = rest_g > 0 && isScaleDifference(rest_g, record.content);
   const facts = [
-    [
-      t("declaration.gone"),
-      html`<a class="entry-link" href=${href("search", record.ucr)}>${mass(consignment.gone_g)}</a>`,
-    ],
-    [t("declaration.under_way"), html`${mass(consignment.under_way_g)}${trucks}`],
-    [t(isScaleDifference ? "declaration.mass_difference" : "declaration.to_come"), mass(consignment.to_come_g)],
+    ...places.map(([place, mass_g]) => [
+      capitalised(word("timeline.account", place)),
+      html`<a class="entry-link" href=${href("search", record.ucr)}>${mass(mass_g)}</a>`,
+    ]),
+    [t(isSlight ? "declaration.mass_difference" : "declaration.to_come"), mass(rest_g)],
   ];
-  return html`<${Card} title=${t("nav.movements")}><${Facts} items=${facts} /><//>`;
+  return html`<${Card} id="whereabouts" title=${t("nav.movements")}><${Facts} items=${facts} />${trucks}<//>`;
 }
 
 function Actions({ view: { subject, record }, caller }) {
@@ -173,20 +175,17 @@ function headline(view) {
   if (event === "control_result")
     return pair(stateName("declaration", record.status), valueName("control", record.control));
   if (event === "clear" && hasGoodsLeft(record))
-    return pair(t("declaration.to_come"), mass(record.consignment.to_come_g));
+    return pair(t("declaration.not_exported"), mass(record.consignment.to_come_g));
   const why = readReason(code ?? reason ?? "").translated;
   if (event.includes("resume_recognition") && why) return pair(stateName("recognition", state), why);
   const from = event.includes("recogni") && t("declaration.from", { name: authorityName(record.home) });
   return [from, goodsText(record.content), mass(record.content.gross_mass_g)].filter(Boolean).join(" · ");
 }
 
-outlooks.set("declaration", ({ record, tasks }, { stopped = [], more_trucks }) => ({
-  isTrouble: stopped.length > 0 || more_trucks,
+outlooks.set("declaration", ({ record, tasks }, result) => ({
+  ...stoppedTrucks(result),
   lines: [
-    ...stopped.map(({ mrn, vehicle, obstacles }) =>
-      t("trial.truck_stopped", { vehicle: vehicleName(vehicle) || mrn, why: obstacles.map(obstacleText).join("; ") }),
-    ),
-    more_trucks && t("trial.more_trucks"),
+    ...stoppedTrucks(result).lines,
     record.recognition.state !== "none" && stateName("recognition", record.recognition.state),
     record.amendment && t("amendment.title"),
     record.invalidation_requested && t("declaration.withdrawal_asked"),

@@ -3,5 +3,7 @@
 const LEFTOVER_SHARE = 0.03;
 
 /** A little always seems to be left, because trucks weigh slightly less than was declared. */
+export const isScaleDifference = (rest_g, { gross_mass_g }) => rest_g <= LEFTOVER_SHARE * gross_mass_g;
+
 export const hasGoodsLeft = ({ consignment, content }) =>
-  !consignment || consignment.to_come_g > LEFTOVER_SHARE * content.gross_mass_g;
+  !consignment || !isScaleDifference(consignment.to_come_g, content);

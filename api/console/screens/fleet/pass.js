@@ -10,14 +10,16 @@ import { href } from "../../core/router.js";
 import { postName } from "../../core/terms.js";
 import { Button, Card, Empty, Facts, html, Loaded, Notice, Page } from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
+import { movementHeadline } from "../movement/describe.js";
+import { fetchView, viewPath } from "../records/profiles.js";
 import { wayOf } from "./trips.js";
 
 const PASSING_STATES = ["started", "at_border", "offered", "handed_over", "sent_back"];
 const QUIET_ZONE = 4;
 const RENEW_EVERY_MS = 60_000;
 
-/** Whether a movement is in a state in which validators give a pass. */
-export const mayPass = ({ state }) => PASSING_STATES.includes(state);
+/** Whether a movement can get a pass, as far as its row shows. */
+export const mayPass = ({ state, obstacles }) => PASSING_STATES.includes(state) && !obstacles?.length;
 
 function QrCode({ rows }) {
   const runs = rows.flatMap((row, y) =>
@@ -78,6 +80,12 @@ function Ticket({ pass }) {
   `;
 }
 
+function Refusal({ mrn }) {
+  const view = useData(viewPath("escort", mrn), { load: () => fetchView("escort", mrn) }).data;
+  const why = (view && movementHeadline(view)) || t("pass.refused");
+  return html`<${Card}><${Empty} icon="qr-code" title=${t("problem.may_not_pass")}>${why}<//><//>`;
+}
+
 export function Pass({ params: [mrn = ""] }) {
   const result = useData(`v1/movements/${encodeURIComponent(mrn)}/pass/code`, { every_ms: RENEW_EVERY_MS });
   const pass = result.data?.until_ms > Date.now() && result.data;
@@ -88,7 +96,7 @@ export function Pass({ params: [mrn = ""] }) {
     <${Button} icon="download" onClick=${save}>${t("pass.save")}<//>
     <${Button} id="print" variant="primary" icon="printer" onClick=${() => print()}>${t("print")}<//>
   `;
-  const refused = html`<${Card}><${Empty} icon="qr-code" title=${t("problem.may_not_pass")}>${t("pass.refused")}<//><//>`;
+  const refused = html`<${Refusal} mrn=${mrn} />`;
   return html`
     <${Page} title=${t("pass.title")} back=${{ href: href("movement", mrn), label: mrn }} actions=${pass && actions}>
       ${pass && pass.until_ms < deadline_ms && html`<div class="no-print"><${Notice} tone="warning">${t("pass.short", { time: time(pass.until_ms) })}<//></div>`}

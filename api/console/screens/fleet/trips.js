@@ -9,6 +9,7 @@ import { chosenPost, usePost } from "../../core/post.js";
 import { postName } from "../../core/terms.js";
 import { Badge, classes, html, RecordLink, stateName, toneOf } from "../../ui/index.js";
 import { preloadMap, vehicleName } from "../../ui/map.js";
+import { adverseText, obstacleText, placesText } from "../movement/describe.js";
 
 export const STAGES = ["preparing", "to_border", "at_border", "to_destination", "arrived"];
 /** The stages to count trips by. A truck that has come back or been stopped for good is listed until its discharge. */
@@ -16,9 +17,23 @@ export const stagesOf = (trips) => (trips.some(({ stage }) => stage === "ended")
 export const MOVING = ["started", "at_border", "offered", "handed_over"];
 const fleetSource = (post) => ({ key: query("v1/fleet", { post }) });
 const FLEET_EVERY_MS = 3_000;
+const OBSTACLES_EVERY_MS = 10_000;
 
 /** The trips under way that the user may see, with trouble first. */
-export const useFleet = () => useSource(fleetSource(usePost()), FLEET_EVERY_MS);
+export function useFleet() {
+  const post = usePost();
+  const result = useSource(fleetSource(post), FLEET_EVERY_MS);
+  const found = useSource({ key: query("v1/fleet/obstacles", { post }) }, OBSTACLES_EVERY_MS).data?.obstacles ?? {};
+  if (!result.data || !Object.keys(found).length) return result;
+  const withObstacles = (trip) => {
+    const obstacles = found[trip.mrn];
+    return obstacles && !trip.trouble ? { ...trip, obstacles, trouble: obstacles[0].kind } : trip;
+  };
+  const trips = result.data.trips
+    .map(withObstacles)
+    .sort((one, other) => Number(!one.trouble) - Number(!other.trouble));
+  return { ...result, data: { ...result.data, trips } };
+}
 
 export async function preloadFleet() {
   const { corridors } = await preload(fleetSource(chosenPost.value));
@@ -28,8 +43,10 @@ export async function preloadFleet() {
 export const wayOf = ({ exit_post, entry_post }) => `${postName(exit_post)} → ${postName(entry_post)}`;
 
 /** What is wrong with a trip, if its state does not say it. */
-export function troubleText({ trouble, state }) {
-  if (!trouble || trouble === state) return "";
+export function troubleText({ trouble, state, adverse, masses_g, obstacles }) {
+  if (obstacles) return obstacles.map(obstacleText).join("; ");
+  if (!trouble || trouble === state)
+    return placesText(masses_g) || (adverse && adverse.value !== state ? adverseText(adverse) : "");
   const key = [`incident.${trouble}`, `finding.${trouble}`, `trouble.${trouble}`].find(hasWord);
   return key ? t(key).replace(/^./, (letter) => letter.toUpperCase()) : t("trouble.other");
 }
@@ -40,7 +57,7 @@ export const Vehicle = ({ trip }) => html`
 `;
 
 export const TripStatus = ({ trip }) => html`
-  <${Badge} tone=${trip.trouble ? "danger" : toneOf(trip.state)}>${stateName("movement", trip.state)}<//>
+  <${Badge} tone=${trip.trouble ? "danger" : trip.adverse ? "warning" : toneOf(trip.state)}>${stateName("movement", trip.state)}<//>
   ${troubleText(trip) && html`<span class="subline text-danger">${troubleText(trip)}</span>`}
 `;
 
@@ -78,7 +95,7 @@ export const tripColumns = () => ({
     cell: (trip) => participantName(trip.carrier),
   },
   mass: {
-    title: t("field.mass_g"),
+    title: t("trips.loaded"),
     type: "number",
     value: (trip) => trip.mass_g && trip.mass_g / 1000,
   },

@@ -1,11 +1,13 @@
 // Says in the user's language what has happened to a movement.
 
+import { TOPICS } from "../../../verify/tables.js";
 import { hex } from "../../core/bytes.js";
 import { dateTime, distance, mass, time } from "../../core/format.js";
 import { hasWord, pair, t, word } from "../../core/i18n.js";
 import { documentNumber, participantName } from "../../core/names.js";
 import { ledgerText, readReason } from "../../core/reasons.js";
 import { authorityName, eventName, postName } from "../../core/terms.js";
+import { vehicleName } from "../../ui/map.js";
 import { areKinds, kindTitle } from "../certificates/kinds.js";
 
 /** @import { Finding, Movement } from "../../records.js" */
@@ -13,7 +15,7 @@ import { areKinds, kindTitle } from "../certificates/kinds.js";
 const EARTH_RADIUS_M = 6_371_000;
 const DRIVING = ["started", "handed_over", "sent_back"];
 const DENIABLE_STEPS = ["truck_at_border", "gate_at_border", "offered", "arrived"];
-const MASS_KINDS = ["mass", "excess", "tare", "unweighed"];
+const MASS_KINDS = ["mass", "excess", "tare", "unweighed", "undeclared"];
 // A record keeps the reason of its last decision, which explains none of these states.
 const ORDINARY_STATES = "planned loaded sealed started at_border offered handed_over arrived unloaded discharged".split(
   " ",
@@ -33,12 +35,42 @@ export function findingValue({ kind }, value) {
   return hasWord(`seal.state.${value}`) ? t(`seal.state.${value}`) : String(value ?? "");
 }
 
+/** What a finding compares, with units. The text of undeclared goods already has their mass and code. */
+export function findingFigures(finding) {
+  if (finding.kind === "undeclared") return "";
+  const [expected, seen] = [finding.expected, finding.seen].map((value) => findingValue(finding, value));
+  return expected ? t("timeline.compared", { expected, seen: seen || "—" }) : seen;
+}
+
+/** How much of a load is where, unless all of it is with its truck. */
+export function placesText(masses_g) {
+  const places = Object.entries(masses_g ?? {});
+  if (places.every(([place]) => ORDINARY_PLACES.includes(place))) return "";
+  return capitalised(places.map(([place, mass_g]) => `${word("timeline.account", place)} ${mass(mass_g)}`).join("; "));
+}
+
+/** An adverse fact of a movement's summary. */
+export const adverseText = ({ topic, value }) => pair(word("remark", topic), word(TOPICS[topic]?.words, value));
+
+/** In the review of a decision on a declaration or a document: the trucks that it would stop. */
+export const stoppedTrucks = ({ stopped = /** @type {any[]} */ ([]), more_trucks = false }) => ({
+  isTrouble: stopped.length > 0 || more_trucks,
+  lines: [
+    ...stopped.map(({ mrn, vehicle, obstacles }) =>
+      t("trial.truck_stopped", { vehicle: vehicleName(vehicle) || mrn, why: obstacles.map(obstacleText).join("; ") }),
+    ),
+    more_trucks && t("trial.more_trucks"),
+  ],
+});
+
 /** @param {{ kind: string, subject: any, expected?: Finding["expected"], seen?: Finding["seen"] }} finding */
 export function findingText({ kind, subject, expected = null, seen = null }) {
   if (kind === "mass" && typeof expected === "number" && typeof seen === "number") {
     return t(seen < expected ? "finding.mass.less" : "finding.mass.more", { mass: mass(Math.abs(seen - expected)) });
   }
   const name = capitalised(word("finding", kind));
+  if (kind === "undeclared" && expected)
+    return pair(name, t("timeline.found_goods", { expected: mass(expected), seen }));
   // Its subject is the id of an inspection result, or the kind of control.
   if (kind === "inspection")
     return pair(name, subject.includes("/") ? documentNumber(subject) : word("value", subject));

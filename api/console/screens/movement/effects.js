@@ -2,7 +2,7 @@
 
 import { mass } from "../../core/format.js";
 import { pair, t, word } from "../../core/i18n.js";
-import { capitalised, findingText, findingValue, ORDINARY_PLACES } from "./describe.js";
+import { capitalised, findingFigures, findingText, ORDINARY_PLACES } from "./describe.js";
 
 /** @import { Movement } from "../../records.js" */
 
@@ -41,9 +41,9 @@ export const changedFindings = (/** @type {Movement} */ before, /** @type {Movem
 
 function findingChange(finding) {
   if (!finding.open) return pair(findingText(finding), capitalised(word("verdict", finding.verdict)));
-  const [expected, seen] = [finding.expected, finding.seen].map((value) => findingValue(finding, value));
-  const figures = expected ? t("timeline.compared", { expected, seen }) : seen;
-  return typeof finding.seen === "number" ? `${findingText(finding)} (${figures})` : findingText(finding);
+  return typeof finding.seen === "number"
+    ? `${findingText(finding)} (${findingFigures(finding)})`
+    : findingText(finding);
 }
 
 /** The ledger allows it, because an electronic seal can be locked again. */
@@ -59,3 +59,7 @@ export const effectsOf = (/** @type {Movement} */ before, /** @type {Movement} *
     ...massChanges(before, after),
     ...reusedSeals(before, after).map(({ id }) => t("trial.seal_reused", { id })),
   ].filter(Boolean);
+
+/** The signatures on a proposed ruling that the statement makes void. One that it completes or replaces is not. */
+export const voidedRulings = (/** @type {Movement} */ before, /** @type {Movement} */ after) =>
+  before.proposed_rulings.filter(({ statement }) => after.lapsed_rulings.some((each) => each.statement === statement));

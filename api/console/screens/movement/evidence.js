@@ -1,6 +1,5 @@
 // What was seen and decided about a movement: findings, both sides' readings, and joint rulings.
 
-import { useData } from "../../core/data.js";
 import { mass } from "../../core/format.js";
 import { t, word } from "../../core/i18n.js";
 import { participantName } from "../../core/names.js";
@@ -29,6 +28,7 @@ import { Comparison, inOrder, Reason, sideOf } from "../records/parts.js";
 import {
   capitalised,
   differenceText,
+  findingFigures,
   findingText,
   findingValue,
   ORDINARY_PLACES,
@@ -39,14 +39,12 @@ import {
 
 /** @import { Movement } from "../../records.js" */
 
-const OBSTACLES_REFRESH_MS = 5_000;
-
 /** What the handover would find now. Open findings have their own card. */
-export function Obstacles(/** @type {{ record: Movement }} */ { record }) {
+export function Obstacles({ view: { obstacles = /** @type {any[]} */ ([]) } }) {
   useKinds();
-  const path = ["departing", "offered"].includes(record.phase) ? `v1/movements/${record.mrn}/obstacles` : null;
-  const found = useData(path, { every_ms: OBSTACLES_REFRESH_MS }).data?.obstacles ?? [];
-  const lines = found.filter(({ kind }) => kind !== "finding").map((each) => html`<div>${obstacleText(each)}</div>`);
+  const lines = obstacles
+    .filter(({ event }) => event !== "start")
+    .map((each) => html`<div>${obstacleText(each)}</div>`);
   return (
     lines.length > 0 &&
     html`<div id="obstacles"><${Notice} tone="warning" title=${t("movement.obstacles")}>${lines}<//></div>`
@@ -122,6 +120,7 @@ export function Findings(/** @type {{ record: Movement }} */ { record }) {
       ? html`<a class="entry-link" href=${recordHref("document", finding.subject)}>${text}</a>`
       : html`<${EntryLink} id=${finding.statement}>${text}<//>`;
   };
+  const value = (name) => (finding) => (findingFigures(finding) && findingValue(finding, finding[name])) || "—";
   // The side that answers a finding is not always the one that saw it.
   const what = (finding) => html`
     ${title(finding)}
@@ -129,8 +128,8 @@ export function Findings(/** @type {{ record: Movement }} */ { record }) {
   `;
   const columns = [
     { title: t("finding.what"), cell: what },
-    { title: t("finding.expected"), cell: (finding) => findingValue(finding, finding.expected) || "—" },
-    { title: t("finding.seen"), cell: (finding) => findingValue(finding, finding.seen) || "—" },
+    { title: t("finding.expected"), cell: value("expected") },
+    { title: t("finding.seen"), cell: value("seen") },
     { title: t("finding.answer"), cell: (finding) => html`<${Answer} finding=${finding} />` },
   ];
   return html`
@@ -198,7 +197,9 @@ export function Sides({ record, history }) {
 
 export function Rulings({ record, history }) {
   const proposed = record.proposed_rulings.filter(({ event }) => event === "rule");
-  if (!proposed.length && !record.rulings.length) return null;
+  if (!proposed.length && !record.rulings.length && !record.lapsed_rulings.length) return null;
+  const lapsed = ({ authority, statement }) =>
+    html`<p class="card-note"><${EntryLink} id=${statement}>${t("ruling.lapsed", { name: authorityName(authority) })}<//></p>`;
   const proposal = ({ authority, reason, reason_code, terms, statement }) => html`
     <div class="card-section stack">
       <div><${Badge} tone="warning">${t("ruling.proposed", { name: authorityName(authority) })}<//></div>
@@ -221,7 +222,7 @@ export function Rulings({ record, history }) {
       <div class="field-row">${signatures.map(signature)}</div>
     </div>
   `;
-  return html`<${Card} id="rulings" flush title=${t("timeline.rulings")}>${proposed.map(proposal)}${record.rulings.map(ruling)}<//>`;
+  return html`<${Card} id="rulings" flush title=${t("timeline.rulings")}>${proposed.map(proposal)}${record.rulings.map(ruling)}${record.lapsed_rulings.map(lapsed)}<//>`;
 }
 
 export function Amendments(/** @type {{ record: Movement }} */ { record }) {

@@ -20,7 +20,7 @@ import {
   valueName,
 } from "../../ui/index.js";
 import { SchemaField } from "../records/schema-fields.js";
-import { findingText, findingValue, openFindings } from "./describe.js";
+import { findingFigures, findingText, openFindings } from "./describe.js";
 import { RULING, Verdict } from "./ruling.js";
 
 const COMPROMISED = ["broken", "opened", "missing"];
@@ -41,7 +41,7 @@ function sealsToReplace({ seals, incidents, since, finding_details: findings }) 
   );
 }
 
-function NewSeals({ form, schema, record, isNeeded = false }) {
+export function NewSeals({ form, schema, record, isNeeded = false }) {
   const { id, class: grade } = schema.properties.seals.items.properties;
   const containers = record.containers.map((value) => ({ value, label: value }));
   const row = (name, at) => html`
@@ -113,15 +113,10 @@ const answerable = ({ record, caller }) =>
   openFindings(record).filter(({ authority }) => authority === caller.authority);
 
 function FindingsToAnswer(context) {
-  const compared = (each) =>
-    t(each.kind === "undeclared" ? "timeline.found_goods" : "timeline.compared", {
-      expected: findingValue(each, each.expected) || "—",
-      seen: findingValue(each, each.seen) || "—",
-    });
   const options = answerable(context).map((each) => ({
     value: each.number,
     label: findingText(each),
-    hint: compared(each),
+    hint: findingFigures(each),
   }));
   return html`<${CheckboxesField} form=${context.form} name="findings" label=${t("timeline.findings")} options=${options} />`;
 }
@@ -172,7 +167,7 @@ const NewLimit = ({ form }) =>
   html`<${MinutesField} form=${form} name="limit_s" label=${plainLabel("limit_s")} min=${60} />`;
 
 /** Since version 5, whose forms have `manned`, another vehicle does not inherit the computer. A corrected plate does. */
-function computerNotice({ form, schema: { properties }, record }) {
+export function computerNotice({ form, schema: { properties }, record }) {
   const vehicle = normaliseIdentifier(form.get("vehicle") ?? record.vehicle, properties.vehicle?.pattern);
   const isOther = vehicle !== record.vehicle && form.get("reason#code") !== "data_error";
   const isDropped = properties.manned && record.truck && isOther && !form.get("truck");
@@ -262,7 +257,7 @@ export const FORMS = {
   },
   incident: { fields: { code: {}, seal: IncidentSeal, photo_sha256: {}, note: {} }, omit: ["fix"] },
   control: { fields: { control: {}, result: ControlOutcome, note: {} }, omit: ["not_done", "sha256"] },
-  send_back: { intro: computerNotice },
+  send_back: { intro: computerNotice, fields: { reason: {}, seals: NewSeals, note: {} } },
   amend: { intro: computerNotice, fields: { vehicle: {}, truck: {}, trailer: {}, reason: {} } },
   undo: { fixed: ({ record }) => ({ statement: record.can_be_undone }) },
 };

@@ -23,7 +23,6 @@ import {
   Status,
   Steps,
   stateName,
-  toneOf,
 } from "../../ui/index.js";
 import { CorridorMap, corridorOf, preloadMap, vehicleName } from "../../ui/map.js";
 import { useState } from "../../vendor/hooks.js";
@@ -34,10 +33,19 @@ import { CitationNotices } from "../journeys/movement.js";
 import { nextText } from "../records/parts.js";
 import { preloadRecord, profiles } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
-import { capitalised, findingText, movementHeadline, openFindings, whereabouts } from "./describe.js";
-import { changedFindings, effectsOf, reusedSeals } from "./effects.js";
+import {
+  adverseText,
+  capitalised,
+  findingText,
+  movementHeadline,
+  openFindings,
+  placesText,
+  whereabouts,
+} from "./describe.js";
+import { changedFindings, effectsOf, reusedSeals, voidedRulings } from "./effects.js";
 import { Account, Amendments, Findings, Obstacles, Rulings, Sides } from "./evidence.js";
 import { disputeText, FORMS } from "./forms.js";
+import { SHORT_FORMS } from "./tasks.js";
 
 /** @import { Movement } from "../../records.js" */
 
@@ -70,7 +78,7 @@ const declarationsSource = (/** @type {Movement} */ record) => ({
 
 function Journey(/** @type {{ record: Movement }} */ { record }) {
   const stage = STAGES.indexOf(STAGE_OF[record.milestone] ?? record.milestone);
-  const isTroubled = toneOf(record.state) === "danger";
+  const isTroubled = Boolean(record.summary.stopped_by) || record.summary.adverse.length > 0;
   const hasSkipped = record.state === "discharged" && record.custody.authority !== record.destination;
   const { deadline_ms } = record.legs;
   const traits = [
@@ -88,7 +96,7 @@ function Journey(/** @type {{ record: Movement }} */ { record }) {
       html`<${EntryLink} id=${record.custody.since_statement}>${authorityName(record.custody.authority)}<//>`,
     ],
     [t("movement.liable"), participantName(record.custody.liable)],
-    [t("field.goods_g"), mass(record.goods_g)],
+    [t("field.goods_g"), placesText(record.summary.masses_g) || mass(record.goods_g)],
     [t("field.guarantee"), record.guarantee && `${record.guarantee.reference} · ${money(record.guarantee)}`],
     [
       t("movement.deadline"),
@@ -126,7 +134,7 @@ function Body({ view, caller }) {
     <${DangerNotice} contents=${declarations.map(({ content }) => content)} />
     ${record.breaches.length > 0 && html`<${Notice} tone="danger" icon="shield-alert" title=${t("timeline.breaches")}>${record.breaches.map(breach)}<//>`}
     <${CitationNotices} view=${view} />
-    <${Obstacles} record=${record} />
+    <${Obstacles} view=${view} />
     <${Journey} record=${record} />
     <${Findings} record=${record} />
     <${Rulings} record=${record} history=${history} />
@@ -169,7 +177,7 @@ function Side({ view: { record, history } }) {
     mrn: record.mrn,
     vehicle: record.vehicle,
     position: record.position,
-    trouble: toneOf(record.state) === "danger",
+    trouble: Boolean(record.summary.stopped_by),
   };
   return html`
     <${Card} id="position" class="no-print" flush title=${t("movement.track")}>
@@ -180,8 +188,15 @@ function Side({ view: { record, history } }) {
   `;
 }
 
-const Actions = ({ view: { record } }) => html`
-  ${mayPass(record) && html`<${Button} icon="qr-code" href=${href("pass", record.mrn)}>${t("paper.pass")}<//>`}
+/** A discharge also ends a trip that went wrong, so the state alone would mislead. */
+function Badges({ view: { record } }) {
+  const { adverse, stopped_by } = record.summary;
+  if (stopped_by || !adverse.length) return html`<${Status} of="escort" state=${record.state} />`;
+  return html`<${Badge}>${stateName("escort", record.state)}<//><${Badge} tone="warning">${adverseText(adverse[0])}<//>`;
+}
+
+const Actions = ({ view: { record, obstacles } }) => html`
+  ${mayPass({ state: record.state, obstacles }) && html`<${Button} icon="qr-code" href=${href("pass", record.mrn)}>${t("paper.pass")}<//>`}
   <${Button} icon="printer" onClick=${() => print()}>${t("paper.this_page")}<//>
 `;
 
@@ -232,10 +247,13 @@ outlooks.set("escort", (after, { before, once_agreed: agreed }) => {
     .map(findingText);
   const isConfirming = changedFindings(earlier, last).some(({ verdict }) => verdict === "confirmed");
   const isRuling = Boolean(agreed) || last.rulings.length > earlier.rulings.length;
+  const voided = voidedRulings(earlier, record);
   return {
     title: isStopped ? t(`trial.${record.state}`) : undefined,
-    isTrouble: isConfirming || [openFindings(record), last.breaches, reusedSeals(earlier, last)].flat().length > 0,
+    isTrouble:
+      isConfirming || [openFindings(record), voided, last.breaches, reusedSeals(earlier, last)].flat().length > 0,
     lines: [
+      ...voided.map(({ authority }) => t("trial.voids_ruling", { name: authorityName(authority) })),
       movementHeadline(after, opened),
       ...effects,
       ...(agreed
@@ -248,30 +266,38 @@ outlooks.set("escort", (after, { before, once_agreed: agreed }) => {
   };
 });
 
+const documentAlerts = (tasks) =>
+  tasks.filter(({ event, mine }) => mine && event === "acknowledge").map(({ reason }) => reason.split(": "));
+
 /** A withdrawn certificate is acknowledged on its own page. */
+const acknowledgeButton = (id) =>
+  html`<${Button} small href=${href("sign", "document.acknowledge", id)}>${t("document.do.acknowledge")}<//>`;
+
 function Alerts({ view: { record, tasks } }) {
-  const alerts = tasks
-    .filter(({ event, mine }) => mine && event === "acknowledge")
-    .map(({ reason }) => reason.split(": "));
   const alert = ([id, state]) => html`
     <div class="actions">
       <${RecordLink} contract="document" subject=${id}>${documentNumber(id)}<//>
       <${Badge} tone="danger">${stateName("document", state.replaceAll(" ", "_"))}<//>
-      <${Button} small href=${href("sign", "document.acknowledge", id)}>${t("document.do.acknowledge")}<//>
+      ${acknowledgeButton(id)}
     </div>
   `;
-  return html`${alerts.map(alert)}${record.state === "disputed" && html`<p class="small muted">${disputeText(record)}</p>`}`;
+  return html`${documentAlerts(tasks).map(alert)}${record.state === "disputed" && html`<p class="small muted">${disputeText(record)}</p>`}`;
 }
 
 profiles.set("escort", {
   title: (subject) => `${t("movement")} ${subject}`,
   list: () => ({ href: href("trucks"), label: t("nav.movements") }),
+  Badges,
   Body,
   About,
   party: ({ vehicle }) => [t("movement.vehicle"), vehicleName(vehicle)],
   Side,
   Actions,
   Advice: Alerts,
+  OtherTask: ({ view }) =>
+    documentAlerts(view.tasks)
+      .slice(0, 1)
+      .map(([id]) => acknowledgeButton(id)),
   headline: movementHeadline,
   suggested,
   purposes: {
@@ -316,6 +342,7 @@ profiles.set("escort", {
       preloadMap([corridorOf(record)]),
     ]),
   forms: FORMS,
+  shortForms: SHORT_FORMS,
   elsewhere: { plan: "plan" },
 });
 

@@ -5,6 +5,7 @@ import { MINUTE_MS, mass } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { authorityName } from "../../core/terms.js";
 import {
+  Button,
   CheckboxesField,
   CheckboxField,
   html,
@@ -17,6 +18,7 @@ import {
   valueName,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
+import { shortFormLinks } from "../records/profiles.js";
 import { SchemaField } from "../records/schema-fields.js";
 import { datedReports, openFindings, spelledTerms, termsOf } from "./describe.js";
 
@@ -180,11 +182,20 @@ function ListCheck(context) {
   return null;
 }
 
+/** A proposal stops no truck, or one side could close the other's gates. The form's draft outlasts the detour. */
+function HoldOffer({ view, record }) {
+  const hold = shortFormLinks(view).find(({ name }) => name === "hold");
+  const button = hold && html`<div><${Button} small data-task="hold" href=${hold.href}>${hold.label}<//></div>`;
+  const isMoving = !record.summary.stopped_by && record.phase !== "closed";
+  return (hold || isMoving) && html`<${Notice} tone="neutral">${t("ruling.stops_nothing")}${button}<//>`;
+}
+
 function Terms(context) {
   const { form, record } = context;
   const theirs = theirRuling(context);
   const stances = ["theirs", "own"].map((value) => ({ value, label: t(`ruling.${value}`) }));
-  if (!theirs) return html`<${Notice}>${t("ruling.about")}<//><${OwnTerms} ...${context} />`;
+  if (!theirs)
+    return html`<${Notice}>${t("ruling.about")}<//><${HoldOffer} ...${context} /><${OwnTerms} ...${context} />`;
   return html`
     <${Notice} title=${t("ruling.proposed", { name: authorityName(theirs.authority) })}>
       <${Payload} value=${spelledTerms(theirTerms(context), record)} />

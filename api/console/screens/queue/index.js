@@ -20,7 +20,6 @@ import { age, duration } from "../../core/format.js";
 import { getAll, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { useObservable } from "../../core/observable.js";
-import { isUnsettled, outbox } from "../../core/outbox.js";
 import { usePost, withPost } from "../../core/post.js";
 import { sound } from "../../core/preferences.js";
 import { href } from "../../core/router.js";
@@ -47,6 +46,7 @@ import { kindTitle } from "../certificates/kinds.js";
 import { wayOf } from "../fleet/trips.js";
 import { CitationQueue } from "../journeys/queue.js";
 import { movementHeadline, whereabouts } from "../movement/describe.js";
+import { useIsSigned } from "../records/parts.js";
 import { actionHref, actionsOf, contractName, offerName, profileOf } from "../records/profiles.js";
 import { StateBadges } from "../records/record.js";
 import { Gates } from "./gates.js";
@@ -89,16 +89,16 @@ function Subject({ item }) {
 }
 
 function RowActions({ item }) {
-  const isSigned = useObservable(outbox).some((entry) => entry.subject === item.subject && isUnsettled(entry));
+  const isSigned = useIsSigned(item.subject);
   if (isSigned) return html`<${Badge} tone="info">${t("queue.signed")}<//>`;
-  const { QueueAction } = profileOf(item.contract);
+  const { QueueAction, OtherTask } = profileOf(item.contract);
   if (QueueAction) return html`<${QueueAction} small variant="" view=${item} />`;
   const { main, due } = actionsOf(item);
   // Letting a stopped truck go on is no foregone conclusion, so its alternative stands beside it.
   const offers = main ? due.slice(0, isUrgent(item) ? 2 : 1) : [];
   const button = (offer) =>
     html`<${Button} small data-action=${offer.kind} href=${actionHref(offer.kind, item.subject)}>${offerName(offer)}<//>`;
-  return html`<div class="queue-actions">${offers.map(button)}</div>`;
+  return html`<div class="queue-actions">${offers.map(button)}${!main && OtherTask && html`<${OtherTask} view=${item} />`}</div>`;
 }
 
 function Items({ items, counts, contract }) {

@@ -8,7 +8,7 @@ import { href, recordHref } from "../../core/router.js";
 import { actionName, errorText } from "../../core/terms.js";
 import { Button, FormError, html, Notice, RadioField, SignForm, useForm } from "../../ui/index.js";
 import { useEffect, useRef, useState } from "../../vendor/hooks.js";
-import { actionHref, actionsOf, eventOf, offerName, profileOf, viewPath } from "./profiles.js";
+import { actionHref, actionsOf, eventOf, offerName, profileOf, shortFormOf, viewPath } from "./profiles.js";
 import { ReasonField, reasonValues } from "./reason-field.js";
 import { buildPayload, SchemaField, SchemaFields } from "./schema-fields.js";
 
@@ -175,7 +175,8 @@ export function DecisionForm({
   reload = () => {},
 }) {
   const { forms, title, party, About } = profileOf(kind.split(".")[0]);
-  const design = forms?.[eventOf(kind)] ?? {};
+  const shortForm = shortFormOf(kind, part);
+  const design = shortForm ?? forms?.[eventOf(kind)] ?? {};
   const allSteps = [{ kind, schema: own }, ...following];
   const known = { kind, view, record: view?.record, part, caller };
   const initial = { ...design.initial?.({ ...known, schema: own }), [SEEN]: view && fingerprint(view.record) };
@@ -219,7 +220,7 @@ export function DecisionForm({
     party: about.view && party?.(about.view.record),
     action:
       steps.length === allSteps.length
-        ? offerName({ kind, followed_by: following })
+        ? (shortForm?.title ?? offerName({ kind, followed_by: following }))
         : steps.map((step) => actionName(step.kind)).join(", "),
     version: about.view?.record.version,
     spelled: design.review?.(payload, { ...context, form }),

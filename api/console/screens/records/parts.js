@@ -3,6 +3,8 @@
 import { authorities, countryOf } from "../../core/gateway.js";
 import { hasWord, t } from "../../core/i18n.js";
 import { participantName } from "../../core/names.js";
+import { useObservable } from "../../core/observable.js";
+import { isUnsettled, outbox } from "../../core/outbox.js";
 import { readReason } from "../../core/reasons.js";
 import { authorityName, eventName } from "../../core/terms.js";
 import { Button, Card, EntryLink, html, Time } from "../../ui/index.js";
@@ -87,3 +89,7 @@ export function Comparison({ sides, rows }) {
     </table>
   `;
 }
+
+/** Whether a decision about this record has been signed here, and is still being sent. */
+export const useIsSigned = (subject) =>
+  useObservable(outbox).some((entry) => entry.subject === subject && isUnsettled(entry));

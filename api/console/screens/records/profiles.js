@@ -25,6 +25,9 @@ import { actionName } from "../../core/terms.js";
  *   has to be entered
  * @property {boolean} [danger]
  *
+ * @typedef {FormDesign & { event: string, applies: (schema: any, record: any) => unknown }} ShortForm A task with a name
+ *   of its own, which has only the fields that it lists.
+ *
  * @typedef {object} Profile
  * @property {(subject: string, view?: any) => string} [title]
  * @property {(record: any) => [string, string]} [party] a label, and the plate or the firm by which people know it
@@ -44,6 +47,8 @@ import { actionName } from "../../core/terms.js";
  * @property {Record<string, string[]>} [purposes] the events that are not due, in groups by their titles' keys
  * @property {(view: any) => Promise<unknown>} [preload] fetches what the page and its forms need offline
  * @property {Record<string, FormDesign>} [forms] by event
+ * @property {Record<string, ShortForm>} [shortForms] by the last part of their address
+ * @property {(props: any) => any} [OtherTask] in the work queue, the button of a task that is signed on another record
  * @property {Record<string, string>} [elsewhere] by event, the screen that has its form
  */
 
@@ -134,6 +139,20 @@ export function actionsOf(item) {
 /** The name of an action's button. One that is ordinarily followed by others is named for the whole decision. */
 export const offerName = ({ kind, followed_by: following = /** @type {unknown[]} */ ([]) }) =>
   following.length ? t(`decision.${kind}`) : actionName(kind);
+
+/** The short form that an address names, if any. */
+export function shortFormOf(kind, name) {
+  const form = profileOf(kind.split(".")[0]).shortForms?.[name];
+  return form?.event === eventOf(kind) ? { ...form, title: t(`task.${name}`), isComplete: () => true } : undefined;
+}
+
+/** Links to the short forms that the user may sign now. */
+export const shortFormLinks = (view) =>
+  Object.entries(profileOf(view.contract).shortForms ?? {}).flatMap(([name, { event, applies }]) => {
+    const offer = offerOf(view, event);
+    const isOpen = offer?.json_schema && !offer.refused && applies(offer.json_schema, view.record);
+    return isOpen ? [{ name, label: t(`task.${name}`), href: href("sign", offer.kind, view.subject, name) }] : [];
+  });
 
 /** The address of an action's form. */
 export function actionHref(kind, subject) {

@@ -22,8 +22,19 @@ import {
 } from "../../ui/index.js";
 import { useLayoutEffect, useRef } from "../../vendor/hooks.js";
 import { Decision, DecisionForm, loadSchema } from "./decision.js";
-import { History, turnText } from "./parts.js";
-import { actionHref, actionsOf, contractName, eventOf, fetchView, offerName, profileOf, viewPath } from "./profiles.js";
+import { History, turnText, useIsSigned } from "./parts.js";
+import {
+  actionHref,
+  actionsOf,
+  contractName,
+  eventOf,
+  fetchView,
+  offerName,
+  profileOf,
+  shortFormLinks,
+  shortFormOf,
+  viewPath,
+} from "./profiles.js";
 
 // With nothing due, this many actions are shown as buttons instead of in a menu.
 const FEW_ACTIONS = 5;
@@ -51,7 +62,7 @@ export function StateBadges({ view }) {
 }
 
 /** The actions that are not due, under the titles of their purposes if there are such. */
-function OtherActions({ view: { contract, subject }, offers }) {
+function OtherActions({ view: { contract, subject }, offers, shortForms }) {
   const purposes = Object.entries(profileOf(contract).purposes ?? {});
   const purposeOf = ({ kind }) => purposes.find(([, events]) => events.includes(eventOf(kind)))?.[0] ?? "";
   const item = (offer) =>
@@ -62,13 +73,16 @@ function OtherActions({ view: { contract, subject }, offers }) {
       members.length > 0 && html`${purpose && html`<span class="menu-title">${t(purpose)}</span>`}${members.map(item)}`
     );
   };
-  return html`<${Menu} label=${t("actions.other")}>${["", ...purposes.map(([purpose]) => purpose)].map(group)}<//>`;
+  const tasks = shortForms.map((each) => html`<a data-task=${each.name} href=${each.href}>${each.label}</a>`);
+  return html`<${Menu} label=${t("actions.other")}>${tasks}${["", ...purposes.map(([purpose]) => purpose)].map(group)}<//>`;
 }
 
-function NextStep({ view }) {
+function NextStep({ view, caller }) {
+  const isSigned = useIsSigned(view.subject);
+  const shortForms = caller.isOfficer ? shortFormLinks(view) : [];
   const { main, due, blocked, others } = actionsOf(view);
   const isFew = !due.length && others.length <= FEW_ACTIONS;
-  const [buttons, folded] = isFew ? [others, []] : [due, others];
+  const [buttons, folded] = isSigned ? [[], [...due, ...others]] : isFew ? [others, []] : [due, others];
   const link = (offer) => html`
     <${Button} variant=${offer === main ? "primary" : undefined} data-action=${offer.kind} href=${actionHref(offer.kind, view.subject)}>${offerName(offer)}<//>
   `;
@@ -89,9 +103,10 @@ function NextStep({ view }) {
       <div class="stack">
         ${headline && html`<p class="headline">${headline}</p>`}
         ${Advice && html`<${Advice} view=${view} />`}
+        ${isSigned && html`<div><${Badge} tone="info">${t("queue.signed")}<//></div>`}
         ${buttons.length > 0 && html`<div class="decisions">${buttons.map(link)}</div>`}
         ${blocked.map(refusal)}
-        ${folded.length > 0 && html`<${OtherActions} view=${view} offers=${folded} />`}
+        ${folded.length + shortForms.length > 0 && html`<${OtherActions} view=${view} offers=${folded} shortForms=${shortForms} />`}
         ${!headline && !due.length && !blocked.length && !others.length && html`<p class="muted">${t("record.no_action")}</p>`}
       </div>
     <//>
@@ -104,10 +119,10 @@ function Layout({ view, action, part, caller, reload }) {
   const offer = useRef(null);
   offer.current ??= view.possible.find(({ kind }) => kind === action);
   const decision = action
-    ? html`<${Card} id="decision" class="yours no-print" title=${offerName(offer.current ?? { kind: action })}>
+    ? html`<${Card} id="decision" class="yours no-print" title=${shortFormOf(action, part)?.title ?? offerName(offer.current ?? { kind: action })}>
         <${Decision} kind=${action} view=${view} part=${part} caller=${caller} reload=${reload} />
       <//>`
-    : html`<${NextStep} view=${view} />`;
+    : html`<${NextStep} view=${view} caller=${caller} />`;
   return html`
     <div class="record">
       <div class="record-decision">${decision}</div>

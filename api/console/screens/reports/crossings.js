@@ -31,7 +31,8 @@ export function Crossings({ query }) {
   const result = useData(withQuery("crossings", { ...period, post }), { load, every_ms: REFRESH_MS });
   const table = (rows) => {
     const isCut = rows.length > MAX_LISTED;
-    const { vehicle, mrn, way, mass } = tripColumns();
+    const { vehicle, mrn, way, mass: loaded } = tripColumns();
+    const mass = { ...loaded, title: t("field.mass_g") };
     const columns = [
       { ...vehicle, total: isCut ? undefined : t("table.total") },
       mrn,

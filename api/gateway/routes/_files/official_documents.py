@@ -15,9 +15,9 @@ from pydantic import ValidationError
 
 from comity.api.attachments.documents import UNKNOWN_MEDIA_TYPE
 from comity.api.gateway._access.access import Principal
-from comity.api.gateway._access.viewers import RECORDS_PER_QUERY
 from comity.api.gateway._models.examples import EXAMPLE_UCR
 from comity.api.gateway._models.official_documents import DocumentCheck, DocumentKinds, Obstacles, RequiredDocuments
+from comity.api.gateway._records.trips import movements_naming
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.files.opening import PROBLEMS
 from comity.api.gateway.routes._downloads import Download, download_headers
@@ -209,23 +209,13 @@ async def get_declaration_documents(ucr: UcrInPath, gateway: GatewayDep, caller:
 
 
 async def _movements_of(gateway: Gateway, ucr: str) -> list[str] | None:
-    """Return the MRNs of all movements that name a declaration, or None while the validators build their index.
-
-    The declaration's own record keeps only the latest ones.
-    """
-    mrns: list[str] = []
-    after = b""
-    while True:
-        try:
-            reply = await gateway.pool.find("ucr", ucr, after, RECORDS_PER_QUERY, oldest_first=True)
-        except Problem as problem:
-            if problem.code != "index_incomplete":
-                raise
-            return None
-        mrns += (each.key.removeprefix("escort/") for each in reply.found if each.key.startswith("escort/"))
-        if not reply.more or not reply.found:
-            return mrns
-        after = reply.found[-1].position
+    """Return None while the validators build their index."""
+    try:
+        return await movements_naming(gateway, ucr)
+    except Problem as problem:
+        if problem.code != "index_incomplete":
+            raise
+        return None
 
 
 def _documents_view(found: list[Coverage], taken: list[WriteOff], time_ms: int) -> dict[str, Any]:

@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
+from comity.api._assessment_text import whereabouts
 from comity.api._messages import render
-from comity.api.gateway._records.trips import trip_of
 from comity.api.tables._files import _FORMULA_START
 from comity.contracts.kernel._corridor import Corridor
 
@@ -21,15 +21,17 @@ _HEADINGS = (
     "movement.route",
     "field.state",
     "field.declarations",
-    "field.mass_g",
+    "trips.loaded",
     "trips.files",
     "trips.problem",
+    "trips.whereabouts",
 )
+_OF_THE_RECORD = ("vehicle", "planned_ms", "exit_post", "entry_post", "state", "declarations", "loaded_g", "masses_g")
 
 
 @dataclass(slots=True)
 class BundledTrip:
-    """A trip's row of the board, with the names of its files, and why one is missing."""
+    """A trip's row, with the names of its files, and why one is missing."""
 
     mrn: str
     row: Mapping[str, Any]
@@ -38,7 +40,10 @@ class BundledTrip:
 
     @classmethod
     def of(cls, view: Mapping[str, Any]) -> BundledTrip:
-        return cls(view["mrn"], trip_of(view))
+        """Take the vehicle and the masses from the summary, as the certificate does."""
+        row = {**view, **view["summary"], "planned_ms": view["planned"]["time_ms"]}
+        row["declarations"] = [each["ucr"] for each in view["declarations"]]
+        return cls(view["mrn"], {name: row[name] for name in _OF_THE_RECORD})
 
 
 def index_csv(trips: Sequence[BundledTrip], corridor: Corridor, language: str) -> bytes:
@@ -51,7 +56,7 @@ def index_csv(trips: Sequence[BundledTrip], corridor: Corridor, language: str) -
     for trip in trips:
         row = trip.row
         zone = timezone(timedelta(minutes=corridor.utc_offset_min(row["exit_post"][:2]) or 0))
-        kg, g = divmod(row["mass_g"] or 0, 1000)
+        kg, g = divmod(row["loaded_g"] or 0, 1000)
         cells = (
             trip.mrn,
             row["vehicle"].removeprefix("fleet/").replace("/", " "),
@@ -59,9 +64,10 @@ def index_csv(trips: Sequence[BundledTrip], corridor: Corridor, language: str) -
             " → ".join(corridor.post_name(row[name], language) for name in ("exit_post", "entry_post")),
             render(language, f"movement.state.{row['state']}", {}),
             " ".join(row["declarations"]),
-            "" if row["mass_g"] is None else f"{kg}{point}{g:03}".rstrip("0").rstrip(point),
+            "" if row["loaded_g"] is None else f"{kg}{point}{g:03}".rstrip("0").rstrip(point),
             " ".join(trip.files),
             trip.problem,
+            whereabouts(row["masses_g"], language),
         )
         writer.writerow(_FORMULA_START.sub("'", cell) for cell in cells)
     # Without the byte order mark, Excel misreads Cyrillic and Chinese.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from itertools import islice
 from typing import Any
 
@@ -14,10 +14,11 @@ from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort._rules.order import movements_of
 from comity.contracts.escort._rules.queries import step_obstacles
 from comity.contracts.escort.changeover import timeline_of
-from comity.contracts.escort.record import Movement
+from comity.contracts.escort.record import Movement, load_movement
 from comity.contracts.escort.timeline import DEPARTING, OFFERED, PLANNED
 from comity.contracts.kernel.parameters import Parameters
 from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents.record import OfficialDocument
 
 TRUCKS_COMPARED = 50
 _STEP_IN_PHASE = {PLANNED: "start", DEPARTING: "offer", OFFERED: "accept"}
@@ -28,19 +29,30 @@ async def add_obstacles(
 ) -> None:
     """Give `obstacles` to the rows of trucks that wait to start, to be offered or to be taken over."""
     waiting = [(row, record) for row, (_, record, _) in zip(rows, found, strict=True) if _awaits_step(row, record)]
-    if not waiting or not caller.sees_all:
-        return
-    time_ms, records = int(gateway.access.now_s * 1000), [record for _, record in waiting]
-    lists = await evaluate(gateway, lambda working, parameters: _obstacles(working, parameters, time_ms, records))
+    lists = await obstacles_of(gateway, caller, [record for _, record in waiting])
     for (row, _), obstacles in zip(waiting, lists, strict=True):
         row["obstacles"] = obstacles
 
 
-def trucks_of(working: WorkingSet, parameters: Parameters, time_ms: int, record: Any) -> list[dict[str, Any]]:
-    """Return the trucks under way that have yet to cross with these goods: at most one more than are compared."""
-    if not isinstance(record, Declaration):
+async def obstacles_of(gateway: Gateway, caller: Principal, records: Sequence[Movement]) -> list[list[dict[str, Any]]]:
+    """Return the obstacles of movements that the caller may see. A trader learns nothing more of their declarations."""
+    if not records:
         return []
-    waiting = (each for each in movements_of(working, record) if timeline_of(each).phase in _STEP_IN_PHASE)
+    time_ms = int(gateway.access.now_s * 1000)
+    lists = await evaluate(gateway, lambda working, parameters: _obstacles(working, parameters, time_ms, records))
+    hidden = {} if caller.sees_all else {"recognition_by": None, "version": None}
+    return [[each | hidden for each in obstacles] for obstacles in lists]
+
+
+def _relying_on(working: WorkingSet, record: Any) -> Iterable[Movement]:
+    if isinstance(record, OfficialDocument):
+        return filter(None, (load_movement(working, mrn) for mrn, _ in record.under_way))
+    return movements_of(working, record) if isinstance(record, Declaration) else ()
+
+
+def trucks_of(working: WorkingSet, parameters: Parameters, time_ms: int, record: Any) -> list[dict[str, Any]]:
+    """Return the trucks that have yet to cross on a declaration or document: at most one more than are compared."""
+    waiting = (each for each in _relying_on(working, record) if timeline_of(each).phase in _STEP_IN_PHASE)
     trucks = list(islice(waiting, TRUCKS_COMPARED + 1))
     return [
         {"mrn": truck.plan.mrn, "vehicle": truck.vehicle, "obstacles": obstacles}

@@ -19,6 +19,7 @@ from comity.api.gateway._records.periods import PeriodDep
 from comity.api.gateway._records.trips import BoardRow, Trip, board_row, planned_within
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.counts import UNDER_WAY
+from comity.api.gateway.routes._records._blocked_steps import obstacles_of
 from comity.api.gateway.routes._reports.filters import PostDep
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
@@ -33,12 +34,17 @@ from comity.api.gateway.routes.paging import Limit, list_response, page_size, po
 from comity.api.gateway.routes.subjects import MrnInPath, check_sees_movement
 from comity.api.proto import validator_pb2 as wire
 from comity.contracts.catalogue import read_record
+from comity.contracts.escort.record import decode_movement, movement_key
 from comity.contracts.proofs.crossing_pass import parse_pass
 from comity.contracts.proofs.pass_code import encode_pass_code
 from comity.contracts.queries.lists import ALL, MOVEMENTS, OPEN
 
 MAX_FLEET_TRIPS = 5_000
 FLEET_TTL_S = 1.0
+# Obstacles need each truck's declarations and documents, so a board asks for them separately and less often.
+MAX_CHECKED_TRIPS = 250
+OBSTACLES_TTL_S = 10.0
+_TRIPS_PER_CHECK = 25
 
 router = APIRouter(tags=["records"])
 
@@ -67,6 +73,11 @@ class Corridor(Model):
 class FleetDocument(Model):
     trips: list[Trip]
     corridors: list[Corridor]
+    complete: bool
+
+
+class FleetObstacles(Model):
+    obstacles: dict[str, list[dict[str, Any]]]
     complete: bool
 
 
@@ -165,9 +176,41 @@ async def get_map(gateway: GatewayDep) -> Response:
     },
 )
 async def get_fleet(gateway: GatewayDep, caller: CallerDep, post: PostDep) -> Response:
-    key = ("fleet", ALL if caller.sees_all else caller, post)
-    content = await gateway.reports.get(key, FLEET_TTL_S, lambda: _fleet(gateway, caller, post))
+    return Response(await _cached_fleet(gateway, caller, post), 200, NO_STORE, media_type="application/json")
+
+
+@router.get(
+    "/v1/fleet/obstacles",
+    operation_id="getFleetObstacles",
+    summary="What would stop the caller's trucks at the border, by MRN",
+    description=(
+        f"Each list is that of the record's view. The answer is at most {OBSTACLES_TTL_S:.0f} s old. `complete` is "
+        f"false if more than {MAX_CHECKED_TRIPS} trucks have yet to cross; those at the border are checked first."
+    ),
+    response_model=FleetObstacles,
+    responses={200: example({"obstacles": {}, "complete": True}), **problems(*_LIST_PROBLEMS)},
+)
+async def get_fleet_obstacles(gateway: GatewayDep, caller: CallerDep, post: PostDep) -> Response:
+    key = ("fleet obstacles", ALL if caller.sees_all else caller, post)
+    content = await gateway.reports.get(key, OBSTACLES_TTL_S, lambda: _obstacles(gateway, caller, post))
     return Response(content, 200, NO_STORE, media_type="application/json")
+
+
+async def _obstacles(gateway: Gateway, caller: Principal, post: str) -> bytes:
+    trips = json.loads(await _cached_fleet(gateway, caller, post))["trips"]
+    keys = [movement_key(each["mrn"]) for at in ("at_border", "to_border") for each in trips if each["stage"] == at]
+    found: dict[str, list[dict[str, Any]]] = {}
+    for start in range(0, min(len(keys), MAX_CHECKED_TRIPS), _TRIPS_PER_CHECK):
+        raws = await gateway.pool.records(keys[start : start + _TRIPS_PER_CHECK])
+        records = [decode_movement(each) for each in raws.values()]
+        lists = await obstacles_of(gateway, caller, records)
+        found |= {record.plan.mrn: each for record, each in zip(records, lists, strict=True) if each}
+    return json.dumps({"obstacles": found, "complete": len(keys) <= MAX_CHECKED_TRIPS}).encode()
+
+
+async def _cached_fleet(gateway: Gateway, caller: Principal, post: str) -> bytes:
+    key = ("fleet", ALL if caller.sees_all else caller, post)
+    return await gateway.reports.get(key, FLEET_TTL_S, lambda: _fleet(gateway, caller, post))
 
 
 async def _fleet(gateway: Gateway, caller: Principal, post: str) -> bytes:

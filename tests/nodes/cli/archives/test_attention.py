@@ -12,7 +12,7 @@ import pytest
 from comity.api._messages import catalogue
 from comity.contracts._notices import NOTICED_KINDS
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.proofs._assessment.table import DECISIONS, TOPICS
+from comity.contracts.escort._summary.table import DECISIONS, TOPICS
 from comity.contracts.registry.record import lookup
 from comity.ledger.audit._attention import MAX_NOTICES_PER_CATEGORY, Attention, Category, Notice
 from comity.ledger.tlog.entry import BlockRecord, parse_entry

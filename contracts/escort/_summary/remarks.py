@@ -7,24 +7,37 @@ only from records, and each record that is absent gives a remark that it is not 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
+from typing import Any, cast
 
+from comity.contracts.declaration.list_summary import listed_codes
 from comity.contracts.declaration.record import Declaration
-from comity.contracts.escort._account import account_of, balance_of
+from comity.contracts.escort._account import CROSSED, Entry, account_of, balance_of
+from comity.contracts.escort._proposals import live_proposals
 from comity.contracts.escort._special_cases import specific_kind
+from comity.contracts.escort._summary.cures import is_resolved, last_delivery_ruling
+from comity.contracts.escort._summary.remark import Remark
+from comity.contracts.escort._summary.table import (
+    DECISIONS,
+    FLAGS,
+    ORDINARY,
+    PENDING,
+    TOPICS,
+    UNKNOWN_VALUE,
+    classified,
+)
 from comity.contracts.escort.record import Movement
-from comity.contracts.escort.timeline import _OF_VEHICLE, BREACH, JOURNEY, MISREAD, Ruling, Timeline
+from comity.contracts.escort.timeline import BREACH, JOURNEY, Timeline
 from comity.contracts.kernel.notes import MAX_NOTES_KEPT, Note
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents import record as documents
-from comity.contracts.official_documents.indexes import presented_for_movement
+from comity.contracts.official_documents.indexes import movement_index_key, presented_for_movement
+from comity.contracts.official_documents.kinds import MASS
 from comity.contracts.official_documents.record import OfficialDocument, load_document
-from comity.contracts.official_documents.write_offs import movement_documents
-from comity.contracts.proofs._assessment.result import Remark
-from comity.contracts.proofs._assessment.table import DECISIONS, FLAGS, TOPICS, classified
-from comity.contracts.proofs._recorded_history import States, document_row_keys
+from comity.contracts.official_documents.write_offs import movement_documents, uses_key
+from comity.ledger.cbor import decode
 from comity.ledger.statement import Statement
 
+EXCESS_MARGIN_G = 500_000
 # The contract checked that a document was in force at the crossing. It has merely run out or been renewed since.
 _LATER_STANDINGS = (documents.EXPIRED, documents.AWAITING_RECOGNITION)
 
@@ -65,15 +78,12 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
     for breach in timeline.breaches:
         # A later ruling that the goods never crossed keeps the entry, and clears the flag.
         yield from classified("breach", breach.kind, breach.subject, resolved=BREACH not in timeline.flags)
-    restored_ms = _whole_load_ruled_ms(timeline)
     for each in timeline.findings:
-        is_overturned = each.kind == "mass" and each.recorded_ms <= restored_ms
-        is_cured = bool(each.verdict) and (each.kind in TOPICS["finding"].curable or is_overturned)
         yield from classified(
             "finding",
             each.kind,
             each.subject,
-            resolved=is_cured or each.verdict in (MISREAD, _OF_VEHICLE),
+            resolved=is_resolved(timeline, each),
             expected=each.expected,
             seen=each.seen,
             answer=each.verdict or "open",
@@ -84,8 +94,7 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
     yield from _of_states(record.state, timeline)
     for ruling in timeline.rulings:
         yield from classified("ruling", ruling.result)
-    # A first signature lapses when the movement takes another step.
-    if any(all(each.recorded_ms >= step.recorded_ms for step in timeline.steps) for each in timeline.proposals):
+    if live_proposals(timeline):
         yield from classified("proposal", "ruling")
     for amendment in timeline.amendments:
         for name, _, _ in amendment.changes:
@@ -95,17 +104,6 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
     for code in filter(None, reasons):
         yield from classified("reason", code)
     yield from _of_notes(timeline.notes)
-
-
-def _last_delivery_ruling(timeline: Timeline) -> Ruling | None:
-    return timeline.rulings[-1] if timeline.rulings and timeline.rulings[-1].result == "delivered" else None
-
-
-def _whole_load_ruled_ms(timeline: Timeline) -> int:
-    """Return when both sides ruled that the mass before any difference was delivered after all, or else 0."""
-    ruling = _last_delivery_ruling(timeline)
-    loaded_g = next((each.expected for each in timeline.findings if each.kind == "mass"), None)
-    return ruling.recorded_ms if ruling is not None and loaded_g is not None and ruling.goods_g == loaded_g else 0
 
 
 def _of_mass(record: Movement, timeline: Timeline) -> list[Remark]:
@@ -121,10 +119,12 @@ def _of_states(state: str, timeline: Timeline) -> Iterator[Remark]:
     present = [state, *filter(None, (FLAGS.get(flag, flag) for flag in flags))]
     past = [step for step in timeline.steps if not step.void]
     # A ruling that the goods were delivered overturns the states that only rulings had caused.
-    standing = {step.state for step in past if step.event != "rule" or _last_delivery_ruling(timeline) is None}
-    for each in (*present, *(step.state for step in past)):
+    standing = {step.state for step in past if step.event != "rule" or last_delivery_ruling(timeline) is None}
+    for each in dict.fromkeys((*present, *(step.state for step in past))):
+        if TOPICS["movement"].values.get(each, UNKNOWN_VALUE) in (PENDING, ORDINARY):
+            continue
         is_over = (each in TOPICS["movement"].curable or each not in standing) and each not in present
-        yield from (remark for remark in classified("movement", each, resolved=is_over) if remark.severity.is_adverse)
+        yield from classified("movement", each, resolved=is_over)
 
 
 def _of_notes(notes: tuple[Note, ...], subject: str = "") -> Iterator[Remark]:
@@ -139,9 +139,57 @@ def of_declaration(record: Declaration) -> list[Remark]:
     return [
         *classified("declaration", record.status, record.ucr),
         *classified("recognition", record.recognition.state, record.ucr),
+        *(classified("request", "invalidation", record.ucr) if _asks_to_invalidate(record) else ()),
+        *(classified("request", "amendment", record.ucr) if record.amendment is not None else ()),
         *_of_imports(record),
         *_of_notes(record.notes, record.ucr),
     ]
+
+
+def _asks_to_invalidate(record: Declaration) -> bool:
+    return bool(record.invalidation_reason) and record.status != "invalidated"
+
+
+def _is_far_beyond(amount_g: int, limit_g: int) -> bool:
+    """A certificate does not prove the tolerance in force, so the margin is wider than any tolerance in use."""
+    return amount_g - limit_g > max(limit_g // 10, EXCESS_MARGIN_G)
+
+
+def of_excess(account: Iterable[Entry], record: Declaration) -> Iterator[Remark]:
+    """Yield goods far beyond their declaration. After a partial unloading, `escort` 5 records no breach for them."""
+    crossed_g = sum(each.mass_g for each in account if (each.ucr, each.status) == (record.ucr, CROSSED))
+    if _is_far_beyond(crossed_g, record.content.gross_mass_g):
+        yield from classified("breach", "excess", record.ucr, expected=record.content.gross_mass_g, seen=crossed_g)
+
+
+def declared_items(record: Declaration) -> list[tuple[str, str]]:
+    """Return the tariff code and the description of each goods item. Those of a separate list have no description."""
+    content = record.content.payload()
+    items = [(each["hs"], each.get("description", "")) for each in content.get("goods", ())]
+    return items + [(code, "") for code in (listed_codes(content["goods_list"]) if "goods_list" in content else ())]
+
+
+def _of_figures(record: Declaration, number: str, figures: bytes) -> Iterator[Remark]:
+    """Yield how the import's figures contradict the export. Two countries may fairly differ within a heading."""
+    goods, exported = cast(Any, decode(figures))["goods"], {code[:4] for code, _ in declared_items(record)}
+    if others := sorted({each["hs"] for each in goods if each["hs"][:4] not in exported}):
+        yield from classified("figures", "goods", number, seen=", ".join(others))
+    imported_g, exported_g = sum(each.get("mass_g", 0) for each in goods), record.content.gross_mass_g
+    if _is_far_beyond(imported_g, exported_g):
+        yield from classified("figures", "mass", number, expected=exported_g, seen=imported_g)
+
+
+def of_overdraft(document: OfficialDocument) -> list[Remark]:
+    used, limit = document.used, document.quantity
+    if limit is None or not (_is_far_beyond(used, limit) if document.unit == MASS else used > limit):
+        return []
+    amounts = (limit, used) if document.unit == MASS else (str(limit), str(used))
+    return classified("use", "overdrawn", document.subject, expected=amounts[0], seen=amounts[1])
+
+
+def document_row_keys(mrn: str) -> tuple[str, str]:
+    """Return the state keys of the rows that list a movement's documents."""
+    return uses_key(mrn), movement_index_key(mrn)
 
 
 def _of_imports(record: Declaration) -> Iterator[Remark]:
@@ -149,9 +197,11 @@ def _of_imports(record: Declaration) -> Iterator[Remark]:
     for at, each in enumerate(record.imports):
         is_replaced = each.state in curable and any(later.state not in curable for later in record.imports[at + 1 :])
         yield from classified("import", each.state, each.number, resolved=is_replaced)
+        if each.figures is not None and each.state not in curable:
+            yield from _of_figures(record, each.number, each.figures)
 
 
-def of_documents(record: Movement, states: States) -> Iterator[Remark]:
+def of_documents(record: Movement, states: Mapping[str, bytes | None]) -> Iterator[Remark]:
     """Yield the remarks on the documents that a movement used, and on inspections that no finding has taken up."""
     mrn, working = record.plan.mrn, WorkingSet(states)
     if not all(key in states for key in document_row_keys(mrn)):
@@ -162,8 +212,10 @@ def of_documents(record: Movement, states: States) -> Iterator[Remark]:
             name = document.replaced_by
         if document is None:
             yield from not_shown("document", name)
-        elif document.standing() not in _LATER_STANDINGS:
+            continue
+        if document.standing() not in _LATER_STANDINGS:
             yield from classified("document", document.standing(), document.subject)
+        yield from of_overdraft(document)
     taken_up = {each.subject for each in record.timeline.findings} if record.timeline else set()
     for name in presented_for_movement(working, mrn):
         document = load_document(working, name)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from comity.contracts.proofs._assessment.result import Remark, Severity
+from comity.contracts.escort._summary.remark import Remark, Severity
 
 CRITICAL, MAJOR, MINOR, PENDING, NOT_SHOWN, NOTICE = Severity
 ORDINARY = None  # needs no remark
@@ -137,6 +137,9 @@ TOPICS: Mapping[str, Topic] = {
         ),
         curable=("cancelled",),
     ),
+    "figures": Topic("remark.figures", _values((CRITICAL, "goods mass"))),
+    "request": Topic("remark.request", _values((PENDING, "invalidation amendment"))),
+    "use": Topic("remark.use", _values((MAJOR, "overdrawn"))),
     "document": Topic(
         "document.state",
         _values(

@@ -1,0 +1,60 @@
+// Short forms for an officer's tasks. Each asks for a few fields of a statement that can say much more.
+
+import { t } from "../../core/i18n.js";
+import { html, MassField, SelectField } from "../../ui/index.js";
+import { SchemaField } from "../records/schema-fields.js";
+import { computerNotice, NewSeals } from "./forms.js";
+
+const optionsOf = (values) => [...new Set(values)].map((value) => ({ value, label: value }));
+const ucrsOf = (record) => record.summary.goods.map(({ ucr }) => ucr);
+const onlyOne = (values) => (values.length === 1 ? values[0] : undefined);
+const itemOf = (schema, list) => schema.properties[list]?.items.properties;
+
+const Declaration = ({ form, record, list }) =>
+  html`<${SelectField} form=${form} name="${list}.0.ucr" label=${t("declaration")} options=${optionsOf(ucrsOf(record))} />`;
+
+function SeizedGoods({ form, record }) {
+  const codes = record.summary.goods.find(({ ucr }) => ucr === form.get("removed.0.ucr"))?.codes ?? [];
+  // A code that was chosen for another declaration must not be signed unseen.
+  const set = (_, ucr) => form.set("removed.0", { ...form.get("removed.0"), ucr, hs: undefined });
+  return html`
+    <${Declaration} form=${form.intercepted({ set })} record=${record} list="removed" />
+    ${codes.length > 1 && html`<${SelectField} form=${form} name="removed.0.hs" label=${t("field.hs")} options=${optionsOf(codes)} />`}
+    <${MassField} form=${form} name="removed.0.mass_g" label=${t("task.seize.mass")} min=${1} />
+  `;
+}
+
+const UndeclaredGoods = ({ form, schema, record }) => html`
+  <${SchemaField} form=${form} name="by_declaration.0.hs" schema=${itemOf(schema, "by_declaration").hs} />
+  <${MassField} form=${form} name="by_declaration.0.mass_g" label=${t("task.undeclared.mass")} min=${1} />
+  <${Declaration} form=${form} record=${record} list="by_declaration" />
+`;
+
+/** @type {Record<string, import("../records/profiles.js").ShortForm>} */
+export const SHORT_FORMS = {
+  hold: {
+    event: "incident",
+    applies: ({ properties }, { flags }) => properties.code.enum.includes("customs_hold") && !flags.includes("held"),
+    fixed: () => ({ code: "customs_hold" }),
+    fields: { reason: {}, note: {} },
+  },
+  seize: {
+    event: "amend",
+    applies: (schema, { summary }) => summary.loaded_g && itemOf(schema, "removed")?.fate.enum.includes("seized"),
+    initial: ({ record }) => ({ removed: [{ ucr: onlyOne(ucrsOf(record)), fate: "seized" }] }),
+    fields: { removed: SeizedGoods, seals: NewSeals, reason: {} },
+    danger: true,
+  },
+  undeclared: {
+    event: "read",
+    applies: (schema, { summary }) => summary.loaded_g && itemOf(schema, "by_declaration")?.hs,
+    initial: ({ record }) => ({ by_declaration: [{ ucr: onlyOne(ucrsOf(record)) }] }),
+    fields: { by_declaration: UndeclaredGoods, photo_sha256: {}, note: {} },
+  },
+  vehicle: {
+    event: "amend",
+    applies: () => true,
+    intro: computerNotice,
+    fields: { vehicle: { optional: false }, tare_g: {}, truck: {}, manned: {}, reason: {} },
+  },
+};
