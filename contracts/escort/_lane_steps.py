@@ -12,6 +12,9 @@ STRICT, NORMAL, LENIENT = STRICTNESS = ("strict", "normal", "lenient")
 GARBLED_CHARS = 20  # kept of a container number that is not valid
 VOUCHED_MS = 600_000  # how long an officer's word counts that a truck stands at a lane
 BLOCKING_FLAGS = frozenset((FINDING, HELD, DISPUTED))
+_HEAVIEST_VEHICLE_G = 22_000_000
+_HEAVIEST_CONTAINER_G = 5_000_000
+_STALE_TARE_G = 2_000_000
 
 
 class LaneStep(NamedTuple):
@@ -38,6 +41,12 @@ def is_done(step: str, milestone: str, *, is_empty: bool, is_at_border: bool) ->
     if is_empty and milestone == "discharged":  # its journey ends with the step itself
         return step in ("accept", "arrive")
     return milestone in LANE_STEPS[step].done and (is_at_border or step != "reach_border")
+
+
+def could_be_empty(mass_g: int, tare_g: int | None, containers: Collection[str]) -> bool:
+    """Return whether a vehicle of this mass may have no goods. A planned tare may be stale, and omit the containers."""
+    vehicle_g = _HEAVIEST_VEHICLE_G if tare_g is None else tare_g + _STALE_TARE_G
+    return mass_g <= vehicle_g + len(containers) * _HEAVIEST_CONTAINER_G
 
 
 def expected_seals(planned: int, per_container: int, containers: Collection[str]) -> int:

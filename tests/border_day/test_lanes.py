@@ -174,6 +174,32 @@ async def test_a_lane_weighs_in_and_out(p, gate):
     assert (p.view(mrn)["state"], p.view(mrn)["goods_g"]) == ("sealed", grams(29.8))
 
 
+@pytest.mark.parametrize("planned", [{}, {"tare_g": grams(15)}])
+@pytest.mark.parametrize("more", [(), YARD])
+async def test_a_loaded_truck_is_never_weighed_in(p, gate, planned, more):
+    mrn, lane = trip(p, "planned", 300, **planned), gate(("weigh_in", *more))
+    is_loaded = bool(planned and more)
+    assert await drives_in(lane, mrn, 45, seals=["HS1"]) == is_loaded
+    assert (p.view(mrn)["tare_g"], p.open(mrn)) == (planned.get("tare_g"), [] if is_loaded else ["tare"])
+    assert is_loaded or await drives_in(lane, mrn, 15)
+
+
+async def test_an_empty_truck_is_never_loaded(p, gate):
+    mrn, lane = trip(p, "planned", 300), gate(("weigh_in", *YARD))
+    assert await drives_in(lane, mrn, 15, plate=["KZ/778A8C18"])
+    assert not await drives_in(lane, mrn, 15.02)
+    assert await drives_in(lane, mrn, 45, seals=["HS1"])
+    assert p.view(mrn)["goods_g"] == grams(30)
+
+
+@pytest.mark.parametrize(("tare", "found"), [(15, []), (15.48, ["mass"])])
+async def test_a_truck_that_came_to_weigh_out_too_early_is_judged_when_it_is_empty(p, gate, tare, found):
+    mrn, lane = trip(p, "handed_over"), gate(("arrive", "weigh_out"))
+    assert await drives_in(lane, mrn)
+    assert not await drives_in(lane, mrn)
+    assert (await drives_in(lane, mrn, tare, seals=[]), p.open(mrn)) == (not found, found)
+
+
 @pytest.mark.parametrize(("tare", "found"), [(15, []), (15.48, ["mass"])])
 async def test_weighing_out_finds_what_fuel_has_hidden(p, gate, tare, found):
     mrn, lane = trip(p, "handed_over"), gate(("arrive", "weigh_out"))

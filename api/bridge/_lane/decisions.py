@@ -42,7 +42,14 @@ from comity.api.bridge._lane.presence import Passage
 from comity.api.bridge._lane.rules import LaneRules
 from comity.api.bridge._lane.statements import CARRY_READINGS, lane_payload
 from comity.api.bridge.alerts import Halt
-from comity.contracts.escort._lane_steps import BLOCKING_FLAGS, LANE_STEPS, WEIGH_IN, WEIGH_OUT, expected_seals
+from comity.contracts.escort._lane_steps import (
+    BLOCKING_FLAGS,
+    LANE_STEPS,
+    WEIGH_IN,
+    WEIGH_OUT,
+    could_be_empty,
+    expected_seals,
+)
 
 # A reader may report new seals one by one. Sign them together once no new one has arrived for this long.
 SEALS_SETTLE_S: Final = 3.0
@@ -120,7 +127,8 @@ class Visit:
         """Return the steps of this visit. The empty vehicle is weighed on a visit of its own."""
         signs, view = self.rules.signs, self.view
         loaded = tuple(each for each in signs if each not in (WEIGH_IN, WEIGH_OUT))
-        if WEIGH_IN in signs and view["milestone"] == "planned" and not self._is_used(WEIGH_IN):
+        is_light = could_be_empty(self.passage.seen.mass_g or 0, view["tare_g"], view["containers"])
+        if WEIGH_IN in signs and view["milestone"] == "planned" and is_light and not self._is_used(WEIGH_IN):
             return (WEIGH_IN,)
         has_driven_in = not loaded or self._is_used(loaded[-1]) or view["milestone"] != "arrived"
         if WEIGH_OUT in signs and has_taken(WEIGH_OUT, view) and has_driven_in and not view["empty"]:

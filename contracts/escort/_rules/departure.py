@@ -12,9 +12,9 @@ from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.findings import open_finding
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
 from comity.contracts.escort._rules.quantities import divide
-from comity.contracts.escort._rules.readings import record_reading
+from comity.contracts.escort._rules.readings import append_reading, record_reading
 from comity.contracts.escort._rules.seals import restate_seals
-from comity.contracts.escort._rules.tares import lacks_tare
+from comity.contracts.escort._rules.tares import is_still_empty, lacks_tare
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import GRAMS, PLANNED, CustodyPeriod, Lot, Timeline
 from comity.contracts.kernel.machine import Context
@@ -54,6 +54,9 @@ def _documented_g(draft: MovementDraft) -> int | None:
 def load(ctx: Context, draft: MovementDraft) -> None:
     """Record the loading. It cannot be undone, because sending it again corrects it."""
     timeline = draft.timeline
+    if timeline.milestone == states.PLANNED and is_still_empty(draft):
+        append_reading(draft, None)
+        return
     if "shares" not in ctx.payload and (timeline.supplement.stowage or timeline.supplement.items):
         draft.amend_supplement(stowage=(), items=())
     if timeline.phase == PLANNED:  # loading may go on until the start, so everything is weighed anew

@@ -15,7 +15,8 @@ These are always findings:
 - any difference that a person reports, or a lane whose `strictness` is `strict`.
 
 A cut seal is unread too. So the next lane must read it intact, and an unread seal stops the sealing and the discharge.
-It also stops the entry, unless that lane is `lenient`.
+It also stops the entry, unless that lane is `lenient`. A seal with one wrong character counts as unread. A trailer is
+compared only if the plan names one.
 
 The finding of a poor reading closes by itself when a lane of that side reads the value exactly. What an officer has
 answered as `misread` does not stop the truck again at that lane.

@@ -24,7 +24,8 @@ from __future__ import annotations
 
 from comity.contracts.declaration.quantities import from_millionths, to_millionths
 from comity.contracts.escort._account import crossed_at_ms
-from comity.contracts.escort._rules.answers import close_unknown_tare
+from comity.contracts.escort._lane_steps import WEIGH_IN
+from comity.contracts.escort._rules.answers import close_findings, close_unknown_tare
 from comity.contracts.escort._rules.crossing import uncovered_gain
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.findings import (
@@ -45,7 +46,7 @@ from comity.contracts.escort._rules.quantities import (
 )
 from comity.contracts.escort._rules.scales import may_vote, outvote, outvote_plates
 from comity.contracts.escort._rules.stale_readings import date_new_findings, keep_newer_findings, weighs_earlier_load
-from comity.contracts.escort._rules.tares import lacks_tare, take_tare, tare_of_weighing
+from comity.contracts.escort._rules.tares import lacks_tare, premature_tares, take_tare, tare_of_weighing
 from comity.contracts.escort.timeline import (
     CLOSED,
     ENDED,
@@ -160,7 +161,10 @@ def compare(draft: MovementDraft, *, with_identity: bool = True, weighs_containe
         timeline.lots = max(timeline.lots, counted, key=lambda lots: sum(lot.mass_g for lot in lots))
     if with_identity:
         mass_agrees = goods_g is None or not timeline.findings or differs_from(draft, GRAMS, goods_g) is None
-        compare_identity(draft, is_weighed=goods_g is not None or is_dismissed, mass_agrees=mass_agrees)
+        is_weighed_in = "tare_g" in payload and draft.passage.get("step") == WEIGH_IN
+        compare_identity(
+            draft, is_weighed=goods_g is not None or is_dismissed or is_weighed_in, mass_agrees=mass_agrees
+        )
     open_reported_findings(draft)
     return goods_g
 
@@ -170,6 +174,8 @@ def _take_particulars(draft: MovementDraft) -> None:
     if "tare_g" in payload:
         take_tare(draft, payload["tare_g"])
         close_unknown_tare(draft)
+        if premature := premature_tares(draft):
+            close_findings(draft, premature, MISREAD, by_rule="equipment_fault", follows=False)
     if "container_types" in payload:
         draft.amend_extension(containers_g=sum(map(typical_tare_g, payload["container_types"])))
     if "not_weighed" in payload:

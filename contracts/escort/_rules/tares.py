@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from comity.contracts.escort._lane_steps import WEIGH_OUT
+from comity.contracts.escort._lane_steps import WEIGH_IN, WEIGH_OUT, could_be_empty
 from comity.contracts.escort._rules.draft import MovementDraft
-from comity.contracts.escort._rules.findings import STATED_TARE, open_finding
+from comity.contracts.escort._rules.findings import STATED_TARE, dismissed_at_this_lane, open_finding
 from comity.contracts.escort._rules.kinds import FindingKind
 from comity.contracts.escort._rules.quantities import agrees, tare_of
 from comity.contracts.escort._rules.vehicle_mass import explained_change_g, fuel_change_g
@@ -28,7 +28,12 @@ def has_own_tare(draft: MovementDraft) -> bool:
 def take_tare(draft: MovementDraft, tare_g: int) -> None:
     """Take a stated tare, or open a finding about it."""
     known_g = draft.extension.tare_g
-    if known_g is None or draft.timeline.phase == PLANNED or _explains_new_tare(draft):
+    if draft.passage.get("step") == WEIGH_IN and not could_be_empty(tare_g, known_g, draft.plan.containers):
+        if known_g is None:
+            open_finding(draft, FindingKind.TARE)
+        elif all(each.subject != STATED_TARE for each in dismissed_at_this_lane(draft)):
+            open_finding(draft, FindingKind.TARE, STATED_TARE, expected=known_g, seen=tare_g)
+    elif known_g is None or draft.timeline.phase == PLANNED or _explains_new_tare(draft):
         draft.amend_extension(tare_g=tare_g)
     elif not _is_same_tare(draft, tare_g, known_g):
         open_finding(draft, FindingKind.TARE, STATED_TARE, expected=known_g, seen=tare_g)
@@ -81,6 +86,24 @@ def lacks_tare(draft: MovementDraft, mass_g: int) -> bool:
     # The mass on record has no tare either. If this one is no heavier, that included the vehicle too.
     goods_g = mass_g - (draft.timeline.assumed_tare_g or 0)
     return goods_g > measure.latest and not agrees(draft, GRAMS, goods_g, measure.latest)
+
+
+def is_still_empty(draft: MovementDraft) -> bool:
+    """Return whether a lane has weighed a vehicle that is yet to take on its planned goods."""
+    tare_g, least_g = draft.payload.get("tare_g", draft.extension.tare_g), draft.parameters.empty_tolerance_g
+    if not draft.passage or tare_g is None or "mass_g" not in draft.payload:
+        return False
+    return bool(abs(draft.payload["mass_g"] - tare_g) <= least_g < sum(lot.mass_g for lot in draft.timeline.lots) // 2)
+
+
+def premature_tares(draft: MovementDraft) -> list[Finding]:
+    """Return the findings of this lane's weighings of the loaded vehicle, now that it has weighed the empty one."""
+    known_g, containers = draft.extension.tare_g, draft.plan.containers
+    weighs_empty = draft.passage.get("step") in (WEIGH_IN, WEIGH_OUT)
+    if not weighs_empty or not could_be_empty(draft.payload["tare_g"], known_g, containers):
+        return []
+    own = (each for each in draft.timeline.open_findings() if (each.subject, each.by) == (STATED_TARE, draft.by))
+    return [each for each in own if not could_be_empty(int(each.seen or 0), known_g, containers)]
 
 
 class Weighing(NamedTuple):

@@ -13,6 +13,10 @@ explains it. That changes no goods. Each side may explain up to `vehicle_verdict
 A lane weighs the whole vehicle, so without a tare its weighing is the finding `tare`. The tare comes from the plan, the
 scale, a first weighing of the empty vehicle, or `amend`. Any other sender's mass without a tare counts as goods and
 containers. If a terminal sends such a mass for a part load, `balance.basis` is `assumed_tare`.
+
+A loaded truck is not taken for an empty one: `weigh_in` accepts at most 2 t above the tare on record, or 22 t without
+one, and 5 t more for each container. State the tare of a heavier vehicle in its plan. A lane's `load` within
+`empty_tolerance_g` of the tare leaves the movement planned, unless it was planned with at most twice as much.
 """
 
 from __future__ import annotations
