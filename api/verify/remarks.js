@@ -57,6 +57,10 @@ export function ofMovement(movement) {
   if (!steps[0]?.by) found.push(...notShown("history"));
   if (movement.incident_count + control_count + finding_count > incidents.length + controls.length + findings.length)
     found.push(...notShown("entries"));
+  // If every difference has been explained, an unloaded truck only waits for its discharge.
+  const standing = found.filter((each) => isAdverse(each) && !each.resolved);
+  if (findings.length && standing.every(({ topic, value }) => topic === "movement" && value === "unloaded"))
+    return found.map((each) => (standing.includes(each) ? { ...each, severity: "pending" } : each));
   return found;
 }
 
@@ -128,7 +132,10 @@ function* ofStates(state, { phase, flags, steps, rulings }) {
   const past = steps.filter((step) => !step.void);
   // A ruling that the goods were delivered overturns the states that only rulings had caused.
   const standing = past.filter(({ event }) => event !== "rule" || lastDeliveryRuling(rulings) === null);
-  for (const each of [...present, ...past.map((step) => step.state)]) {
+  const states = new Set([...present, ...past.map((step) => step.state)]);
+  // The goods are no longer on their way.
+  if (states.has("returned") && !present.includes("sent_back")) states.delete("sent_back");
+  for (const each of states) {
     const hasEnded = TOPICS.movement.curable.includes(each) || standing.every((step) => step.state !== each);
     const resolved = hasEnded && !present.includes(each);
     yield* classified("movement", each, "", { resolved }).filter(isAdverse);

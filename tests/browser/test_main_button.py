@@ -104,12 +104,13 @@ def troubles(post, mrn):
     light, seals = post.weighed(mrn, 40), post.movement(mrn).seals_in_force()
     return [
         (GATE, "reach_border", {}),
-        (KZ, "read", light),
+        (KZ, "read", light if post.view(mrn)["goods_g"] else {"found": ["The tarpaulin is torn."]}),
         (CN, "accept", light),
         (CN, "refuse_handover", WHY),
         (CN_SYSTEM, "unload", {**light, "as_declared": False}),
         (CN_SYSTEM, "unload", {**post.weighed(mrn, 45), "as_declared": False}),
         (CN, "discrepancy", {"findings": "two pallets are wet"}),
+        (CN, "read", {"by_declaration": [{"ucr": c.make_ucr(1), "hs": "851713", "mass_g": grams(2)}]}),
         (CN, "recover", WHY),
         *((who, "incident", {"code": "seal_broken", "seal": seal}) for who in (KZ, CN) for seal in list(seals)[:1]),
         *((KZ, "end", {"result": result, **WHY}) for result in ("cancelled", "returned", "aborted")),
@@ -156,7 +157,7 @@ def walk(first, contract, subject, successors):
 
 
 def declarations():
-    first, ucr = Post(6), c.make_ucr(1)
+    first, ucr = Post(7), c.make_ucr(1)
     first.do("declaration.lodge", AGRO, ucr, {"home": "kz-kgd", "partner": "cn-gacc", "content": first.content(30)})
 
     def successors(post):
@@ -164,7 +165,7 @@ def declarations():
             who = AGRO if event.startswith("request") else CN if "recogni" in event else KZ
             yield after(post, who, f"declaration.{event}", ucr, payload)
 
-    exported = Post(6)
+    exported = Post(7)
     exported.trip(exported.declare(), "discharged")
     return (
         ucr,
@@ -174,8 +175,8 @@ def declarations():
 
 
 def movements():
-    first = Post(6)
-    mrn = first.trip(first.declare(), "planned")
+    first = Post(7)
+    mrn = first.trip(first.declare(), "planned", tare_g=grams(15))
 
     def successors(post):
         steps = [(who, *step) for who in (KZ, CN) for step in movement_steps(post, mrn, who).items()]
@@ -209,10 +210,6 @@ def test_the_main_button_is_accepted_and_answers_what_the_record_waits_for(offli
         if contract == "declaration" and event not in awaited[0] and "amendment" not in awaited[0]:
             faults.add(f"{where} is not what is awaited first")
         result = after(post, who, f"{contract}.{event}", subject, steps_of(post, subject, who)[event])
-        if event == "rule" and not isinstance(result, str) and situation(result, contract, subject) == before:
-            # The other side's signature has lapsed, so that side signs once more.
-            other = CN if who == KZ else KZ
-            result = after(result, other, "escort.rule", subject, steps_of(result, subject, other)["rule"])
         if isinstance(result, str):
             faults.add(f"{where} is rejected: {result}")
         elif situation(result, contract, subject) == before and event != "answer":  # one finding of several
@@ -221,8 +218,35 @@ def test_the_main_button_is_accepted_and_answers_what_the_record_waits_for(offli
     assert {situation(post, contract, subject)[0] for post in posts} == set(states_of(contract))
 
 
+def pressed_until_done(offline, post, mrn):
+    """Both sides press the main button of what awaits them. Return what went wrong, or None once nothing does."""
+    pressed = []
+    while True:
+        items = [item_for(post, who, "escort", mrn) for who in (CN, KZ)]
+        buttons = zip((CN, KZ), offline.evaluate(MAIN_BUTTONS, items), strict=True)
+        who, event = next(((who, event) for who, (event, _) in buttons if event), (None, None))
+        view = post.view(mrn)
+        if event is None:
+            return None if view["phase"] == "closed" and not items[0][1]["tasks"] else f"{pressed} lead nowhere"
+        step = (who, event, view["state"], len(post.open(mrn)))
+        if step in pressed:
+            return f"{step} is repeated after {pressed}"
+        pressed.append(step)
+        post = after(post, who, f"escort.{event}", mrn, movement_steps(post, mrn, who)[event])
+        if isinstance(post, str):
+            return f"{pressed} is rejected: {post}"
+        if any(each in post.view(mrn)["lapsed_rulings"] for each in view["proposed_rulings"]):
+            return f"{pressed} voids a signature"
+
+
+def test_from_each_exception_the_main_buttons_empty_both_queues(offline):
+    mrn, _, posts = movements()
+    faults = {situation(post, "escort", mrn): pressed_until_done(offline, post, mrn) for post in posts}
+    assert not any(faults.values()), "\n".join(f"{start}: {fault}" for start, fault in faults.items() if fault)
+
+
 def test_a_truck_that_may_not_cross_is_refused_and_not_offered_again(offline):
-    post = Post(6)
+    post = Post(7)
     mrn = post.trip(post.declare(), "offered")
 
     def shown(who, *blocked):

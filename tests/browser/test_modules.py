@@ -2,22 +2,20 @@
 
 from __future__ import annotations
 
-import json
 import random
 import re
-import subprocess
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from comity.api._assessment_text import answers, assessment_json, lead
 from comity.api.certificates.builder import certificate_of_archive
 from comity.contracts.proofs.certificate import MAX_CERTIFICATE_BYTES
 from comity.ledger import cbor
 from comity.ledger.tlog.proof_check import Verdict
 from tests.browser.cases import Case, good, on_the_way, tampered
+from tests.browser.modules_support import assert_same_answers, run
 from tests.contracts import corridor as c
 from tests.contracts import floods
 from tests.contracts.crossings import DECLARED, POLICY, RealLedger
@@ -25,18 +23,8 @@ from tests.contracts.escort.v5.certificate_support import certificates
 from tests.contracts.escort.v6.certificate_support import certificates as certificates_6
 from tests.contracts.proofs.assessment_support import SEED, crossings, cuts
 from tests.contracts.timelines_support import eventful_day, forged_certificates
-from tests.waiting import PATIENCE_S
 
 HERE = Path(__file__).parent
-
-
-def run(node: str, cases: tuple[Case, ...], folder: Path) -> list[dict[str, Any]]:
-    (folder / "cases.json").write_text(json.dumps([case.as_json() for case in cases]))
-    command = [node, "--no-warnings", str(HERE / "run.mjs"), str(folder / "cases.json")]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-    assert done.returncode == 0, done.stderr
-    reports: list[dict[str, Any]] = json.loads(done.stdout)
-    return reports
 
 
 def test_valid_files_pass_with_the_same_checks_and_wording(node: str, tmp_path: Path) -> None:
@@ -131,18 +119,6 @@ def test_the_page_says_what_escort_5_adds_to_a_certificate(node: str, tmp_path: 
         assert [text for text in texts if text not in "\n".join(report["said"]["en"])] == [], report["said"]["en"]
         if "this certificate does not list them" in texts:
             assert ["quota/KZ/P7101" in each for each in report["documents"]] == [True]
-
-
-def assert_same_answers(cases: tuple[Case, ...], reports: list[dict[str, Any]]) -> None:
-    for case, report in zip(cases, reports, strict=True):
-        assessment = case.expected().assessment
-        expected = json.loads(json.dumps(assessment_json(assessment)))
-        for remark in expected["remarks"]:
-            del remark["text"]
-        assert report["assessment"] == expected, case.name
-        for language, said in report["answers"].items():
-            in_words = [lead(assessment, language), answers(assessment, language)]
-            assert said == json.loads(json.dumps(in_words)), (case.name, language)
 
 
 def test_the_page_gives_the_same_three_answers_for_every_kind_of_file(node: str, tmp_path: Path) -> None:

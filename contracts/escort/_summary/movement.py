@@ -8,6 +8,10 @@ it rests on that record alone. A certificate adds what its declarations and docu
 
 The places in `masses_g` are the statuses of the account, and `sent_back` for goods on their way home. A declaration's
 page adds up the summaries of its movements.
+
+The outcome counts, and not the order in which it was noticed. Another tractor, trailer or customs seal is in order once
+an officer has recorded it. A mass that one officer corrects as `data_error` is in order only after somebody else has
+weighed the same. A container that a gate found exchanged stays adverse.
 """
 
 from __future__ import annotations

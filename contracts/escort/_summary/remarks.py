@@ -7,6 +7,7 @@ only from records, and each record that is absent gives a remark that it is not 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
 from typing import Any, cast
 
 from comity.contracts.declaration.list_summary import listed_codes
@@ -71,6 +72,9 @@ def of_movement(record: Movement) -> list[Remark]:
     counted = record.incident_count + extension.control_count + (timeline.finding_count if timeline else 0)
     if counted > len(record.incidents) + len(extension.controls) + len(findings):
         found += not_shown("entries")
+    # If every difference has been explained, an unloaded truck only waits for its discharge.
+    if findings and {(each.topic, each.value) for each in found if each.stands} == {("movement", "unloaded")}:
+        return [replace(each, severity=PENDING) if each.stands else each for each in found]
     return found
 
 
@@ -120,7 +124,10 @@ def _of_states(state: str, timeline: Timeline) -> Iterator[Remark]:
     past = [step for step in timeline.steps if not step.void]
     # A ruling that the goods were delivered overturns the states that only rulings had caused.
     standing = {step.state for step in past if step.event != "rule" or last_delivery_ruling(timeline) is None}
-    for each in dict.fromkeys((*present, *(step.state for step in past))):
+    states = dict.fromkeys((*present, *(step.state for step in past)))
+    if "returned" in states and "sent_back" not in present:  # the goods are no longer on their way
+        states.pop("sent_back", None)
+    for each in states:
         if TOPICS["movement"].values.get(each, UNKNOWN_VALUE) in (PENDING, ORDINARY):
             continue
         is_over = (each in TOPICS["movement"].curable or each not in standing) and each not in present

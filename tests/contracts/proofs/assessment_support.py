@@ -99,6 +99,13 @@ def other_tractor(x):
     x.do("amend", KZ, {"vehicle": f"fleet/T-{x.mrn}", **WHY})
 
 
+def other_tractor_seen_first(x):
+    x.do("read", GATE, {"vehicle": f"fleet/T-{x.mrn}"})
+    other_tractor(x)
+    if x.post.open(x.mrn):
+        x.post.answer(KZ, x.mrn)
+
+
 def clean_scan(x):
     x.inspect("conforms")
 
@@ -271,6 +278,12 @@ def import_refused(x):
     x.do("declaration.cancel_import", CN_SYSTEM, {"number": x.declare_import(), "reason": "pests"})
 
 
+@troubled
+def imported_as_scrap(x):
+    goods = [{"hs": "720449", "mass_g": 30 * T}]
+    x.do("declaration.amend_import", CN, {"number": x.declare_import(), "figures": {"goods": goods}})
+
+
 def ruled_lost_by_one_side(x):
     x.do("rule", CN, {"result": "lost", "happened_ms": x.post.now_ms, **WHY})
     x.awaited.append("the second signature")
@@ -315,7 +328,15 @@ def permit_withdrawn(x):
 # Each stage has steps that leave a crossing in order, and steps that do not.
 STAGES = (
     (
-        (nothing, low_battery, stopped_by_customs, opened_by_customs, other_tractor, clean_scan),
+        (
+            nothing,
+            low_battery,
+            stopped_by_customs,
+            opened_by_customs,
+            other_tractor,
+            other_tractor_seen_first,
+            clean_scan,
+        ),
         (seal_cut, accident, partly_destroyed),
     ),
     (
@@ -334,6 +355,7 @@ STAGES = (
             scan_shows_a_damaged_seal,
             import_under_control,
             import_refused,
+            imported_as_scrap,
             sample_bad,
             recognition_suspended,
             recognition_withdrawn,
@@ -361,6 +383,8 @@ def _play(post, steps):
         if not x.has_stopped:
             x.script.append(step.__name__)
             step(x)
+    if post.movement(x.mrn).state == "unloaded":
+        x.awaited.append("the discharge")
     return x
 
 

@@ -1,6 +1,7 @@
 // Short forms for an officer's tasks. Each asks for a few fields of a statement that can say much more.
 
 import { t } from "../../core/i18n.js";
+import { session } from "../../core/session.js";
 import { html, MassField, SelectField } from "../../ui/index.js";
 import { SchemaField } from "../records/schema-fields.js";
 import { computerNotice, NewSeals } from "./forms.js";
@@ -9,6 +10,12 @@ const optionsOf = (values) => [...new Set(values)].map((value) => ({ value, labe
 const ucrsOf = (record) => record.summary.goods.map(({ ucr }) => ucr);
 const onlyOne = (values) => (values.length === 1 ? values[0] : undefined);
 const itemOf = (schema, list) => schema.properties[list]?.items.properties;
+
+/** Only the side that has unloaded the goods names their code. Until then they are reported in words. */
+const takesTariffCode = (schema, { phase, custody, destination }) =>
+  phase === "ended" &&
+  [custody.authority, session.value.caller?.authority].every((each) => each === destination) &&
+  itemOf(schema, "by_declaration")?.hs;
 
 const Declaration = ({ form, record, list }) =>
   html`<${SelectField} form=${form} name="${list}.0.ucr" label=${t("declaration")} options=${optionsOf(ucrsOf(record))} />`;
@@ -47,9 +54,15 @@ export const SHORT_FORMS = {
   },
   undeclared: {
     event: "read",
-    applies: (schema, { summary }) => summary.loaded_g && itemOf(schema, "by_declaration")?.hs,
+    applies: takesTariffCode,
     initial: ({ record }) => ({ by_declaration: [{ ucr: onlyOne(ucrsOf(record)) }] }),
     fields: { by_declaration: UndeclaredGoods, photo_sha256: {}, note: {} },
+  },
+  found: {
+    event: "read",
+    applies: (schema, record) =>
+      schema.properties.found && record.phase !== "closed" && !takesTariffCode(schema, record),
+    fields: { found: { optional: false }, photo_sha256: {} },
   },
   vehicle: {
     event: "amend",

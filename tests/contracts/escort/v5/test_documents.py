@@ -90,7 +90,8 @@ def test_a_load_that_is_destroyed_at_home_keeps_its_certificate_but_not_its_road
     m = p.trip(u, "started")
     assert p.used(permit) * T == 1
     p.do("incident", KZ, m, {"code": "goods_destroyed"}) if how == "incident" else p.rule(m, "lost")
-    assert (p.account(m), p.used(certificate), p.used(permit), p.exported(u)) == ([("destroyed", None, 30)], 30, 0, 0)
+    place = "destroyed" if how == "incident" else "lost"
+    assert (p.account(m), p.used(certificate), p.used(permit), p.exported(u)) == ([(place, None, 30)], 30, 0, 0)
 
 
 def test_a_first_weighing_abroad_that_the_certificate_does_not_cover_can_be_made_good(p):

@@ -422,7 +422,7 @@ def test_nothing_was_delivered_abroad_if_the_handover_never_took_place(p, result
     assert kinds(p, m) == []
 
 
-@pytest.mark.parametrize(("result", "tonnes", "rest"), [("delivered", 30, "crossed"), ("lost", 20, "destroyed")])
+@pytest.mark.parametrize(("result", "tonnes", "rest"), [("delivered", 30, "crossed"), ("lost", 20, "lost")])
 def test_a_ruling_after_a_return_counts_once_what_was_delivered_on_the_way(p, result, tonnes, rest):
     u = p.declare()
     m = p.trip(u, "handed_over")

@@ -47,6 +47,11 @@ def test_a_withdrawal_is_printed_above_the_checks(verify):
     assert f"decision on declaration {played(*SCRIPTS['no']).ucr}: Recognition withdrawn" in above
 
 
+def test_a_brief_verdict_fits_on_half_a_screen_and_keeps_the_bad_news(verify):
+    assert len(verify("yes", "--brief").stdout.splitlines()) <= 13 < len(verify("yes", "--verbose").stdout.splitlines())
+    assert "Recognition withdrawn" in verify("no", "--brief").stdout
+
+
 def test_current_cannot_be_required_without_a_source(verify):
     result = verify("yes", "--require", "current")
     assert (result.exit_code, "needs --against" in result.stderr) == (2, True)

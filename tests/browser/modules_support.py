@@ -1,0 +1,33 @@
+"""Runs the verification page's modules under Node, and compares their answers with those of `comity verify`."""
+
+import json
+import subprocess
+from pathlib import Path
+from typing import Any
+
+from comity.api._assessment_text import answers, assessment_json, lead
+from tests.browser.cases import Case
+from tests.waiting import PATIENCE_S
+
+HERE = Path(__file__).parent
+
+
+def run(node: str, cases: tuple[Case, ...], folder: Path) -> list[dict[str, Any]]:
+    (folder / "cases.json").write_text(json.dumps([case.as_json() for case in cases]))
+    command = [node, "--no-warnings", str(HERE / "run.mjs"), str(folder / "cases.json")]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+    assert done.returncode == 0, done.stderr
+    reports: list[dict[str, Any]] = json.loads(done.stdout)
+    return reports
+
+
+def assert_same_answers(cases: tuple[Case, ...], reports: list[dict[str, Any]]) -> None:
+    for case, report in zip(cases, reports, strict=True):
+        assessment = case.expected().assessment
+        expected = json.loads(json.dumps(assessment_json(assessment)))
+        for remark in expected["remarks"]:
+            del remark["text"]
+        assert report["assessment"] == expected, case.name
+        for language, said in report["answers"].items():
+            in_words = [lead(assessment, language), answers(assessment, language)]
+            assert said == json.loads(json.dumps(in_words)), (case.name, language)

@@ -1,0 +1,29 @@
+"""One officer's correction is in order only if somebody else has since weighed the same."""
+
+import pytest
+
+from comity.contracts.escort._summary.movement import summarise
+from tests.contracts.escort.v4.post_support import AGRO, GATE, KZ
+
+
+def standing(p, mrn):
+    return [(each.topic, each.value) for each in summarise(p.movement(mrn)).adverse]
+
+
+@pytest.mark.parametrize(("reason", "is_cured"), [("data_error", True), ("checked", False)])
+def test_a_corrected_mass_needs_an_independent_reading(p, reason, is_cured):
+    mrn = p.trip(p.declare(), "at_border")
+    p.do("offer", GATE, mrn, p.weighed(mrn, 42))
+    p.do("answer", KZ, mrn, {"findings": [1], "verdict": "confirmed", "reason_code": reason})
+    for same_party in (KZ, GATE):
+        p.do("read", same_party, mrn, p.weighed(mrn, 42))
+        assert ("finding", "mass") in standing(p, mrn)
+    assert p.offer_and_accept(mrn, 42)
+    assert (standing(p, mrn) == []) == is_cured
+
+
+def test_a_request_to_invalidate_is_remarked_on(p):
+    mrn = p.trip(ucr := p.declare(), "started")
+    p.do("declaration.request_invalidation", AGRO, ucr, {"reason": "The sale was cancelled."})
+    remarks = summarise(p.movement(mrn), [p.declaration(ucr)]).remarks
+    assert ("request", "invalidation") in [(each.topic, each.value) for each in remarks]
