@@ -71,7 +71,8 @@ def declaration_steps(post, ucr, _who):
 
 
 def movement_steps(post, mrn, who):
-    view, weighed, photo = post.view(mrn), post.weighed(mrn, 45), {"photo_sha256": c.PHOTO}
+    view, photo = post.view(mrn), {"photo_sha256": c.PHOTO}
+    weighed = post.weighed(mrn, 45 - view["balance"]["lost_g"] / grams(1))
     new_seals = {"seals": [bolt(f"HS{len(view['seals']):07}")]}
     found = [each for each in view["finding_details"] if each["open"] and who.startswith(each["authority"])]
     proposed = [each["terms"] for each in view["proposed_rulings"] if not who.startswith(each["authority"])]

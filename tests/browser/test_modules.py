@@ -24,8 +24,6 @@ from tests.contracts.escort.v6.certificate_support import certificates as certif
 from tests.contracts.proofs.assessment_support import SEED, crossings, cuts
 from tests.contracts.timelines_support import eventful_day, forged_certificates
 
-HERE = Path(__file__).parent
-
 
 def test_valid_files_pass_with_the_same_checks_and_wording(node: str, tmp_path: Path) -> None:
     for case, report in zip(good(), run(node, good(), tmp_path), strict=True):

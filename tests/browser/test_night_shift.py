@@ -111,8 +111,9 @@ def test_a_withdrawal_names_the_truck_and_the_carrier_sees_what_stops_it(compute
     say(corridor, f"{CN}/officer", "document.recognise", permit, {})
     for step in (trip.plan, trip.load, trip.seal, trip.start):
         corridor.do(step())
-    page = computers.enter(corridor, link={"to": f"sign/document.withdraw/{permit}"})
-    page.fill("[name=reason]", "issued in error")
+    page = computers.enter(corridor)
+    go(page, address("sign", "document.withdraw", permit))
+    page.select_option("[name='reason#code']", index=1)
     page.click("[data-review]")
     expect(page.locator(".prediction")).to_contain_text(trip.truck.vehicle.removeprefix("fleet/"))
     confirm(page)

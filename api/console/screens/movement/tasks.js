@@ -37,6 +37,9 @@ const UndeclaredGoods = ({ form, schema, record }) => html`
   <${Declaration} form=${form} record=${record} list="by_declaration" />
 `;
 
+const FoundGoods = ({ form, schema }) =>
+  html`<${SchemaField} form=${form} name="found.0" label=${t("field.found")} schema=${schema.properties.found.items} />`;
+
 /** @type {Record<string, import("../records/profiles.js").ShortForm>} */
 export const SHORT_FORMS = {
   hold: {
@@ -62,7 +65,8 @@ export const SHORT_FORMS = {
     event: "read",
     applies: (schema, record) =>
       schema.properties.found && record.phase !== "closed" && !takesTariffCode(schema, record),
-    fields: { found: { optional: false }, photo_sha256: {} },
+    initial: () => ({ found: [""] }),
+    fields: { found: FoundGoods, photo_sha256: {} },
   },
   vehicle: {
     event: "amend",
