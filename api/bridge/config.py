@@ -29,6 +29,11 @@ class LedgerConfig:
     authority: str
     log: str
     policy: Path | None = None
+    _other_gateways: tuple[str, ...] = ()
+
+    @property
+    def _gateways(self) -> tuple[str, ...]:
+        return (self.gateway, *self._other_gateways)
 
 
 @dataclass(frozen=True, slots=True)

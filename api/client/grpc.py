@@ -4,7 +4,8 @@
 
 It has the queue and the rules of a connection without a folder, but no key and no trust file. So it signs nothing again
 and verifies no proof. A rejection is raised at once, unless the statement has overtaken an older one that it may need.
-To survive a restart, save `unanswered`, or use a connection with an outbox.
+To survive a restart, save `unanswered`, or use a connection with an outbox. Tokens follow the gateway's clock, which a
+gateway of 0.6.0 or later sends as `comity-time-ms` in the trailing metadata when it refuses one for its date.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ from comity.api.client._sender.runtime import AsyncRuntime
 from comity.api.client._sender.sender import Report, Sender
 from comity.api.client.exchange import ClientError, Event, Receipt, Unreachable, UntrueAnswer, error_of
 from comity.api.client.http import TokenSigner
-from comity.api.client.request_driver import token_for
+from comity.api.client.request_driver import _corrects_clock, token_for
 from comity.api.client.responses import parse_statement_with_id
 from comity.api.problems import PROBLEMS, type_of
 from comity.api.proto import gateway_pb2 as wire
@@ -245,15 +246,17 @@ class DeviceClient:
     async def status(self, statement_id: bytes) -> Receipt | None:
         """Return the receipt for one of the caller's statements, or None if it is not on the log.
 
-        Raises `Unreachable` or a `ProblemError`; the request is not retried.
+        Raises `Unreachable` or a `ProblemError`; the request is repeated only to correct the date of its token.
         """
         stub = self._dispatcher.gateways.current.stub
-        try:
-            status = await stub.GetStatus(
-                wire.StatusRequest(id=statement_id), metadata=await self._metadata(stub), timeout=REQUEST_TIMEOUT_S
-            )
-        except grpc.aio.AioRpcError as error:
-            raise rpc_error(error) from error
+        request = wire.StatusRequest(id=statement_id)
+        for is_corrected in (False, True):
+            try:
+                status = await stub.GetStatus(request, metadata=await self._metadata(stub), timeout=REQUEST_TIMEOUT_S)
+                break
+            except grpc.aio.AioRpcError as error:
+                if is_corrected or not _corrects_clock(self._signer, rpc_error(error)):
+                    raise rpc_error(error) from error
         if status.id and status.id != statement_id:
             raise UntrueAnswer(f"status: expected that of {statement_id.hex()}, got that of {status.id.hex()}")
         return None if status.state == wire.STATE_UNKNOWN else receipt_of(status)
@@ -263,20 +266,23 @@ class DeviceClient:
 
         Reconnects and resumes without limit. Raises a `ClientError` only for a permanent failure.
         """
-        failures = 0
+        failures, is_corrected = 0, False
         while True:
             stub = self._links[(self._dispatcher.gateways.position + failures) % len(self._links)].stub
             try:
                 request = wire.EventsRequest(first=first, subject=subject)
                 async for event in stub.Events(request, metadata=await self._metadata(stub)):
-                    failures = 0
+                    failures, is_corrected = 0, False
                     if event.index >= first:
                         first = event.index + 1
                         yield _event(event, subject)
             except grpc.aio.AioRpcError as error:
+                if not is_corrected and _corrects_clock(self._signer, rpc_error(error)):
+                    is_corrected = True
+                    continue
                 if error.code() in _PERMANENT_CODES:
                     raise rpc_error(error) from error
-            failures += 1
+            failures, is_corrected = failures + 1, False
             await asyncio.sleep(Backoff(BACKOFF_FIRST_S, BACKOFF_MAX_S, self._rng).delay_s(failures))
 
 

@@ -102,6 +102,16 @@ def token_for(signer: TokenSigner, genesis_sha256: bytes | None) -> str:
     return signer.token(genesis_sha256) if type(signer).token is TokenSigner.token else signer.token()
 
 
+def _corrects_clock(signer: TokenSigner | None, error: ClientError) -> bool:
+    """Date tokens by the gateway's clock if it has refused one for its date. Return whether to try again."""
+    if not isinstance(error, ProblemError) or error.code != "token_expired":
+        return False
+    if error._gateway_time_s is None or type(signer) is not TokenSigner:
+        return False
+    signer._gateway_ahead_s, signer._expires_s = error._gateway_time_s - signer._clock(), 0.0
+    return True
+
+
 class RequestDriver:
     """Builds the conversations and request headers of an HTTP client. It performs no I/O."""
 
@@ -137,12 +147,7 @@ class RequestDriver:
         return headers
 
     def _corrects_clock(self, error: ProblemError) -> bool:
-        """Date tokens by the gateway's clock if it has refused one for its date. Return whether to try again."""
-        signer = self._signer
-        if error.code != "token_expired" or error._gateway_time_s is None or type(signer) is not TokenSigner:
-            return False
-        signer._gateway_ahead_s, signer._expires_s = error._gateway_time_s - signer._clock(), 0.0
-        return True
+        return _corrects_clock(self._signer, error)
 
     # The conversations, with this client's retry settings and randomness.
 

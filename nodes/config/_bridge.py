@@ -8,7 +8,8 @@ Paths are relative to the file, and an unknown key is an error. [Numbers](#numbe
 
 | key | meaning |
 | --- | --- |
-| `gateway`, `authority`, `log` | the gateway's address, and the two names as `comity status` shows them |
+| `gateway` | an address, or a list of one authority's gateways: the bridge stays with one until it fails |
+| `authority`, `log` | the two names as `comity status` shows them |
 | `policy` | the trust file, which verifies finality and binds statements to its ledger |
 | `data` | a durable folder for messages and statements |
 | `batch_s`, `fix_every_ms` | the time between two batches, and between two positions |
@@ -58,6 +59,7 @@ from comity.ledger.keys.loader import KeyLocation
 from comity.nodes.config._declared import read_fields, read_table
 from comity.nodes.config._device_settings import read_login, read_tls_files
 from comity.nodes.config._table import ConfigTable, parse_address, read_config
+from comity.nodes.config._url import checked_url
 from comity.nodes.config._url import read_url as read_url
 
 MAX_TRUCKS = 5000
@@ -119,8 +121,8 @@ def _has_misplaced_wildcard(level: str) -> bool:
 
 
 def read_ledger(table: ConfigTable) -> LedgerConfig:
-    gateway = read_url(table, "gateway", "http://", "https://")
-    return read_fields(LedgerConfig, table, gateway=gateway)
+    urls = [checked_url(table, "gateway", each, "http://", "https://") for each in table.one_or_more_texts("gateway")]
+    return read_fields(LedgerConfig, table, gateway=urls[0], _other_gateways=tuple(urls[1:]))
 
 
 def read_broker(table: ConfigTable) -> Broker:

@@ -8,7 +8,10 @@ from comity.nodes.config._table import ConfigTable
 
 
 def read_url(table: ConfigTable, key: str, *begins: str) -> str:
-    url = table.text(key)
+    return checked_url(table, key, table.text(key), *begins)
+
+
+def checked_url(table: ConfigTable, key: str, url: str, *begins: str) -> str:
     try:
         parts = urlsplit(url)
         is_valid = url.lower().startswith(begins) and bool(parts.hostname) and parts.port != 0

@@ -132,7 +132,7 @@ class Connection:
     @property
     def client(self) -> Client:
         """The HTTP client of the gateway in use, for all other operations."""
-        client: Client = self._delivery.clients[self._delivery.position]
+        client: Client = self._delivery.clients[self._delivery.dispatcher.reading.position]
         return client
 
     def _ask(self, request: Callable[[Client], Any], deadline_s: float | None = None) -> Any:

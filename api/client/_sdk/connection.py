@@ -17,12 +17,14 @@ A connection without a folder takes an equal call for a repetition if it is the 
 minutes, and the first one failed without a receipt.
 
 `events` waits out any outage, and so does a list after its first page. With `retry`, they give up as it says.
+A result is read from the stream of events too, so a proxy must not buffer `/v1/events`.
 
 ### What is verified
 
 Crossing certificates, and all records except trips and proposals, are verified against the trust file. They are never
 older than anything that this connection, or its outbox, has verified before. A record's `proven_at_ms` and
-`proof_age_s` say how old its proof is. Of a result or an event, the statement and its index are verified.
+`proof_age_s` say how old its proof is. The age is by this machine's clock, so a slow clock understates it.
+Of a result or an event, the statement and its index are verified.
 
 The connection follows signed changes of the authorities' keys: every ten minutes, and whenever a proof fails. It saves
 them in the outbox's folder, and leaves your trust file as it is.
@@ -164,7 +166,7 @@ class AsyncConnection:
     @property
     def client(self) -> AsyncClient:
         """The HTTP client of the gateway in use, for all other operations."""
-        client: AsyncClient = self._delivery.clients[self._delivery.position]
+        client: AsyncClient = self._delivery.clients[self._delivery.dispatcher.reading.position]
         return client
 
     async def _ask(self, request: Callable[[AsyncClient], Any], deadline_s: float | None = None) -> Any:

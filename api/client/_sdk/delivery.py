@@ -6,6 +6,7 @@ It belongs to one process. A connection makes another after `fork`, because sock
 from __future__ import annotations
 
 import copy
+import weakref
 from collections.abc import Callable, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass
@@ -73,7 +74,7 @@ class Attempts:
 
     def __init__(self, delivery: Delivery, deadline_s: float) -> None:
         self._delivery, self._deadline_s = delivery, deadline_s
-        self._gateways = Gateways(delivery.readers, first=delivery.position)
+        self._gateways = Gateways(delivery.readers, first=delivery.dispatcher.reading.position)
         self._failures, self._paused_s = 0, 0.0
         self._answered: set[int] = set()
         self._error: ClientError | None = None
@@ -101,7 +102,7 @@ class Attempts:
             self._error = error
         now_s, retry = delivery.runtime.now_s(), delivery.settings.retry
         gateways.report(self.link, error, now_s)
-        delivery.position, pause_s = gateways.position, gateways.pause_s(now_s)
+        delivery.dispatcher.reading.position, pause_s = gateways.position, gateways.pause_s(now_s)
         if not isinstance(error, NotFinal):
             self._failures, self._paused_s = self._failures + 1, self._paused_s + pause_s
         is_spent = retry is not None and (self._failures >= retry.attempts or self._paused_s > retry.total_pause_s)
@@ -124,7 +125,6 @@ class Delivery:
         self.settings, self.runtime = settings, runtime
         self.clients = [each for each in links if hasattr(each, "trying_once")]
         self.readers = [each.trying_once() for each in self.clients]
-        self.position = 0  # of the gateway that reads try first
         self.queue = Queue(None) if settings.folder is None else _open(settings.folder, identity)
         self.sender = Sender(self.queue, identity, identity.trust, settings.patience_s)
         self._links = links
@@ -133,11 +133,13 @@ class Delivery:
         self.dispatcher = Dispatcher(
             self.sender,
             runtime,
-            [each.trying_once() if each in self.clients else each for each in links],
+            [self.readers[self.clients.index(each)] if each in self.clients else each for each in links],
             self.readers,
             self._note,
             attempt_s=min(max(settings.timeout_s / len(links), _LEAST_ATTEMPT_S), REQUEST_TIMEOUT_S),
+            first_attempt_s=min(settings.timeout_s / len(links), _LEAST_ATTEMPT_S) if len(links) > 1 else None,
         )
+        self._at_exit = weakref.finalize(self, _warn_of_loss, self.queue)
         self.resume()
 
     def resume(self) -> None:
@@ -258,6 +260,7 @@ class Delivery:
         return self.queue.is_empty()
 
     async def close(self) -> None:
+        self._at_exit.detach()
         is_at_risk = self.settings.folder is None and self.queue.has_patient_work()
         if is_at_risk and not await self.flush(self.settings.timeout_s):
             log.warning("the connection has no outbox folder, and is closed before all is sent: see `unconfirmed`")
@@ -265,6 +268,11 @@ class Delivery:
         for link in self._links:
             await resolved(link.close())
         self.queue.close()
+
+
+def _warn_of_loss(queue: Queue) -> None:
+    if queue.path is None and queue.has_patient_work():
+        log.warning("queued statements may be lost: the connection has no outbox folder, and was not closed")
 
 
 def _open(folder: Path, identity: Identity) -> Queue:

@@ -15,10 +15,10 @@ from typing import Any
 
 from comity.api.client._sender.gateways import PAUSE_FIRST_S, PAUSE_MAX_S, Gateways
 from comity.api.client._sender.queue import Entry, State
-from comity.api.client._sender.runtime import AsyncRuntime, Job, Runtime
+from comity.api.client._sender.runtime import AsyncRuntime, Job, Runtime, TimedOut
 from comity.api.client._sender.sender import Report, Sender, await_finality, submit
 from comity.api.client._sender.verdicts import Verdict, classify
-from comity.api.client.errors import ClientError, NotFinal
+from comity.api.client.errors import ClientError, NotFinal, Unreachable
 from comity.api.runtime._backoff import Backoff
 
 WAVES_IN_FLIGHT = 8
@@ -32,7 +32,10 @@ log = logging.getLogger("comity.client")
 class Dispatcher:
     """Sends through `links`, and verifies and uploads through `readers`. `attempt_s` limits one request.
 
+    A gateway gets only `first_attempt_s` for a statement until it has proved slow, so that a silent one is soon left.
+
     Attributes:
+        reading: The gateway that the caller's reads try first.
         attended: The statements whose callers verify them and upload their files themselves.
         last_error: The latest reason why something still waits.
     """
@@ -46,6 +49,7 @@ class Dispatcher:
         on_report: Callable[[Report], None],
         *,
         attempt_s: float,
+        first_attempt_s: float | None = None,
         wait: str = "final",
         rng: random.Random | None = None,
     ) -> None:
@@ -56,11 +60,16 @@ class Dispatcher:
         self.gateways = Gateways(links, rng)
         self._sender, self._queue, self._runtime, self._on_report = sender, sender.queue, runtime, on_report
         self._attempt_s, self._wait = attempt_s, wait
-        self._timeout_ms = max(1, int(min(attempt_s / 2, _FINAL_WAIT_S) * 1000))
+        self._first_attempt_s = first_attempt_s or attempt_s
+        self._slow: set[int] = set()
+        self.reading = Gateways(readers, rng)
+        # Each worker has its own pauses, but none has to find out for itself that a gateway is silent.
+        finalising, verifying, uploading = (Gateways(each, rng) for each in (links, readers, readers))
+        self._followers = (self.reading, finalising, verifying, uploading)
         self._backoff = Backoff(PAUSE_FIRST_S, PAUSE_MAX_S, rng or random.Random())
-        self._idle: list[Job[float | None]] = [self._send, partial(self._finalise, Gateways(links, rng))]
+        self._idle: list[Job[float | None]] = [self._send, partial(self._finalise, finalising)]
         if readers:
-            self._idle += [partial(step, Gateways(readers, rng)) for step in (self._verify, self._upload)]
+            self._idle += [partial(self._verify, verifying), partial(self._upload, uploading)]
         self._waves = 0
         self._in_flight: set[str] = set()
         # For each subject whose last attempt failed: when it is due, and how many have failed in a row.
@@ -158,8 +167,10 @@ class Dispatcher:
             self._runtime.notify()
 
     async def _send_wave(self, link: Any, wave: list[Entry], oldest_unsent: int | None) -> None:
+        place, start_s = self.gateways.links.index(link), self._runtime.now_s()
+        limit_s = self._attempt_s if place in self._slow else self._first_attempt_s
         try:
-            results = await self._results(wave, partial(submit, link, wave, wait=self._wait))
+            results = await self._results(wave, partial(submit, link, wave, wait=self._wait), limit_s)
             if self.is_closed:
                 return
             report = self._sender.settle(wave, results, oldest_unsent)
@@ -170,15 +181,23 @@ class Dispatcher:
         with self.lock:
             now_s, deferred = self._runtime.now_s(), {entry.sub for entry, _ in report.deferred}
             self.gateways.report(link, report.failure, now_s)
+            if isinstance(report.failure, TimedOut):
+                self._slow.add(place)
+            elif report.failure is None and now_s - start_s < self._first_attempt_s / 2:
+                self._slow.discard(place)
+            if isinstance(report.failure, Unreachable):
+                for each in self._followers:
+                    each.leave(link)
             for subject in {each.sub for each in wave}:
                 failures = self._deferred.pop(subject, (0.0, 0))[1]
                 if subject in deferred:
                     self._deferred[subject] = now_s + self._backoff.delay_s(failures), failures + 1
             self._publish(report)
 
-    async def _results(self, wave: Sequence[Entry], request: Callable[..., Any]) -> list[Any]:
+    async def _results(self, wave: Sequence[Entry], request: Callable[..., Any], limit_s: float) -> list[Any]:
+        timeout_ms = max(1, int(min(limit_s / 2, _FINAL_WAIT_S) * 1000))
         try:
-            return list(await self._runtime.within(self._attempt_s, partial(request, timeout_ms=self._timeout_ms)))
+            return list(await self._runtime.within(limit_s, partial(request, timeout_ms=timeout_ms)))
         except ClientError as error:
             return [error] * len(wave)
 
@@ -201,7 +220,7 @@ class Dispatcher:
         self._finalised, link = wave[-1].seq, gateways.current
         # With a trust file, a statement is also here because its receipt was false. Each must then be sent again.
         request = await_finality if self._sender.trust is None else partial(submit, wait="final")
-        report = self._sender.settle(wave, await self._results(wave, partial(request, link, wave)))
+        report = self._sender.settle(wave, await self._results(wave, partial(request, link, wave), self._attempt_s))
         is_final = not report.deferred and all(got is None or got.final for _, got in report.recorded)
         if not is_final:
             self.last_error = NotFinal("not_final", {"detail": "a statement is recorded, but not final yet"})

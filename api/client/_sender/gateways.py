@@ -39,6 +39,11 @@ class Gateways:
         self._due_s[place] = self._asked_s[place] + self._backoffs[place].next_s()
         self.position = min(range(len(self.links)), key=self._due_s.__getitem__)
 
+    def leave(self, link: Any) -> None:
+        """Go on to the next gateway, if this one is in use."""
+        if self.links and self.current is link:
+            self.position = (self.position + 1) % len(self.links)
+
     def hurry(self) -> None:
         """End the pauses that no gateway has asked for. They may be the fault of one statement."""
         self._due_s = list(self._asked_s)

@@ -165,9 +165,15 @@ def _error(status: wire.StatementStatus) -> ProblemError:
 
 def rpc_error(error: Any) -> ClientError:
     metadata = {key: str(value) for key, value in error.trailing_metadata() or ()}
-    code, after_ms = metadata.get("comity-problem"), metadata.get("retry-after-ms", "")
+    code = metadata.get("comity-problem")
     if code is None:
         return Unreachable(f"{error.code().name.lower()}: {error.details()}")
     row = PROBLEMS.get(code)
     document = {"type": type_of(code), "status": row.status if row else 500, "detail": error.details()}
-    return error_of(document, int(after_ms) / 1000 if after_ms.isascii() and after_ms.isdigit() else None)
+    problem = error_of(document, _seconds(metadata.get("retry-after-ms", "")))
+    problem._gateway_time_s = _seconds(metadata.get("comity-time-ms", ""))
+    return problem
+
+
+def _seconds(text_ms: str) -> float | None:
+    return int(text_ms) / 1000 if text_ms.isascii() and text_ms.isdigit() and len(text_ms) < 16 else None

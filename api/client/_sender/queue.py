@@ -158,7 +158,7 @@ class Queue(Database):
             elif (entry.kind, parse_statement(entry.raw).payload) == (statement.kind, statement.payload):
                 return entry.seq
             else:
-                raise Misuse(f"idempotency_key: {key!r} already names a {entry.kind} of {entry.sub} with other fields")
+                raise Misuse(f"idempotency_key: {key!r} already names {entry.kind} of {entry.sub} with other fields")
         return None
 
     def add_file(self, file: File, seq: int = NO_STATEMENT, error: ProblemError | None = None) -> None:

@@ -162,7 +162,7 @@ export async function connect(url: string | URL, options: Options): Promise<Conn
 
 /** A gateway, a participant and a trust file. `connect` makes one. */
 export class Connection {
-  private readonly unconfirmedByCall = new Map<string, Statement>();
+  private readonly open = new Map<string, { statement: Statement; call: string; isRepeatable: boolean }>();
   private readonly receipts = new Map<string, Receipt>();
   private lastIndex = -1;
   private isChecked = false;
@@ -232,7 +232,7 @@ export class Connection {
 
   /** The statements whose calls failed without a verdict. Before the program ends, save them for `send`. */
   get unconfirmed(): Statement[] {
-    return [...this.unconfirmedByCall.values()];
+    return [...this.open.values()].map(({ statement }) => statement);
   }
 
   /** Sign and send a statement of any kind. The methods of the handles do this, with typed arguments. */
@@ -244,14 +244,10 @@ export class Connection {
   ): Promise<Result<T>> {
     const payload = await payloadOf(given);
     const { photo } = given as { photo?: Uint8Array };
-    const earlier = this.unconfirmedByCall.get(callOf(kind, subject, payload));
-    // The caller knows that a statement with a receipt is recorded, so an equal call is a second event.
-    const statement = earlier && !this.receipts.has(earlier.id) ? earlier : undefined;
-    if (earlier && !statement) this.unconfirmedByCall.delete(callOf(kind, subject, payload));
-    return this.send(statement ?? (await this.identity.sign(kind, subject, payload)), {
-      ...checked("call", options),
-      photo,
-    });
+    const [call, { signal }] = [callOf(kind, subject, payload), checked("call", options)];
+    const earlier = [...this.open.values()].find((each) => each.isRepeatable && each.call === call);
+    if (earlier) earlier.isRepeatable = false; // an equal call beside this one is a second event
+    return this.send(earlier?.statement ?? (await this.identity.sign(kind, subject, payload)), { signal, photo });
   }
 
   /** Send a signed statement and the photo that it names, wait until it is final, and verify its proof. */
@@ -273,14 +269,21 @@ export class Connection {
     const call = callOf(statement.kind, statement.sub, payload);
     const forget = () => {
       this.receipts.delete(statement.id);
-      if (this.unconfirmedByCall.get(call)?.id === statement.id) this.unconfirmedByCall.delete(call);
+      this.open.delete(statement.id);
     };
-    let isSent = false;
+    const isRepeated = this.open.has(statement.id);
+    const older = isRepeated ? [] : [...this.open.values()].filter((each) => each.statement.sub === statement.sub);
+    // Of the readings A, B and A, the third is new: taking it for the first would leave B as the latest.
+    const supersede = () => {
+      for (const each of older) each.isRepeatable = false;
+    };
+    let isSent = isRepeated;
     try {
       await this.check(http);
       if (photo) await http.bytes(`v1/attachments/${hash}`, { method: "PUT", type: "image/jpeg", body: photo });
       isSent = true;
       const result = await this.confirm<T>(http, statement);
+      supersede();
       forget();
       return result;
     } catch (error) {
@@ -290,7 +293,9 @@ export class Connection {
         throw error instanceof RejectedStatement ? await this.advised(http, error) : error;
       }
       const isOpen = isSent || error instanceof Unreachable || error instanceof Unavailable;
-      if (isOpen && !this.unconfirmedByCall.has(call)) this.unconfirmedByCall.set(call, statement);
+      if (receipt) supersede();
+      // The caller knows that a statement with a receipt is recorded, so an equal call is a second event.
+      if (isOpen) this.open.set(statement.id, { statement, call, isRepeatable: !receipt });
       throw receipt ? afterRecording(error, receipt) : error;
     }
   }

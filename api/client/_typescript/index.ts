@@ -12,8 +12,9 @@
 //   throws a `TypeError` that names the field. So does an invalid subject, or an option that is unknown or empty.
 // - The errors are `Unreachable`, `UntrueAnswer` and `ProblemError`. `RejectedStatement`, `NotFound`, `NotFinal` and
 //   `Unavailable` are kinds of the last.
-// - It has one gateway and no outbox, and sends nothing before the gateway has accepted its token. A statement without
-//   a verdict stays in `unconfirmed`, and the same call sends it again. `classify(error)` returns the verdict.
+// - It has one gateway, no outbox and no idempotency keys, and sends nothing before the gateway has accepted its token.
+// - A statement without a verdict stays in `unconfirmed`, for `send`. An equal call also sends it again, unless a newer
+//   call about its subject has been recorded since. `classify(error)` returns the verdict.
 // - `connect`, and every call and iterator, takes an `AbortSignal` as the option `signal`. A statement's method takes
 //   it after the fields: `arrive({}, { signal })`.
 // - A page must come over HTTPS or from `localhost`, and the gateway must list its origin in `cors_origins`.

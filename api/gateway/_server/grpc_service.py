@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import asyncio
 import ipaddress
+import time
 from collections import deque
 from collections.abc import AsyncIterator, Sequence
 from functools import partial
@@ -296,6 +297,8 @@ def _authorization(context: Any) -> str | None:
 async def _abort(context: Any, problem: Problem) -> None:
     code = STATUS_CODES.get(problem.row.status, grpc.StatusCode.INTERNAL)
     trailing = [("comity-problem", problem.code)]
+    if problem.code == "token_expired":  # gRPC has no `Date` header by which to date the next token
+        trailing.append(("comity-time-ms", str(time.time_ns() // 1_000_000)))
     if problem.retry_after_ms:
         trailing.append(("retry-after-ms", str(problem.retry_after_ms)))
     await context.abort(code, problem.detail or problem.row.title, tuple(trailing))

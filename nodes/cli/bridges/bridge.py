@@ -307,13 +307,14 @@ async def _run(
     import sqlite3
 
     from comity.api.bridge._drivers.mqtt import MqttListener
+    from comity.api.bridge._failover import client_of
     from comity.api.bridge._fleet.fleet import Fleet, InboxSigner
     from comity.api.bridge._fleet.inbox import Inbox
     from comity.api.bridge._fleet.runner import Bridge, OutboxSender
     from comity.api.bridge._fleet.watch import BROKER_GRACE_S, FleetWatch
     from comity.api.bridge._health import DeviceHealth
     from comity.api.bridge.counters import BridgeCounters
-    from comity.api.client.http import AsyncClient, TokenSigner
+    from comity.api.client.http import TokenSigner
     from comity.nodes.cli.bridges.check import learn_ledger
 
     stopping = await _stop_event(for_s)
@@ -324,7 +325,7 @@ async def _run(
     except sqlite3.Error as error:
         stop(f"{config.data / INBOX}: {error}", EXIT_UNAVAILABLE)
     with closing(inbox):
-        async with AsyncClient(ledger.gateway) as client:
+        async with client_of(ledger._gateways) as client:
             for device in list(devices.values())[:1]:  # the devices share a folder, so one request serves all
                 await learn_ledger(device, client)
             links = {

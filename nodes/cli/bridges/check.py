@@ -173,7 +173,11 @@ async def learn_ledger(device: OnboardDevice, client: AsyncClient) -> None:
 
 
 def check_ledger(ledger: LedgerConfig, keys: dict[str, PrivateKey]) -> list[BridgeCheckResult]:
-    """Check that the gateway serves the configured authority and log, and that the keys are enrolled."""
+    """Check that each gateway serves the configured authority and log, and that the keys are enrolled."""
+    return [each for url in ledger._gateways for each in _check_gateway(replace(ledger, gateway=url), keys)]
+
+
+def _check_gateway(ledger: LedgerConfig, keys: dict[str, PrivateKey]) -> list[BridgeCheckResult]:
     from comity.api.client import http
 
     what = f"gateway {redact(ledger.gateway)}"

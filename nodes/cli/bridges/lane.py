@@ -171,7 +171,8 @@ async def _run(
 
 
 def _client(config: LaneConfig, device: Signer) -> AsyncClient:
-    from comity.api.client.http import AsyncClient, Retry, TokenSigner
+    from comity.api.bridge._failover import client_of
+    from comity.api.client.http import Retry, TokenSigner
     from comity.api.client.onboard import OnboardDevice
 
     ledger = config.ledger
@@ -182,7 +183,7 @@ def _client(config: LaneConfig, device: Signer) -> AsyncClient:
         authority=ledger.authority,
         genesis_sha256=device.genesis_sha256 if isinstance(device, OnboardDevice) else configured_ledger(ledger),
     )
-    return AsyncClient(ledger.gateway, signer=signer, retry=Retry(attempts=1))
+    return client_of(ledger._gateways, signer=signer, retry=Retry(attempts=1))
 
 
 def _listener(

@@ -237,3 +237,15 @@ test("a P-256 key that cannot be exported signs statements", async () => {
     });
   }
 });
+
+test("an equal call is a new event after a newer one, or beside a repetition", async () => {
+  const link = { alter: () => assert.fail("the answer was lost") };
+  const officer = await through("/statements", link, { attempts: 2 });
+  const note = (text) => officer.declaration(ucr).note(remark(text));
+  await Promise.all(["a", "a", "b"].map((text) => assert.rejects(note(text), Unreachable)));
+  assert.equal(officer.unconfirmed.length, 3);
+  link.alter = (body) => body;
+  const [first, second] = await Promise.all([note("b"), note("b")]);
+  assert.notEqual(first.index, second.index);
+  assert.ok((await note("a")).index > Math.max(first.index, second.index));
+});

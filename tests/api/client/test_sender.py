@@ -1,5 +1,6 @@
 """The sender's parts without a network: verdicts, order, migration and trust."""
 
+import asyncio
 import base64
 import hashlib
 import json
@@ -131,6 +132,16 @@ async def test_subjects_keep_their_order_past_a_dead_gateway_and_a_statement_tha
     await dispatcher.close()
     assert sorted(ledger.log, key=lambda each: each.sub) == sorted(statements, key=lambda each: each.sub)
     assert [each.raw for each in queue.pending()] == [blocked.raw]
+
+
+async def test_gateways_that_are_only_slow_get_longer_at_the_second_attempt(clock):
+    queue, ledger = Queue(None), Ledger()
+    queue.add(signed_statement())
+    links = [SimpleNamespace(submit=lambda raw, **_: asyncio.sleep(5, ledger.submit(raw))) for _ in range(2)]
+    dispatcher = Dispatcher(Sender(queue), AsyncRuntime(), links, (), lambda _: None, attempt_s=10, first_attempt_s=1)
+    dispatcher.start()
+    await clock.advance_until(queue.is_empty, step_s=1)
+    await dispatcher.close()
 
 
 def test_a_command_keeps_the_order_of_its_file_and_sends_nothing_behind_a_statement_without_a_verdict():

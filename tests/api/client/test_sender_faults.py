@@ -11,7 +11,7 @@ import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
+from contextlib import aclosing, closing, contextmanager
 
 import httpx
 import pytest
@@ -27,6 +27,7 @@ from comity.client import (
     OnboardDevice,
     PrivateKey,
     RejectedStatement,
+    TokenSigner,
     Unavailable,
     Unreachable,
     connect,
@@ -174,6 +175,45 @@ def test_calls_end_and_statements_are_sent_while_nothing_can_be_read(world, tmp_
                 officer.movement(mrn).note(kind="remark", note="twice")
         wait_until(lambda: len(logged(world, mrn)) == 2, "both notes")
         assert len(officer.unconfirmed) == 2
+
+
+def test_a_silent_gateway_is_asked_once_and_leaves_the_call_time_for_the_next(world):
+    mrn, asked = started(world), []
+    with (
+        proxy(world.urls[KZ], lambda path: asked.append(path) or "trickle") as silent,
+        connected(world, GATE, [silent, *[world.urls[KZ]] * 9], timeout_s=10) as gate,
+    ):
+        gate.movement(mrn).read(seals=[], photo=photo_of(mrn, 1))
+        gate.movement(mrn).queue.read(seals=[], photo=photo_of(mrn, 2))
+        assert gate.flush(PATIENCE_S)
+    assert (len(asked), len(logged(world, mrn))) == (1, 2)
+
+
+def test_a_program_that_ends_with_statements_in_memory_says_so(world):
+    program = f"""
+import sys
+from comity.client import connect
+gate = connect("{DEAD}", participant="{GATE}", key=sys.argv[1], trust=sys.argv[2])
+gate.movement("{c.make_mrn(1)}").queue.reach_border()
+"""
+    command = [sys.executable, "-c", program, world.key(GATE), world.trust(KZ)]
+    assert b"may be lost" in subprocess.run(command, check=True, capture_output=True, timeout=PATIENCE_S).stderr
+
+
+@pytest.mark.parametrize("ahead_s", [-3_600, 3_600])
+async def test_a_device_with_a_wrong_clock_reads_over_grpc(world, ahead_s):
+    mrn, origin = started(world), world.client(OFFICER).status()["origin"]
+
+    def device():
+        key = private_key(world.key(OFFICER))
+        signer = TokenSigner(
+            key, participant=OFFICER, origin=origin, authority=KZ, wall_clock=lambda: time.time() + ahead_s
+        )
+        return DeviceClient([grpc_of(world)], signer=signer)
+
+    async with device() as first, device() as second, aclosing(first.events(subject=mrn)) as events:
+        event = await anext(events)
+        assert (await second.status(bytes.fromhex(event.id))).index == event.index
 
 
 def test_events_outlast_more_failures_than_a_client_retries(world, monkeypatch):
