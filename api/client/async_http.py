@@ -14,7 +14,7 @@ from comity.api.client._operations import AsyncOperations
 from comity.api.client.exchange import (
     Retry,
 )
-from comity.api.client.httpx_transport import request_timeout
+from comity.api.client.httpx_transport import _tls_verification, request_timeout
 from comity.api.client.request_driver import RequestDriver, TokenSigner
 from comity.api.runtime.proxies import httpx_mounts
 
@@ -45,7 +45,7 @@ class AsyncClient(AsyncOperations):
             base_url=base_url,
             timeout=request_timeout(),
             transport=transport,
-            verify=verify,
+            verify=_tls_verification(verify),
             limits=limits,
             mounts=httpx_mounts(base_url),
         )

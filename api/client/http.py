@@ -50,6 +50,7 @@ from comity.api.client.httpx_transport import (
     CONNECT_TIMEOUT_S,
     EVENTS_SILENCE_MAX_S,
     REQUEST_TIMEOUT_S,
+    _tls_verification,
     request_timeout,
 )
 from comity.api.client.request_driver import RequestDriver, TokenSigner
@@ -94,7 +95,7 @@ class Client(Operations):
     - `base_url`: the gateway's address, beginning with `https://` or `http://`.
     - `signer`: signs the access tokens. Not needed to submit, or to read public data such as the status.
     - `retry`: the limits on retries.
-    - `verify`, `transport`: passed to httpx. Give `verify` an `ssl.SSLContext` to trust a private CA.
+    - `verify`, `transport`: passed to httpx. To trust a private CA, give `verify` its file or an `ssl.SSLContext`.
     - `sleep`, `rng`: replace the waiting and the backoff's randomness, for tests.
 
     Any request can raise these subclasses of `ClientError`:
@@ -122,7 +123,7 @@ class Client(Operations):
             base_url=base_url,
             timeout=request_timeout(),
             transport=transport,
-            verify=verify,
+            verify=_tls_verification(verify),
             mounts=httpx_mounts(base_url),
         )
         self._sleep = sleep

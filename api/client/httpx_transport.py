@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import os
 import ssl
+from pathlib import Path
+from typing import Any
 
 import httpx
 
@@ -12,6 +15,19 @@ from comity.api.client.exchange import NoReply, Reply, UnexpectedAnswer, Unreach
 REQUEST_TIMEOUT_S = 75.0
 CONNECT_TIMEOUT_S = 5.0
 EVENTS_SILENCE_MAX_S = 60.0
+
+
+def _tls_verification(verify: Any) -> Any:
+    """Return httpx's `verify`. It takes any other object for a context, and then fails at each request."""
+    if verify and isinstance(verify, str | os.PathLike):
+        try:
+            if Path(verify).is_dir():
+                return ssl.create_default_context(capath=verify)
+            return ssl.create_default_context(cafile=verify)
+        except OSError as error:
+            error.filename = os.fspath(verify)
+            raise
+    return verify
 
 
 def request_timeout() -> httpx.Timeout:

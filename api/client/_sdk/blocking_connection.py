@@ -11,6 +11,8 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Generic, Literal, Self, TypeVar, cast
 
+import httpx
+
 from comity.api.client._sdk import records, statements
 from comity.api.client._sdk.arguments import check_filters, check_positive, check_subject, is_selected
 from comity.api.client._sdk.delivery import Attempts, Delivery, Settings
@@ -97,7 +99,10 @@ def connect(
 
             return GrpcLink(*target_of(address))
         address = re.sub(r"(?<=[^/])/console(/.*)?$", "", address)  # people copy the address from the console
-        return Client(address, signer=identity.tokens, retry=retry, verify=verify, transport=transport)
+        try:
+            return Client(address, signer=identity.tokens, retry=retry, verify=verify, transport=transport)
+        except httpx.InvalidURL as error:
+            raise Misuse(f"url: expected an address, or a list of them: {error}") from error
 
     return Connection(lambda: list(map(link_to, urls)), identity, timeout_s, settings)
 
@@ -196,6 +201,8 @@ class Connection:
 
     def discard(self, refusal: Refusal) -> None:
         """Delete a refused statement and its files from the outbox."""
+        if not isinstance(refusal, Refusal):
+            raise Misuse("refusal: expected an item of `refused`; a statement that still waits cannot be withdrawn")
         self._delivery.queue.discard(refusal)
 
     def flush(self, timeout_s: float | None = None) -> bool:

@@ -7,7 +7,8 @@ A connection has a handle for each record: `movement(mrn)`, `declaration(ucr)`, 
 signed in the open, whereas `comity import` encrypts prices.
 
 Give it the addresses of one authority's gateways. It stays with one that works, and tries the next after a failure.
-A `grpcs://` or `grpc://` address is used only for sending, so name an HTTP address too. For a private CA, gRPC reads
+A `grpcs://` or `grpc://` address is used only for sending, so name an HTTP address too. For a private CA, give `verify`
+its file; gRPC reads
 the file that `GRPC_DEFAULT_SSL_ROOTS_FILE_PATH` names. If a gateway refuses a token for its date, tokens follow that
 gateway's clock. Statements never do. Threads may share a blocking connection, and over HTTP it also works after `fork`.
 
@@ -44,6 +45,8 @@ import re
 from collections.abc import AsyncIterator, Callable, Coroutine, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Generic, Literal, Self, TypeVar, cast
+
+import httpx
 
 from comity.api.client._sdk import records, statements
 from comity.api.client._sdk.arguments import check_filters, check_positive, check_subject, is_selected
@@ -131,7 +134,10 @@ def connect_async(
 
             return AsyncGrpcLink(*target_of(address))
         address = re.sub(r"(?<=[^/])/console(/.*)?$", "", address)  # people copy the address from the console
-        return AsyncClient(address, signer=identity.tokens, retry=retry, verify=verify, transport=transport)
+        try:
+            return AsyncClient(address, signer=identity.tokens, retry=retry, verify=verify, transport=transport)
+        except httpx.InvalidURL as error:
+            raise Misuse(f"url: expected an address, or a list of them: {error}") from error
 
     return AsyncConnection(lambda: list(map(link_to, urls)), identity, timeout_s, settings)
 
@@ -230,6 +236,8 @@ class AsyncConnection:
 
     def discard(self, refusal: Refusal) -> None:
         """Delete a refused statement and its files from the outbox."""
+        if not isinstance(refusal, Refusal):
+            raise Misuse("refusal: expected an item of `refused`; a statement that still waits cannot be withdrawn")
         self._delivery.queue.discard(refusal)
 
     async def flush(self, timeout_s: float | None = None) -> bool:

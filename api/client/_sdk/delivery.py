@@ -22,7 +22,7 @@ from comity.api.client._sdk.signing import Identity
 from comity.api.client._sender.dispatcher import Dispatcher, log
 from comity.api.client._sender.files import key_of
 from comity.api.client._sender.gateways import Gateways
-from comity.api.client._sender.queue import POSITION, Entry, Queue, State, path_of
+from comity.api.client._sender.queue import POSITION, Entry, Queue, QueuedFile, State, path_of
 from comity.api.client._sender.runtime import AsyncRuntime, Runtime, TimedOut, resolved
 from comity.api.client._sender.sender import Report, Sender
 from comity.api.client._sender.verdicts import Verdict, classify, is_from_gateway
@@ -143,6 +143,7 @@ class Delivery:
         self.resume()
 
     def resume(self) -> None:
+        self.dispatcher.watch()
         if not self.queue.is_empty():
             self.dispatcher.wake()
 
@@ -166,6 +167,7 @@ class Delivery:
         self._failed.pop(statement.sub, None)
         seq = self.queue.add(statement, is_own=is_own, is_patient=is_patient)
         self.dispatcher.wake(None if statement.kind == POSITION and is_patient else statement.sub)
+        self.dispatcher.watch()
         return seq
 
     def repeated(self, statement: Statement) -> Statement:
@@ -187,7 +189,7 @@ class Delivery:
         try:
             entry = await self._recorded(seq, call, deadline_s)
             for file in self.queue.unsent_files(seq):
-                await self.read(partial(self.sender.upload, file=file), deadline_s)
+                await self._upload(file, deadline_s)
             proven: tuple[Entry, bytes] = await self.read(partial(self._prove, entry), deadline_s)
             return proven
         except BaseException as error:  # also an interruption, after which the statement is still sent
@@ -207,6 +209,14 @@ class Delivery:
                     del self._calls[seq]
                     dispatcher.attended.discard(seq)
             self.resume()
+
+    async def _upload(self, file: QueuedFile, deadline_s: float) -> None:
+        try:
+            await self.read(partial(self.sender.upload, file=file), deadline_s)
+        except ClientError as error:
+            fate = "is kept in `refused`" if classify(error) is Verdict.REFUSED else "stays queued"
+            error.args = (f"{error}; its file is not uploaded, and {fate}",)
+            raise
 
     async def _prove(self, entry: Entry, link: Any) -> tuple[Entry, bytes]:
         try:

@@ -99,7 +99,8 @@ def payload_of(kind: str, subject: str, arguments: Payload) -> Payload:
 def _photo_sha256(photo: object) -> bytes:
     try:
         if not isinstance(photo, bytes) or len(photo) > PHOTO.max_bytes:
-            raise Malformed("bad_photo", f"expected the bytes of a JPEG file, at most {PHOTO.max_bytes}")
+            got = len(photo) if isinstance(photo, bytes) else type(photo).__name__
+            raise Malformed("bad_photo", f"expected the bytes of a JPEG file, at most {PHOTO.max_bytes}, got {got}")
         PHOTO.check(photo)
     except Malformed as error:
         raise PayloadError(Outcome.PAYLOAD_FIELD_WRONG_TYPE, "photo", str(error.args[0])) from error

@@ -8,6 +8,7 @@ from __future__ import annotations
 import logging
 import random
 import threading
+import weakref
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
@@ -27,6 +28,12 @@ _IDLE_S = 2.0
 _FINAL_WAIT_S = 10.0
 
 log = logging.getLogger("comity.client")
+
+
+async def _watch(reference: weakref.WeakMethod[Callable[[], bool]], runtime: Runtime | AsyncRuntime) -> None:
+    while (look := reference()) is not None and look():
+        del look  # a connection that its program has dropped must not live on
+        await runtime.sleep(_IDLE_S)
 
 
 class Dispatcher:
@@ -71,6 +78,7 @@ class Dispatcher:
         if readers:
             self._idle += [partial(self._verify, verifying), partial(self._upload, uploading)]
         self._waves = 0
+        self._watching = threading.Event()
         self._in_flight: set[str] = set()
         # For each subject whose last attempt failed: when it is due, and how many have failed in a row.
         self._deferred: dict[str, tuple[float, int]] = {}
@@ -95,6 +103,24 @@ class Dispatcher:
                 held = [self._idle[0]]
                 self._runtime.spawn(partial(self._work, held), partial(self._retire, held))
                 del self._idle[0]
+
+    def watch(self) -> None:
+        """Keep looking for what other processes leave in the queue's file. They cannot wake this one."""
+        with self.lock, suppress(RuntimeError):  # as in `start`
+            if self._queue.path is not None and not self._watching.is_set() and not self.is_closed:
+                self._runtime.spawn(
+                    partial(_watch, weakref.WeakMethod(self._look), self._runtime), self._watching.clear
+                )
+                self._watching.set()
+
+    def _look(self) -> bool:
+        """Start the workers if something waits. Return whether to look again."""
+        try:
+            if not self.is_closed and not self._queue.is_empty():
+                self.start()
+        except Exception as error:
+            self._note_fault(error)
+        return not self.is_closed
 
     async def close(self) -> None:
         self.is_closed = True

@@ -73,6 +73,7 @@ class QueuedFile(NamedTuple):
     seq: int
     media_type: str
     data: bytes
+    sha256: bytes  # as it was when the file was queued
 
 
 @dataclass(frozen=True, slots=True)
@@ -238,7 +239,7 @@ class Queue(Database):
         return self._files("seq = ? AND state != 3", seq)
 
     def _files(self, condition: str, *values: object) -> list[QueuedFile]:
-        rows = self.rows(f"SELECT number, seq, media_type, data FROM files WHERE {condition}", *values)
+        rows = self.rows(f"SELECT number, seq, media_type, data, sha256 FROM files WHERE {condition}", *values)
         return list(map(QueuedFile._make, rows))
 
     # ---- results

@@ -5,6 +5,7 @@ A link is a blocking or an asyncio client. It needs `submit`, and for the other 
 
 from __future__ import annotations
 
+import hashlib
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
@@ -17,7 +18,7 @@ from comity.api.client._sender.runtime import resolved
 from comity.api.client._sender.trust import FollowedTrust
 from comity.api.client._sender.verdicts import DATE_FAULTS, KEY_FAULTS, OTHER_LEDGER, Verdict, classify, is_from_gateway
 from comity.api.client.errors import ClientError, NotFinal, NotFound, ProblemError, UntrueAnswer, error_of
-from comity.api.problems import problem_from_rejection
+from comity.api.problems import problem_from_rejection, type_of
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import is_bound_elsewhere
@@ -238,6 +239,10 @@ class Sender:
     async def upload(self, link: Any, file: QueuedFile) -> None:
         """Upload a file. Raises ClientError, and sets the file aside if that is a refusal."""
         try:
+            # SQLite has no checksums, and the gateway would store damaged bytes under their own hash.
+            if hashlib.sha256(file.data).digest() != file.sha256:
+                detail = f"the file {file.sha256.hex()} was damaged in the outbox: check the disk"
+                raise error_of({"type": type_of("attachment_differs"), "status": 422, "detail": detail})
             await resolved(link.put_attachment(file.media_type, file.data))
         except ProblemError as error:
             if classify(error) is Verdict.REFUSED:

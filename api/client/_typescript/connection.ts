@@ -280,7 +280,12 @@ export class Connection {
     let isSent = isRepeated;
     try {
       await this.check(http);
-      if (photo) await http.bytes(`v1/attachments/${hash}`, { method: "PUT", type: "image/jpeg", body: photo });
+      if (photo) {
+        const sending = { method: "PUT", type: "image/jpeg", body: photo } as const;
+        const stored = await http.json<{ sha256?: string } | null>(`v1/attachments/${hash}`, sending);
+        // A captive portal answers with status 200 too.
+        if (stored?.sha256 !== hash) throw new UntrueAnswer(`expected the receipt of photo ${hash}`);
+      }
       isSent = true;
       const result = await this.confirm<T>(http, statement);
       supersede();

@@ -13,6 +13,7 @@
 // - The errors are `Unreachable`, `UntrueAnswer` and `ProblemError`. `RejectedStatement`, `NotFound`, `NotFinal` and
 //   `Unavailable` are kinds of the last.
 // - It has one gateway, no outbox and no idempotency keys, and sends nothing before the gateway has accepted its token.
+// - A photo is uploaded before its statement. While the upload fails, the statement is not sent.
 // - A statement without a verdict stays in `unconfirmed`, for `send`. An equal call also sends it again, unless a newer
 //   call about its subject has been recorded since. `classify(error)` returns the verdict.
 // - `connect`, and every call and iterator, takes an `AbortSignal` as the option `signal`. A statement's method takes

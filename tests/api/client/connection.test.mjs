@@ -249,3 +249,12 @@ test("an equal call is a new event after a newer one, or beside a repetition", a
   assert.notEqual(first.index, second.index);
   assert.ok((await note("a")).index > Math.max(first.index, second.index));
 });
+
+test("a portal's page is not taken for the upload of a photo", async () => {
+  const photo = Uint8Array.of(0xff, 0xd8, 0xff, 0xe0, 0xff, 0xd9);
+  for (const page of ["<html>", "{}"]) {
+    const portal = async (address, init) => (init.method === "PUT" ? new Response(page) : fetch(address, init));
+    const officer = await connect(url, { ...options, fetch: portal });
+    await assert.rejects(officer.movement(mrn).incident({ code: "accident", photo }), UntrueAnswer);
+  }
+});

@@ -7,6 +7,7 @@ import json
 import os
 import random
 import shutil
+import sqlite3
 import subprocess
 import sys
 import time
@@ -187,6 +188,38 @@ def test_a_silent_gateway_is_asked_once_and_leaves_the_call_time_for_the_next(wo
         gate.movement(mrn).queue.read(seals=[], photo=photo_of(mrn, 2))
         assert gate.flush(PATIENCE_S)
     assert (len(asked), len(logged(world, mrn))) == (1, 2)
+
+
+def test_an_idle_connection_sends_what_another_has_left_in_the_folder(world, tmp_path):
+    mrn = started(world)
+    with connected(world, GATE, outbox=tmp_path):
+        with connected(world, GATE, DEAD, outbox=tmp_path) as other:
+            other.movement(mrn).queue.reach_border()
+        wait_until(lambda: logged(world, mrn))
+
+
+def test_a_photo_that_was_damaged_on_disk_is_reported(world, tmp_path):
+    mrn = started(world)
+    with connected(world, GATE, DEAD, outbox=tmp_path) as gate:
+        gate.movement(mrn).queue.read(seals=[], photo=photo_of(mrn, 1), idempotency_key="read")
+    with closing(sqlite3.connect(next(tmp_path.glob("*.outbox")))) as database, database:
+        database.execute("UPDATE files SET data = ?", (photo_of(mrn, 2),))
+    with connected(world, GATE, outbox=tmp_path) as gate:
+        assert gate.flush(PATIENCE_S)
+        assert [each.error.code for each in gate.refused] == ["attachment_differs"]
+        with pytest.raises(ClientError, match=r"is recorded.*damaged.*file is not uploaded"):
+            gate.movement(mrn).read(seals=[], photo=photo_of(mrn, 1), idempotency_key="read")
+    assert len(logged(world, mrn)) == 1
+
+
+def test_bad_arguments_fail_at_once_and_not_in_the_background(world, tmp_path):
+    for how in (connect, connect_async):
+        with pytest.raises(FileNotFoundError, match=r"ca\.crt"):
+            connected(world, GATE, how=how, verify=tmp_path / "ca.crt")
+        with pytest.raises(Misuse, match="url"):
+            connected(world, GATE, DEAD + "\n", how=how)
+    with connected(world, GATE) as gate, pytest.raises(Misuse, match="cannot be withdrawn"):
+        gate.discard(gate.movement(c.make_mrn(1)).sign.reach_border())
 
 
 def test_a_program_that_ends_with_statements_in_memory_says_so(world):
