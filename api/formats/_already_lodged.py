@@ -18,7 +18,8 @@ goods prove nothing. A file is compared with each lodged declaration as follows:
   does if a spreadsheet has the same seller's invoice on another truck. Give the earlier `--ucr`, with `--amend` for a
   correction, or a new one for another truckload.
 - It fails likewise if nobody has confirmed where a spreadsheet has its invoice number, and the lodged file, once
-  opened, has other numbers above its table.
+  opened, has other numbers above its table. If that file cannot be opened, the command warns. The console never opens
+  it, so it says only that the consignment may be lodged.
 
 Sealed values are compared if `--out` still has the file's `.openings`, or if the gateway opens them for you. Otherwise
 the report says that they were not, and a spreadsheet that names a truck gives `possibly_already_lodged`.
@@ -188,9 +189,18 @@ def compare(result: ImportResult, candidate: Candidate, secret: bytes, *, is_der
     return Verdict.UNKNOWN if verdict is Verdict.SAME and (is_hidden or _is_guess(result, candidate)) else verdict
 
 
+def is_unverified(result: ImportResult, match: Candidate) -> bool:
+    """Whether a match rests on an unconfirmed invoice number, and the lodged file cannot be opened to check it."""
+    return bool(result.earlier_subjects) and _is_unconfirmed(result) and not match.original()
+
+
+def _is_unconfirmed(result: ImportResult) -> bool:
+    return bool(result.sheets) and not result.sheets[0]["confirmed"]
+
+
 def _is_guess(result: ImportResult, candidate: Candidate) -> bool:
     """Whether only an unconfirmed invoice number makes two different sheets with an equal load one consignment."""
-    if not result.sheets or result.sheets[0]["confirmed"] or changes(result, candidate.content):
+    if not _is_unconfirmed(result) or changes(result, candidate.content):
         return False
     original = candidate.original()
     if not original or hashlib.sha256(original).digest() == result.file_sha256:

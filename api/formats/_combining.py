@@ -17,7 +17,8 @@ in proportion. Each further truck needs its own `--ucr`.
 
 Two files are joined if only one has amounts, and if they name the same invoice or the invoice has no gross mass.
 `--goods` joins any files. The sheets of one workbook are joined likewise, and `--sheet` and `--goods-sheet` choose
-them.
+them. If the headings are in an unknown language, give `INVOICE --goods PACKING-LIST` the first time, and point at the
+list's parts with keys such as `file2.columns.gross_mass`. Such a key is refused for files that are not joined.
 """
 
 from __future__ import annotations

@@ -246,8 +246,8 @@ class Report:
             value.report, value.path = self, prefix + value.path
         self.values += other.values
         for problem in other.problems:
-            self.problem(problem.message, problem.field, prefix + problem.path, problem.line)
-        self.questions += [replace(each, path=prefix + each.path) for each in other.questions]
+            self.problem(problem.message, problem.field, (prefix + problem.path).rstrip(":"), problem.line)
+        self.questions += [replace(each, path=(prefix + each.path).rstrip(":")) for each in other.questions]
         self.doubts += [replace(each, path=(prefix + each.path).rstrip(":")) for each in other.doubts]
         for sheet in other.sheets:
             self.sheets.append(sheet | {"header": [each | {"path": prefix + each["path"]} for each in sheet["header"]]})

@@ -171,7 +171,7 @@ def test_an_invoice_with_its_packing_list_is_lodged_once_and_the_next_one_too(co
 
     page.click("main a[href='#/lodge']")
     assert drop("UM-1")[0] == ucr
-    expect(page.locator(".remarks")).to_contain_text(f"already lodged as {ucr}")
+    expect(page.locator(".remarks")).to_contain_text(f"{ucr} is lodged with the same load or invoice")
     assert drop("UM-2")[0] != ucr
     expect(page.locator(".remarks li")).to_have_count(0)
 

@@ -92,7 +92,9 @@ def _outdated_answers(used: Values, earlier: Values, now: Values) -> Iterator[Qu
             is_far = change(key.removeprefix("multiply."), "packages") > max(per_line, Decimal(2)).sqrt()
         topic = "scale" if text.isdigit() else key
         if is_far or earlier.get(topic, "") != now.get(topic, ""):
-            yield Question(Message("sheet.answer_outdated", answer=f"{key} = {text}"), "", [])
+            named = now.get(key, "").split() if key in ("currency", "amounts", "quantities") else []
+            readings = [Reading(Message("text.plain", text=each), {key: each}) for each in named if each.isalnum()]
+            yield Question(Message("sheet.answer_outdated", answer=f"{key} = {text}"), "", readings)
     if set(earlier.get("totals", "").split()) - set(now.get("totals", "").split()):
         yield Question(Message("sheet.total_gone"), "", [])
 

@@ -61,7 +61,9 @@ _LABELS = {
 _ANY_LABEL = "|".join(f"(?P<{name}>{pattern})" for name, pattern in _LABELS.items())
 _LABEL = re.compile(rf"(?<![a-zа-я])(?:{_ANY_LABEL})(?![a-zа-я])(?P<end>[ .)）]*[:：]?)", re.IGNORECASE)
 _STARTS_AS_NUMBER = re.compile(r"[№# ]*(?:[A-ZА-Я]{1,5} )?(?=\w)[\w/.-]*\d")
-_AFTER_NUMBER = re.compile(r"[,;，；]| \(?(?:[a-zа-я]{2}|(?i:от|dated?|dd)\b)|日期|$")
+_AFTER_NUMBER = re.compile(
+    r"[,;，；]| \(?(?:[a-zа-я]{2}|(?i:от|dated?|dd)\b)|日期| (?:[^\W\d]{4,} )?[^\W\d]{2,}[:：]|$"
+)
 _LOOSE_NUMBER = re.compile(rf"(?i){_INVOICE}\D{{0,30}}[№#] ?\S{{0,20}}\d")
 _NO_VALUE = re.compile(r"^[A-Z]{2}\d\d[A-Z\d]{14,}$|^\d{20}$|[:：]")  # an account, or another label
 _TITLE = re.compile(r"(?i)(\W*(commercial|proforma|коммерческий|商业|形式|invoice|инвойс|发票))+\W*")
@@ -78,6 +80,7 @@ _TERMS = re.compile(r"(?<![A-Za-z])(EXW|FCA|FAS|FOB|CFR|CIF|CPT|CIP|DAP|DPU|DDP)
 _AFTER_PLACE = re.compile(r"(?i)\s*\b(incoterms?|инкотермс|usd|cny|kzt|eur|total|price|value|amount|\d).*")
 _AFTER_NAME = re.compile(
     r"(?i)[,，;](?! ?(ltd|limited|inc|llc|llp)\b|[^«\"]*\w[»\"]).*|(?<=\bltd\.) .*|(?<=\bltd) .*|(?<=有限公司).+"
+    rf"| (?:{_LABELS['other']})\.?[:：].*"
 )
 _COMPANY = re.compile(
     r"(?i:\b(ltd|limited|inc|llc|llp|jsc|gmbh|corp|company)\b)|\b([TТ][OО]{2}|[OО]{3}|[ЗОП]?АО|ИП|ЖШС|ОсОО)\b|[«\"“]|公司"
@@ -183,12 +186,12 @@ def propose_cells(table: Table, given_fields: Collection[str] = ()) -> None:
         table.evidence[key] = _label_of(sheet, cell, name) if cell else ""
         seller = name_key(text) if field == CONSIGNOR else seller
         rivals = [each for each in found if name_key(values[each]) != name_key(text)][:5]
-        fact = " ".join((key, *sorted(_label_of(sheet, each, name) for each in rivals)))
+        fact = " ".join((key, *sorted(_label_of(sheet, each, name) for each in rivals), *re.findall("[:：]", text)))
         if name in mapping.cells and address != NOT_READ and not text:
             table.ask(Message("sheet.empty_pointer", cell=address, name=FIELD_NAMES[field]), 0, [])
         elif name in mapping.cells or field in given_fields or field in mapping.fields:
             table.facts.append(digest(fact, 10))
-        elif rivals or cell in odd:
+        elif rivals or cell in odd or _NO_VALUE.search(text):
             choices = {address: text or "-"} | {each.address: values[each] for each in rivals}
             readings = [Reading(Message("text.located", place=at, text=own), {key: at}) for at, own in choices.items()]
             why = Message("sheet.check_cell", name=FIELD_NAMES[field], text=f"{text!r:.60}")

@@ -157,10 +157,6 @@ class TableReader:
         figures = {name: each.sum for name, each in self._sums.items() if each.count}
         return Listing(lines, totals, stated, figures, [self._notes])
 
-    def _whole(self, name: str) -> Decimal:
-        """Tare is part of the gross mass, but charges are not part of the value."""
-        return self._sums[name].sum + (self._sums[name].extras if name == "gross_mass" else 0)
-
     def _shown(self, name: str, figure: Decimal) -> str:
         units = self._units[name]
         return figure_text(figure, next(iter(units)) if len(units) == 1 and name not in self._without_unit else "")
@@ -283,6 +279,11 @@ class TableReader:
         if row.role not in (Role.ITEM, Role.SECOND_QUANTITY):
             return number, ""
         if name == "value":
+            # Money rarely has three decimals, so the decimal mark of other cells does not settle `2,700`.
+            is_known = self._mapping.decimal or self._mapping.saved.get("decimal") or row.cell("unit_price")
+            if not (is_known or cell.kind is Kind.NUMBER) and 1 <= number < 1000 and number.as_tuple().exponent == -3:
+                why = Message("sheet.check_amount", text=f"{cell.text!r:.40}", low=figure_text(number, ""))
+                self._table.doubt(why, cell.value.path, fact="three decimals")
             return number, self._currency(row, cell, written, to)
         if name == "quantity":
             return number, self._unit(row, cell, written, to)
@@ -407,6 +408,8 @@ class TableReader:
             elif row.role is Role.CHARGE and name == "value":
                 column.extras += signed_charge(row, number)
                 self._warn(cell.value.path, Message("sheet.amount_without_item"))
+            elif row.role is Role.CHARGE and name == "quantity":  # which a total may count
+                column.extras += number
             elif row.role is Role.TARE and name in ("gross_mass", "packages"):
                 column.extras += number
                 cell.value.derive(FIELDS[name], "pallets, which belong to no item")
@@ -441,7 +444,8 @@ class TableReader:
                 above.row.cells[name][0].value.derive(FIELDS[name], "shared by several items")
         if empty and not column.is_confirmed:
             return None
-        return _converted(name, self._whole(name), next(iter(self._units["value"]), ""))
+        tare = column.extras if name == "gross_mass" else 0  # charges, however, are not part of the value
+        return _converted(name, column.sum + tare, next(iter(self._units["value"]), ""))
 
     def _may_lack_value(self, line: Line, lines: list[Line]) -> bool:
         """Whether the sheet or the user says that an item is free of charge, or the user gives its value."""

@@ -78,7 +78,6 @@ class Notes:
 
     def __init__(self, table: Table) -> None:
         self._table = table
-        self._mapping = table.mapping
         self._notes = list(self._collect())
         self.currencies: set[str] = set()  # that are said to be those of the amounts
         self.mass_units: set[str] = set()
@@ -154,7 +153,7 @@ class Notes:
         table = self._table
         totals = [row for row, role in table.layout.rows.items() if role == Role.TOTAL]
         for note in self._notes:
-            if _SCALE.search(note.text) and not any(map(str.isdigit, self._mapping.multiply.values())):
+            if _SCALE.search(note.text) and not any(map(str.isdigit, table.mapping.multiply.values())):
                 table.doubt(Message("sheet.ask_scale", text=_shown(note)), table.place(note.row), fact=note.text)
             text = _NO_FIGURE.sub(" ", note.text)
             if table.layout.rows.get(note.row, Role.TEXT) != Role.TEXT or _NUMBER.search(text):
@@ -165,7 +164,7 @@ class Notes:
                 names = [name for name in names if table.numbers(table.columns[name][0]).keys().isdisjoint(totals)]
                 for key in (f"multiply.{name}" for name in names):
                     table.evidence[key] = f"{table.evidence.get(key, '')} {text}".strip()[:_MAX_NOTE_CHARS]
-                names = [name for name in names if name not in self._mapping.multiply]
+                names = [name for name in names if name not in table.mapping.multiply]
                 if names and len(readings := readings_per_unit(table, names)) > 1:
                     table.doubt(Message("sheet.check_text", text=_shown(note)), table.place(note.row), readings, text)
 

@@ -22,15 +22,15 @@ class _Outline:
     supplier: str
 
 
-def packing_lists(files: Iterable[InputFile], options: ReadOptions) -> dict[int, list[int]]:
-    """Return the positions of packing lists, by that of their invoice.
+def packing_lists(files: Iterable[InputFile], options: ReadOptions, *, in_order: bool = False) -> dict[int, list[int]]:
+    """Return the positions of packing lists, by that of their invoice. `in_order` applies keys such as `file2.items`.
 
     An invoice has amounts, and a packing list has none. They belong together if they name the same invoice, or if they
     are the only sheets and the invoice has no gross mass, without which it cannot be lodged.
     """
     sheets, unread = {}, {}
     for at, file in enumerate(files):
-        if outline := _outline(file, options):
+        if detect(file) and (outline := _outline(file, options, at + 1 if in_order else 0)):
             sheets[at] = outline
         elif detect(file):
             unread[at] = file
@@ -51,11 +51,9 @@ def packing_lists(files: Iterable[InputFile], options: ReadOptions) -> dict[int,
     return {at: lists for at, lists in found.items() if len(lists) == 1}
 
 
-def _outline(file: InputFile, options: ReadOptions) -> _Outline | None:
+def _outline(file: InputFile, options: ReadOptions, number: int = 0) -> _Outline | None:
     try:
-        if not detect(file):
-            return None
-        options = replace(options, has_other_files=True, file_number=0)  # which file is the first is not known yet
+        options = replace(options, has_other_files=True, file_number=number)  # 0 while the order is not known
         sheets, given, saved = open_sheets(file, options, Report())
         tables = find_tables(sheets, given, saved, options)
     except FormatError:  # its import reports it

@@ -7,8 +7,8 @@ and the parties. Comity proposes one, and shows it as a grid with the resulting 
 part by a click in the console, or by [its key](#the-mapping) with `--answer`. Headings may be in any language, but the
 proposal knows only English, Russian and Chinese, from model-written lists.
 
-If a row or column is in doubt, or a party or the invoice number has a rival reading, the file is not ready until you
-confirm the layout with `--answer confirm=yes`. That accepts whatever is shown, so do not put it in a script.
+If a row, column or amount is in doubt, or a party or the invoice number has a rival reading, the file is not ready
+until you confirm the layout with `--answer confirm=yes`. That accepts whatever is shown, so do not put it in a script.
 
 **Size matrices, tables side by side and PDF are not read.**
 
@@ -33,7 +33,7 @@ These give a warning:
 
 These stop the import even if the layout is confirmed, and the report offers the answers that fit:
 
-- A missing unit or currency, a number such as `1,234`, or a heading in thousands without `multiply`.
+- A missing unit or currency, `1,234` with no known decimal mark, or a heading in thousands without `multiply`.
 - A total that differs from the items, or an item without a value among priced ones, unless it says `FOC`.
 - Over 75 t in a vehicle or in a line that is not sold by mass, a carton over 2 t, or a package under 20 g.
 - Several invoices or consignees in a column, or a tare of 1 t or more.

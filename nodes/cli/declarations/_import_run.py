@@ -13,7 +13,14 @@ from typing import Any
 
 from comity.api.attachments import kinds
 from comity.api.attachments.documents import MAX_DOCUMENT_BYTES, Document, read_document
-from comity.api.formats._already_lodged import Candidate, Search, changes, compare_files, reason_for_doubt
+from comity.api.formats._already_lodged import (
+    Candidate,
+    Search,
+    changes,
+    compare_files,
+    is_unverified,
+    reason_for_doubt,
+)
 from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.importing import NATIONAL_CONTRACT_VERSION, WCO, ImportOptions, ImportResult, import_file
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile
@@ -168,6 +175,11 @@ def skip_if_lodged(job: ImportJob, earlier: dict[str, Candidate], gateway: Gatew
         detail = f"already lodged as {lodged.ucr}, so nothing was sent"
         unchecked = "; sealed values were not compared" if "commitments" in lodged.content else ""
         job.report.update(state=ALREADY_LODGED, detail=detail + unchecked)
+        if is_unverified(result, lodged):
+            job.report["warnings"].append(
+                "the lodged file cannot be opened here, and nobody has confirmed this sheet's invoice number. "
+                "If this is another consignment, point at its number with --answer cells.invoice_number=CELL"
+            )
         job.report["warnings"] += [
             f"the file of document {number} was neither sent nor compared: the lodged one cannot be opened here. "
             f"If it has changed, add --amend REASON --ucr {lodged.ucr}"

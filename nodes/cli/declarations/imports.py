@@ -8,6 +8,7 @@ Only a payload that is ready is signed. Prices and personal details are never si
 from __future__ import annotations
 
 import hashlib
+import re
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -314,7 +315,17 @@ def _consignments(arguments: _Arguments) -> list[tuple[Path, tuple[Path, ...]]]:
     files = arguments.files
     if arguments.goods or len(files) == 1:
         return [(file, arguments.goods) for file in files]
-    lists = packing_lists(map(_import_run.input_file, files), _read_options(arguments))
+    options = _read_options(arguments)
+    lists = packing_lists(map(_import_run.input_file, files), options)
+    # Files that are not joined would each take the answers for the first, and none those for the second.
+    if not lists and (numbered := [each for each in arguments.answers if re.match(r"file\d+\.", each)]):
+        lists = packing_lists(map(_import_run.input_file, files), options, in_order=True)
+        if len(files) > 2 or lists != {0: [1]}:
+            stop(
+                f"--answer {numbered[0]}: only the files of one consignment are numbered, and these are not "
+                "recognised as one. Give INVOICE --goods PACKING-LIST, or import each file on its own",
+                EXIT_USAGE,
+            )
     joined = {at for each in lists.values() for at in each}
     return [(file, tuple(files[n] for n in lists.get(at, ()))) for at, file in enumerate(files) if at not in joined]
 

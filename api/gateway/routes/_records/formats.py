@@ -20,7 +20,7 @@ from fastapi.responses import Response
 from comity.api._messages import Message, located
 from comity.api.attachments.kinds import GOODS
 from comity.api.formats import exporting, registry
-from comity.api.formats._already_lodged import Candidate, Search, fingerprints
+from comity.api.formats._already_lodged import Candidate, Search, fingerprints, is_unverified
 from comity.api.formats._previous_leg import PreviousLeg
 from comity.api.formats._questions import with_answers
 from comity.api.formats.epcis import document as epcis
@@ -513,7 +513,8 @@ async def _as_lodged(
     if not found:
         search = await _search(gateway, caller, result, options.ucr_secret)
         lodged = search.match or search.doubt
-        found, code = lodged.ucr if lodged else "", code if search.match else "import.possibly_lodged"
+        is_certain = search.match is not None and not is_unverified(result, search.match)
+        found, code = lodged.ucr if lodged else "", code if is_certain else "import.possibly_lodged"
         subject = found or search.subject
     if subject != result.subject:
         result = await _import(gateway, caller, raw, replace(options, ucr=subject))

@@ -197,3 +197,36 @@ def test_two_unknown_lists_have_layouts_of_their_own_and_one_confirmation(scope,
     result = read("\nHavlu;50", {}, kept(read("", keys | CONFIRM), tmp_path))
     assert result.problems == ()
     assert [each["gross_mass_g"] for each in result.payload["content"]["goods"]] == [120_000, 50_000]
+
+
+LABELS = "Fatura no: TT-31\nSatıcı: Ege\nAlıcı: Sham\n"
+POINTERS = {"cells.invoice_number": "A1", "cells.consignor": "A2", "cells.consignee": "A3"} | CONFIRM
+
+
+@pytest.mark.parametrize("label", ["Tarih:", "Fatura Tarihi:"])
+def test_the_next_label_in_a_saved_cell_is_cut_off_or_doubted(label, tmp_path):
+    saved = kept(imported(sheet(LABELS + TABLE), POINTERS, parties=COUNTRIES), tmp_path)
+    later = LABELS.replace("31", f"32 A {label} 04.03.2026").replace("Sham", "Sham Tel: 123") + TABLE
+    assert declared(imported(sheet(later), saved=saved, parties=COUNTRIES))[:3] == ("TT-32 A", "Ege", "Sham")
+    unknown = imported(sheet(later.replace("Tel", "Vergi Dairesi")), saved=saved, parties=COUNTRIES)
+    assert [each.path for each in doubts_of(unknown)] == ["A3"]
+
+
+@pytest.mark.parametrize("mark", ".,")
+def test_another_cells_decimal_mark_does_not_divide_an_amount_unconfirmed(mark):
+    data = sheet(TABLE.replace("120", f"120{mark}5").replace("800", f"2{mark}700"))
+    assert [each.path for each in doubts_of(imported(data))] == ["D3"]
+    assert imported(data, {"decimal": mark}).ready
+
+
+@pytest.mark.parametrize(("total", "is_ready"), [(130, True), (131, True), (132, False)])
+def test_a_total_may_count_the_quantity_of_a_charge(total, is_ready):
+    data = sheet(f"{TABLE}Fracht;1;;100\nTotal;{total};270;1800")
+    assert imported(data, {"rows.Fracht": "charge"} | CONFIRM).ready == is_ready
+
+
+def test_an_outdated_currency_comes_with_the_one_that_the_sheet_names(tmp_path):
+    text = LABELS + "Döviz;USD\n" + TABLE.replace(" (USD)", "")
+    saved = kept(imported(sheet(text), POINTERS | {"currency": "USD"}, parties=COUNTRIES), tmp_path)
+    (doubt,) = doubts_of(imported(sheet(text.replace("USD", "EUR")), saved=saved, parties=COUNTRIES))
+    assert [each.answers for each in doubt.readings] == [{"currency": "EUR"}]

@@ -241,6 +241,24 @@ def test_another_file_is_not_already_lodged_by_an_unconfirmed_number():
     assert lodge(header=header, number="A-2").outcome == "possibly_already_lodged"
 
 
+def test_a_match_that_cannot_be_checked_has_a_warning(ledger):
+    lodge_first()
+    assert "nobody has confirmed" not in str(lodge().warnings)
+    ledger.opens_files = False
+    assert "nobody has confirmed" in str(lodge().warnings)
+
+
+def test_answers_for_the_second_file_join_it_or_are_refused():
+    write()
+    Path("packing.csv").write_text("Producto;Cantidad;Bruto\nFilter;60;120\nFilter;30;65\n", encoding="utf-8")
+    keys = [f"--answer=file2.columns.{each}" for each in ("description=A", "quantity=B", "gross_mass=C")]
+    options = (*FIRST, *ANSWERS, *keys, "--answer=confirm=yes", "--home=cn-gacc", "--partner=kz-kgd", "--json")
+    refused = run_command("import", "packing.csv", "invoice.csv", *options)
+    assert (refused.exit_code, "--goods" in refused.output, Path("suppliers").exists()) == (2, True, False)
+    (report,) = json.loads(run_command("import", "invoice.csv", "packing.csv", *options).stdout)["documents"]
+    assert (report["ready"], report["payload"]["content"]["gross_mass_g"]) == (True, 185_000)
+
+
 def test_corrected_goods_under_one_invoice_are_not_lodged_twice():
     lodge_first()
     assert lodge("--set", "gross_mass_kg=200").outcome == "declaration_already_lodged"
