@@ -19,6 +19,7 @@ Two files are joined if only one has amounts, and if they name the same invoice 
 `--goods` joins any files. The sheets of one workbook are joined likewise, and `--sheet` and `--goods-sheet` choose
 them. If the headings are in an unknown language, give `INVOICE --goods PACKING-LIST` the first time, and point at the
 list's parts with keys such as `file2.columns.gross_mass`. Such a key is refused for files that are not joined.
+Point at `file2.cells.invoice_number` too. Otherwise the list of another invoice gives at most a warning.
 """
 
 from __future__ import annotations
@@ -196,6 +197,11 @@ class _Join:
     def _compare_headers(self, conflicts: list[Conflict]) -> bool:
         """Return whether it is in doubt that both lists are of one consignment."""
         ours, theirs = invoice_numbers(self._first), invoice_numbers(self._listed)
+        unread = self._list_report._references
+        if ours and unread and not theirs and not any(key in number_key(text) for key in ours for text in unread):
+            self._report.warn(
+                Message("sheet.invoice_not_compared", first=list(ours.values()), got=f"{unread[0]!r:.60}")
+            )
         if ours and theirs and ours.keys().isdisjoint(theirs):
             message = Message("sheet.ask_invoice", first=list(ours.values()), got=list(theirs.values()))
             self._listed.documents = []

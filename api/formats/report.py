@@ -159,6 +159,7 @@ class Report:
         self.answers_used: dict[str, bool] = {}  # for each answer about a row or column, whether there is one
         self.mappings_to_save: list[dict[str, Any]] = []  # one for each file
         self.texts_above: list[str] = []  # the values above the first file's table, each with its label
+        self._references: list[str] = []  # unread numbers above the table
         self.shows_saved_buyer = False  # the first file has evidence of the buyer that is saved for its supplier
         # Dicts serve as ordered sets: the same finding is reported once.
         self._problems: dict[Problem, None] = {}

@@ -6,6 +6,7 @@ out the specification, if the file has only one for that name. It is saved with 
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
@@ -46,13 +47,18 @@ def supply_codes(items: Sequence[Item], given: Mapping[str, str], report: Report
     has_codes = bool(codes) or any(item.hs6 for item in items)
     applied: dict[str, str] = {}
     lacking: dict[str, None] = {}
+    unused: dict[str, None] = {}
     for index, (item, own) in enumerate(zip(items, names, strict=True)):
-        if item.hs6 or not own or f"items[{index}].hs" in faulty:
+        if not own or f"items[{index}].hs" in faulty:
             continue
         full = [product_key(name, item.specification) for name in own]
         bare = [name for name in own if lookup_key(name) in given_keys and len(variants[lookup_key(name)]) == 1]
         keys = sorted((*full, *bare), key=lambda each: lookup_key(each) not in given_keys)
         key = next((each for each in keys if lookup_key(each) in codes), "")
+        if item.hs6:
+            if lookup_key(key) in given_keys and not re.sub(r"\D", "", codes[lookup_key(key)]).startswith(item.hs6):
+                unused[key] = None
+            continue
         if not key:
             lacking[full[0]] = None
             if has_codes:
@@ -66,6 +72,10 @@ def supply_codes(items: Sequence[Item], given: Mapping[str, str], report: Report
             to_save[lookup_key(full[0])] = full[0], code
         if key not in full or lookup_key(key) not in given_keys:
             applied[full[0]] = code
+    if applied.keys() & saved.keys():  # a mistyped correction leaves the saved code in force
+        unused |= {key: None for key in given if key not in saved and lookup_key(key.split(" | ")[0]) not in variants}
+    if unused:
+        report.warn(Message("sheet.codes_unused", codes=f"{'; '.join(unused):.600}"))
     if applied:
         shown = "; ".join(f"{key} = {code}" for key, code in applied.items())
         report.warn(Message("sheet.codes_applied", codes=f"{shown:.2000}"))

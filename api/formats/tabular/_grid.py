@@ -12,6 +12,7 @@ from comity.api.formats.report import Report, Value
 
 MAX_CELLS = 100_000  # that are not empty, in all sheets together
 MAX_TOTAL_CHARS = 8_000_000  # of these cells: a workbook can repeat one long text in each of them
+_MAX_BREAKS = 8
 
 
 class Kind(enum.Enum):
@@ -36,6 +37,7 @@ class Cell:
     number_format: str = ""
     last_row: int = 0
     last_column: int = 0
+    lines: tuple[str, ...] = ()  # if it has several, which `text` joins
 
     @property
     def text(self) -> str:
@@ -75,7 +77,8 @@ class Sheet:
         if len(self.report.values) >= MAX_CELLS:
             raise FormatError("too_many", Message("sheet.too_many_cells", limit=MAX_CELLS))
         value = self.report.add(self.place(row, column), row, text)
-        self.rows.setdefault(row, {})[column] = Cell(row, column, kind, value, number_format)
+        lines = tuple(" ".join(line.split()) for line in text.split("\n", _MAX_BREAKS)) if "\n" in text else ()
+        self.rows.setdefault(row, {})[column] = Cell(row, column, kind, value, number_format, lines=lines)
         if is_struck:
             self.struck.add((row, column))
 

@@ -13,7 +13,7 @@ from collections.abc import Collection, Iterator
 from contextlib import suppress
 from itertools import pairwise
 
-from comity.api._messages import Message
+from comity.api._messages import Message, located
 from comity.api.formats._questions import Reading
 from comity.api.formats.model import INVOICE, Declaration, Document, Vehicle
 from comity.api.formats.tabular._grid import Cell, Sheet, column_number
@@ -60,10 +60,11 @@ _LABELS = {
 }
 _ANY_LABEL = "|".join(f"(?P<{name}>{pattern})" for name, pattern in _LABELS.items())
 _LABEL = re.compile(rf"(?<![a-zа-я])(?:{_ANY_LABEL})(?![a-zа-я])(?P<end>[ .)）]*[:：]?)", re.IGNORECASE)
-_STARTS_AS_NUMBER = re.compile(r"[№# ]*(?:[A-ZА-Я]{1,5} )?(?=\w)[\w/.-]*\d")
+_STARTS_AS_NUMBER = re.compile(r"[№# ]*(?:[A-ZА-Я]{1,5} (?:- )?)?(?=\w)[\w/.-]*\d")
 _AFTER_NUMBER = re.compile(
     r"[,;，；]| \(?(?:[a-zа-я]{2}|(?i:от|dated?|dd)\b)|日期| (?:[^\W\d]{4,} )?[^\W\d]{2,}[:：]|$"
 )
+_SERIAL_FORMAT = re.compile(r'(?:"([^"]*)")?(0+)(?:"([^"]*)")?')  # `"FV/"0000` shows 77 as FV/0077
 _LOOSE_NUMBER = re.compile(rf"(?i){_INVOICE}\D{{0,30}}[№#] ?\S{{0,20}}\d")
 _NO_VALUE = re.compile(r"^[A-Z]{2}\d\d[A-Z\d]{14,}$|^\d{20}$|[:：]")  # an account, or another label
 _TITLE = re.compile(r"(?i)(\W*(commercial|proforma|коммерческий|商业|形式|invoice|инвойс|发票))+\W*")
@@ -232,6 +233,8 @@ def _value_in(cell: Cell, name: str) -> str:
     """Return the invoice number or the party in a cell, without its label and what follows it."""
     field, labels, weak = CELLS[name]
     text = "" if cell.is_broken else cell.text[:_LONGEST_CELL]
+    if field == NUMBER and text.isdigit() and (shown := _SERIAL_FORMAT.fullmatch(cell.number_format)):
+        text = f"{shown[1] or ''}{text.zfill(len(shown[2]))}{shown[3] or ''}"
     found = _labels(text)
     if own := [each for label in (*labels, weak) for each in found if _name_of(each) == label]:
         text = text[own[0].end() : next((each.start() for each in found if each.start() > own[0].start()), None)]
@@ -244,6 +247,7 @@ def _value_in(cell: Cell, name: str) -> str:
         return party if len(party := _AFTER_NAME.sub("", text).strip()) <= _LONGEST_NAME else ""
     # All of it counts: `26 A` and `26 B` are two invoices.
     ends = [each.start() for each in _DATE.finditer(text) if text[: each.start()].endswith((" ", "("))]
+    ends = [at for at in ends if re.search(r"\d", text[:at])]  # `FV 7/12/2026` only looks like a date
     end = min(*ends, *(each.start() for each in _AFTER_NUMBER.finditer(text)), len(text))
     return number if len(number := text[:end].strip("№# .(")) <= _LONGEST_ID else ""
 
@@ -341,6 +345,21 @@ def texts_of(header: list[HeaderValue], field: str) -> list[str]:
     return [each.text for each in header if each.field == field]
 
 
+def _has_unclear_end(party: HeaderValue) -> bool:
+    """A line break or a comma may stand inside a name, or before the address."""
+    if party.cell.lines and not any(party.text in line for line in party.cell.lines):
+        return True
+    return f"{party.text}," in party.cell.text and not _COMPANY.search(party.text)
+
+
+def unread_references(table: Table) -> list[str]:
+    """Return the texts above the table that have a number and are not understood. One may name the invoice."""
+    understood = {each.cell for each in table.header}
+    cells = (cell for row in _rows_above(table) for cell in table.sheet.rows[row].values() if cell not in understood)
+    texts = (cell.text[:_LONGEST_CELL] for cell in cells)
+    return [text for text in texts if re.search(r"\d", text) and not _labels(text) and not _DATE.fullmatch(text)]
+
+
 def apply_header(header: list[HeaderValue], declaration: Declaration, names: Names) -> list[HeaderValue]:
     """Put the values into the declaration, and return those that it took."""
     taken = []
@@ -353,6 +372,9 @@ def apply_header(header: list[HeaderValue], declaration: Declaration, names: Nam
             to, declaration.documents[0].date = "documents[0].date", datetime.date.fromisoformat(each.text)
         elif to in (CONSIGNOR, CONSIGNEE):
             (declaration.consignor if to == CONSIGNOR else declaration.consignee).name = each.text
+            if _has_unclear_end(each):
+                why = Message("sheet.check_name", text=repr(each.text), field=to)
+                each.cell.value.report.warn(located(each.cell.value.path, why))
         elif to == "vehicles":
             declaration.vehicles.append(Vehicle(each.text))
         elif to == "containers":

@@ -286,7 +286,11 @@ class TableReader:
                 self._table.doubt(why, cell.value.path, fact="three decimals")
             return number, self._currency(row, cell, written, to)
         if name == "quantity":
-            return number, self._unit(row, cell, written, to)
+            unit = self._unit(row, cell, written, to)
+            is_whole_line = self._mapping.multiply.get(name, NOT_READ) == NOT_READ
+            if not number or (unit == "H87" and is_whole_line and number != number.to_integral_value()):
+                self._table.doubt(Message("sheet.check_quantity", got=figure_text(number, unit)), cell.value.path)
+            return number, unit
         if number != number.to_integral_value() or re.search(r"\d", written):
             raise UnparsableInput(Message("sheet.packages", got=f"{cell.text!r:.40}"))
         return number, ""
@@ -302,8 +306,7 @@ class TableReader:
         """Return the units or currencies that a cell's number format and its heading name."""
         key = (cell.column, cell.number_format if cell.kind is Kind.NUMBER else "", find)
         if key not in self._stated_units:
-            literals = " ".join("".join(found) for found in _FORMAT_LITERAL.findall(key[1]))
-            own = find(literals) | find(self._table.heading(cell.column))
+            own = find(_format_text(cell)) | find(self._table.heading(cell.column))
             # A product has the unit of the figure for one package.
             self._stated_units[key] = own or find(self._table.heading(self._table.rates.get(cell.column, 0)))
         return self._stated_units[key]
@@ -314,7 +317,7 @@ class TableReader:
         units = {words.as_mass_unit(written)} if written else self._stated(cell, words.mass_units_in)
         if not written and not units & self._notes.mass_units:
             units = units | self._notes.mass_units
-        return self._only(units, Message("sheet.mass_unit"), "mass_unit")
+        return self._only(units, Message("sheet.mass_unit"), "mass_unit", _format_text(cell))
 
     def _currency(self, row: Row, cell: Cell, written: str, to: str) -> str:
         # The chosen currency also stands for a sign that is not known, but not for a mistyped digit or `mln`.
@@ -334,7 +337,7 @@ class TableReader:
         beside = (each.text for each in (own, row.cell("unit_price")) if each)
         spelling = " ".join((written, cell.number_format, self._table.heading(cell.column), *beside))
         found = self._notes.currency_candidates(found, spelling)
-        return self._only(found, words.MEANINGS["currency"], "currency")
+        return self._only(found, words.MEANINGS["currency"], "currency", written or _format_text(cell))
 
     def _unit(self, row: Row, cell: Cell, written: str, to: str) -> str:
         own = row.cell("unit")
@@ -348,11 +351,12 @@ class TableReader:
             raise UnparsableInput(Message("sheet.unknown_unit", got=f"{units['']!r:.40}", advice=advice))
         if own:
             own.value.take(to)
+        sign = units.get("") or _format_text(cell)
         if not units:
             units = {self._names.unit(word): word for word in words.unit_words_in(self._table.heading(cell.column))}
-        return self._only(units.keys() - {""}, Message("sheet.quantity_unit"), "unit")
+        return self._only(units.keys() - {""}, Message("sheet.quantity_unit"), "unit", sign)
 
-    def _only(self, found: set[str], what: Message, setting: str) -> str:
+    def _only(self, found: set[str], what: Message, setting: str, sign: str) -> str:
         """Return the one unit that the file names. The chosen one applies where it names none or several."""
         table, key, unit = self._table, _OVERRULING[setting], self._chosen[setting]
         if self._chosen[key]:
@@ -363,6 +367,9 @@ class TableReader:
             (unit,) = found
         else:
             key, unit = setting, unit if unit in found or not found else ""
+        if not found and (sign := "".join(sign.split()).strip("-")):
+            # A unit that was saved for one unknown sign says nothing about another.
+            table.evidence[key] = " ".join(sorted({*table.evidence.get(key, "").split(), f"sign:{sign:.20}"}))
         table.settings_used.add(key)
         table.layout.units[key] = unit if table.layout.units.get(key, unit) == unit else "*"
         if not unit:
@@ -454,6 +461,12 @@ class TableReader:
         is_given = any(each.startswith(fields) for each in self._given_fields)
         is_saved = self._mapping.saved.get(f"rows.{lookup_key(row.label)}") == Role.ITEM and not self._mapping.confirmed
         return is_free or is_given or is_saved or bool(self._table.stated_role(row.number, row.label))
+
+
+def _format_text(cell: Cell) -> str:
+    """Return the text that a cell's format shows beside its number."""
+    literals = _FORMAT_LITERAL.findall(cell.number_format) if cell.kind is Kind.NUMBER else []
+    return " ".join(map("".join, literals))
 
 
 def _converted(name: str, number: Decimal, unit: str) -> Any:

@@ -9,6 +9,7 @@ proposal knows only English, Russian and Chinese, from model-written lists.
 
 If a row, column or amount is in doubt, or a party or the invoice number has a rival reading, the file is not ready
 until you confirm the layout with `--answer confirm=yes`. That accepts whatever is shown, so do not put it in a script.
+A quantity of zero, or a fraction of a piece, needs the confirmation each time.
 
 **Size matrices, tables side by side and PDF are not read.**
 
@@ -29,6 +30,8 @@ These give a warning:
 - A row of pallets, a total with pallets, a merged figure, or a gross mass above an empty cell. They count only in the
   total.
 - A hidden row, which is read.
+- A party's name that spans a line break, or is cut at a comma without a known legal form. Correct it with `--set`.
+- A tariff code in `[codes]` that differs from the sheet's, which is kept.
 - A unit price without an amount, or items in several currencies. There is then no total value.
 
 These stop the import even if the layout is confirmed, and the report offers the answers that fit:
@@ -67,7 +70,7 @@ from comity.api.formats.tabular._codes import supply_codes
 from comity.api.formats.tabular._columns import ColumnProposer, propose_by_content
 from comity.api.formats.tabular._confirmation import ask_to_confirm, compare_with_saved, open_doubts
 from comity.api.formats.tabular._grid import Sheet
-from comity.api.formats.tabular._header import CONSIGNOR, propose_cells, read_header, texts_of
+from comity.api.formats.tabular._header import CONSIGNOR, propose_cells, read_header, texts_of, unread_references
 from comity.api.formats.tabular._headings import Table, find_table, table_by_shape
 from comity.api.formats.tabular._letterhead import shows, texts_above
 from comity.api.formats.tabular._listing import Listing, TableReader
@@ -157,6 +160,7 @@ def _read_table(table: Table, options: ReadOptions, prefix: str) -> Listing:
         table.ask(Message("sheet.too_many_items", limit=MAX_ITEMS, got=count), 0, [])
     else:
         listing = reader.read(rows)
+    report._references = unread_references(table)
     report.doubts += open_doubts(table, "".join(texts_of(table.header, CONSIGNOR)))
     if not report.doubts:
         check_masses(table, listing.lines, table.mapping, len(texts_of(table.header, "vehicles")))

@@ -1,8 +1,10 @@
 """Pointing reaches the truth, nothing wrong is ready unconfirmed, and a confirmation is kept. All model-written."""
 
 import random
+from io import BytesIO
 
 import pytest
+from openpyxl import Workbook
 from openpyxl.styles import Font
 
 from comity.api.formats.interface import InputFile
@@ -230,3 +232,69 @@ def test_an_outdated_currency_comes_with_the_one_that_the_sheet_names(tmp_path):
     saved = kept(imported(sheet(text), POINTERS | {"currency": "USD"}, parties=COUNTRIES), tmp_path)
     (doubt,) = doubts_of(imported(sheet(text.replace("USD", "EUR")), saved=saved, parties=COUNTRIES))
     assert [each.answers for each in doubt.readings] == [{"currency": "EUR"}]
+
+
+def workbook(*texts, **formats):
+    """Return a sheet for each text, with number formats by cell in the first. `~` is a line break in a cell."""
+    book, data = Workbook(), BytesIO()
+    for at, text in enumerate(texts):
+        page = book.create_sheet() if at else book.active
+        for line in text.splitlines():
+            page.append([int(each) if each.isdigit() else each.replace("~", "\n") for each in line.split(";")])
+    for address, code in formats.items():
+        book.active[address].number_format = code
+    book.save(data)
+    return data.getvalue()
+
+
+LAMPS = "Goods;Qty;G.W.;Amount\nLamp;40;120;800"
+UNITS = {"unit": "pcs", "mass_unit": "kg", "currency": "EUR"}
+
+
+@pytest.mark.parametrize("number", ["FV 7/12/2026", "FV 64/12/2026", "AB - 62"])
+@pytest.mark.parametrize("date", ["", " 15.12.2026"])
+def test_an_invoice_number_is_read_whole(number, date):
+    data = sheet(LABELS.replace("TT-31", number + date) + TABLE)
+    assert declared(imported(data, POINTERS, parties=COUNTRIES))[0] == number
+
+
+def test_an_invoice_number_is_read_as_its_format_shows_it():
+    data = workbook(f"Invoice No:;77\n{LAMPS}", B1='"FV/"0000')
+    assert declared(imported(data, UNITS | CONFIRM))[0] == "FV/0077"
+
+
+@pytest.mark.parametrize("cell", ["B5", "C5", "D5"])
+def test_a_saved_unit_is_doubted_beside_another_unknown_sign(cell, tmp_path):
+    first, later = (workbook(LABELS + LAMPS, **{cell: f'0 "{sign}"'}) for sign in ("Kč", "zł"))
+    saved = kept(imported(first, POINTERS | UNITS, parties=COUNTRIES), tmp_path)
+    assert imported(first, saved=saved, parties=COUNTRIES).ready
+    (doubt,) = doubts_of(imported(later, saved=saved, parties=COUNTRIES))
+    assert doubt.message.code == "sheet.answer_outdated"
+
+
+@pytest.mark.parametrize("quantity", ["0", "1,200"])
+def test_an_unlikely_quantity_is_doubted(quantity):
+    result = imported(sheet(LAMPS.replace("40", quantity)), UNITS | {"decimal": ","})
+    assert "B2" in [each.path for each in doubts_of(result)]
+
+
+@pytest.mark.parametrize(
+    ("name", "warns"), [("Smith, Ali & Sons", True), ("Ege~Bursa", True), ("~Ege Ltd, Bursa", False)]
+)
+def test_a_name_with_an_unclear_end_has_a_warning(name, warns):
+    result = imported(workbook(LABELS.replace("Ege", name) + LAMPS), POINTERS | UNITS, parties=COUNTRIES)
+    assert ("consignor.name" in str(result.warnings)) == warns
+
+
+@pytest.mark.parametrize("number", ["TT-31", "TT-30"])
+def test_a_list_with_another_unread_number_has_a_warning(number):
+    data = workbook(f"{LABELS}Goods;Qty;Amount\nLamp;40;800", f"Fatura no: {number}\nGoods;Qty;G.W.\nLamp;40;120")
+    assert ("does not name the invoice" in str(imported(data, POINTERS | UNITS).warnings)) == (number == "TT-30")
+
+
+def test_a_tariff_code_without_effect_has_a_warning(tmp_path):
+    data = sheet(f"{LABELS}Goods;HS code;Qty;G.W.\nLamp;940521;40;120\nTowel;;90;150")
+    saved = kept(imported(data, POINTERS | UNITS | {"codes.Towel": "630260"}, parties=COUNTRIES), tmp_path)
+    for name, warns in (("Lamp", True), ("Towl", True), ("Towel", False)):
+        result = imported(data, {f"codes.{name}": "630291"}, saved=saved, parties=COUNTRIES)
+        assert ("are not used" in str(result.warnings)) == warns
