@@ -6,7 +6,7 @@ import hashlib
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
-from functools import partial
+from functools import cache, partial
 from typing import TYPE_CHECKING, Any
 
 from comity.api.formats._already_lodged import Candidate, Search, lodged_files
@@ -83,7 +83,7 @@ class Gateway:
                     is_amended=record["version"] > 1,
                     status=record["status"],
                     lodged_ms=record["lodged"]["time_ms"],
-                    original=partial(_original, client, ucr, content),
+                    original=cache(partial(self._open_original, ucr, content)),
                 )
                 search.consider(candidate)
             return search.match and replace(search.match, opened_files=_opened_files(client, result, search.match))
@@ -107,6 +107,11 @@ class Gateway:
                 if lacking := _lacking_documents(client, statement.sub):
                     report["lacking_documents"] = lacking
         return unanswered
+
+    def _open_original(self, ucr: str, content: Mapping[str, Any]) -> bytes:
+        """Use a new client, because a candidate outlives that of its search."""
+        with self._client() as client:
+            return _original(client, ucr, content)
 
     @contextmanager
     def _client(self) -> Iterator[Client]:
