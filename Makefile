@@ -14,7 +14,7 @@ unexport PYTHONDONTWRITEBYTECODE
 # they can be added to one environment in any order.
 installed = $(1:%=$(VENV)/.installed-%)
 # The demo and the practice network need more than their own lock only with --bridge, --connect and real lanes.
-installed_for = $(call installed,demo $(patsubst --%,%,$(filter --bridge --connect,$(1))) $(if $(findstring lanes,$(1)),bridge))
+installed_for = $(call installed,demo $(patsubst --%,%,$(filter --bridge --connect,$(1))) $(if $(findstring lanes,$(1)),bridge connect))
 
 # The whole development environment.
 setup: $(call installed,dev)

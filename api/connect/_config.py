@@ -15,6 +15,7 @@ from comity.ledger.keys.loader import KeyLocation
 CLOUDEVENTS = "cloudevents"
 CERTIFICATE_FILE = "crossing"
 SIDES = ("home", "partner")
+ROUTINE_STEPS = ("plan", "start", "unload", "clear")
 # The fields of all statements' payloads.
 FIELD_NAMES = frozenset(each.name for schema in SCHEMAS.values() for each in schema.fields)
 
@@ -119,6 +120,24 @@ class Tables:
 
 
 @dataclass(frozen=True, slots=True)
+class RoutineRule:
+    """The limits of one routine step. An empty list of posts, carriers or goods limits nothing."""
+
+    posts: tuple[str, ...] = ()
+    carriers: tuple[str, ...] = ()
+    goods: tuple[str, ...] = ()  # prefixes of tariff codes
+    officer_percent: Annotated[float, Range(0, 100)] = 0.0
+    receivers: tuple[str, ...] = ()
+    needs_named_carrier: bool = True
+
+
+@dataclass(frozen=True, slots=True)
+class Routine:
+    rules: Mapping[str, RoutineRule]  # by step
+    secret: bytes = field(default=b"", repr=False)
+
+
+@dataclass(frozen=True, slots=True)
 class ConnectorConfig:
     path: Path
     gateway: str
@@ -136,6 +155,7 @@ class ConnectorConfig:
     poll_s: Annotated[float, Key("poll_ms"), Range(20, 600_000, whole=True, unit=Fraction(1, 1000))] = 0.5
     # How long an early answer, or a message whose envelope has not arrived, waits before it is a dead letter.
     patience_s: Annotated[float, Key("patience_hours"), Range(0, 24 * 365, unit=3600)] = 72 * 3600.0
+    routine: Routine | None = None
 
     @property
     def tables_file(self) -> Path:

@@ -42,6 +42,10 @@ _OF_ALL_MESSAGES = (
 _log = logging.getLogger(__name__)
 
 
+class NotRoutineError(Exception):
+    """A step is left to officers, for now or for good. The text says why."""
+
+
 class BadMessageError(Exception):
     """The message can never be handled: it becomes a dead letter, with this reason."""
 

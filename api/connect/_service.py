@@ -23,6 +23,7 @@ from comity.api.connect._inputs.decider import Decider
 from comity.api.connect._inputs.inbox import NO_IDS, Inbox, SenderIds
 from comity.api.connect._outputs.delivery import Delivery, Sender
 from comity.api.connect._outputs.outbox import Outbox
+from comity.api.connect._routine.clerk import RoutineClerk
 from comity.api.connect._session import Secrets, Session
 from comity.api.connect._status import StatusCollector, record_trouble
 from comity.api.connect._store import Store
@@ -33,10 +34,10 @@ from comity.api.connect._transports.folder_reader import FolderReader
 from comity.api.connect._transports.folders import FolderWriter
 from comity.api.connect._transports.webhook_listener import WebhookListener
 from comity.api.connect._transports.webhooks import WebhookSender
-from comity.api.connect._workers import LedgerWorker, Part, Worker
+from comity.api.connect._workers import LedgerWorker, Part, WhenCaughtUp, Worker
 from comity.ledger.atomic_files import lock_exclusively
 
-_LEDGER, _DECISIONS = "ledger", "decisions"
+_LEDGER, _DECISIONS, _ROUTINE = "ledger", "decisions", "routine"
 _STOP_S = 20.0
 _TICK_S = 0.1
 _HOUSEKEEPING_S = 5.0
@@ -48,20 +49,6 @@ _log = logging.getLogger(__name__)
 
 class AlreadyRunningError(Exception):
     """Another process uses the data folder."""
-
-
-class _WhenCaughtUp:
-    """Holds the decider back until the log has been read, so that it never judges by the state of long ago."""
-
-    def __init__(self, decider: Decider, following: LedgerWorker) -> None:
-        self._decider = decider
-        self._following = following
-
-    def step(self) -> bool:
-        return bool(self._following.caught_up_s) and self._decider.step()
-
-    def close(self) -> None:
-        self._decider.close()
 
 
 class Connector:
@@ -210,12 +197,16 @@ class Connector:
             Outbox(store, output.name).retry_now()
             renderer, target = session.renderer(output), _target(output)
             self._start(name, Delivery(output, store, renderer, target, self._dead_letters, config.patience_s))
-        following = LedgerWorker(session, store, self._stopping, partial(self._wake, _DECISIONS, *names), once=once)
+        following = LedgerWorker(
+            session, store, self._stopping, partial(self._wake, _DECISIONS, _ROUTINE, *names), once=once
+        )
         reader = self._start(_LEDGER, following)
+        catch_up = partial(following.wait_past, wake=reader.wake)
+        if config.routine is not None:
+            self._start(_ROUTINE, WhenCaughtUp(RoutineClerk(config.routine, session, store, catch_up), following))
         if config.inputs:
-            catch_up = partial(following.wait_past, wake=reader.wake)
             decider = Decider(config, session.ledger, inbox, session.judge(store), catch_up, self._stopping.is_set)
-            self._start(_DECISIONS, _WhenCaughtUp(decider, following))
+            self._start(_DECISIONS, WhenCaughtUp(decider, following))
 
     def _is_settled(self) -> bool:
         """Return whether every worker has found nothing to do since the last work of any."""

@@ -23,9 +23,11 @@ from comity.api.connect._ledger import Ledger, reads_whole_log
 from comity.api.connect._links import Links
 from comity.api.connect._outputs.outbox import Outbox
 from comity.api.connect._outputs.rendering import Renderer
+from comity.api.connect._routine.agenda import Agenda
 from comity.api.connect._store import DataMismatchError, Store
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.ucr import _secret_of
+from comity.contracts.kernel.machine import SYSTEM
 from comity.contracts.registry.record import Participant
 from comity.ledger.algorithms import PrivateKey
 
@@ -67,6 +69,12 @@ class Session:
     def _reads(self) -> str:
         return "the whole log" if self.reads_whole_log else "its own statements"
 
+    def routine_trouble(self) -> str:
+        """Return why this participant cannot take the routine steps of its file, or nothing."""
+        if self.config.routine is None or SYSTEM in self.me.roles:
+            return ""
+        return f"routine steps need the role {SYSTEM}, which {self.me.id} does not have"
+
     def verify_store(self, store: Store) -> None:
         """Raises DataMismatchError if the store was filled for another ledger or participant, or with other rights."""
         store.verify_owner(self.ledger.genesis_sha256, self.me.id)
@@ -75,6 +83,8 @@ class Session:
 
     def claim(self, store: Store) -> None:
         """Verify a store, and bind a new one to this ledger and participant."""
+        if trouble := self.routine_trouble():
+            raise DataMismatchError(trouble)
         self.verify_store(store)
         store.claim(self.ledger.genesis_sha256, self.me.id)
         store.set_meta("reads", self._reads)
@@ -99,6 +109,8 @@ class Session:
                 links.add_version(ucr, version)
         for key in {each.key for each in events}:
             inbox.wake(key)
+        if self.config.routine is not None:
+            Agenda(store).follow(events)
 
     def _opener(self) -> ContentOpener:
         return ContentOpener(self.ledger.client, self.secrets.envelope_keys)

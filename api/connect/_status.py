@@ -30,6 +30,7 @@ from comity.api.connect._config import ConnectorConfig
 from comity.api.connect._data_mark import recorded_loss
 from comity.api.connect._dead_letters import DeadLetters
 from comity.api.connect._inputs.inbox import DONE, WAITING, Inbox
+from comity.api.connect._routine.agenda import Agenda
 from comity.api.connect._store import Store
 
 _SHOWN_REASONS = 10
@@ -60,11 +61,17 @@ def read_status(config: ConnectorConfig, store: Store) -> dict[str, Any]:
             "caught_up_s": store.meta("caught_up_s"),
             "failing": recorded_troubles(store),
             "data_loss": recorded_loss(store) or None,
+            "routine": config.routine and _routine(store),
             "channels": [
                 *(_channel(config, store, "out", each.name) for each in config.outputs),
                 *(_channel(config, store, "in", each.name) for each in config.inputs),
             ],
         }
+
+
+def _routine(store: Store) -> dict[str, Any]:
+    left = [{"what": key, "reason": reason} for key, reason in Agenda(store).reasons().items() if reason]
+    return {"done": store.meta("routine_steps", 0), "left": left}
 
 
 def _channel(config: ConnectorConfig, store: Store, direction: str, name: str) -> dict[str, Any]:

@@ -186,3 +186,17 @@ class LedgerWorker:
                 wake()
                 self._advanced.wait(0.25)
             time.sleep(0.01)  # a gateway that is behind is not asked in a tight loop
+
+
+class WhenCaughtUp:
+    """Holds a part back until the log has been read, so that it never judges by the state of long ago."""
+
+    def __init__(self, part: Part, following: LedgerWorker) -> None:
+        self._part = part
+        self._following = following
+
+    def step(self) -> bool:
+        return bool(self._following.caught_up_s) and self._part.step()
+
+    def close(self) -> None:
+        self._part.close()

@@ -40,6 +40,8 @@ def is_done(step: str, milestone: str, *, is_empty: bool, is_at_border: bool) ->
     """Return whether a step has been taken, and the truck has not gone far beyond it."""
     if is_empty and milestone == "discharged":  # its journey ends with the step itself
         return step in ("accept", "arrive")
+    if is_empty and step == WEIGH_IN:  # it may be started while it stands on the scale
+        return milestone in ("planned", "started")
     return milestone in LANE_STEPS[step].done and (is_at_border or step != "reach_border")
 
 

@@ -119,6 +119,7 @@ from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import SCHEMAS
 from comity.contracts.queries._kinds import UnknownKindError, select_kinds
 from comity.nodes.config._declared import read_fields, read_table
+from comity.nodes.config._routine import read_routine
 from comity.nodes.config._table import ConfigTable, read_config
 from comity.nodes.config._url import read_url
 
@@ -139,7 +140,7 @@ def load_connector_config(path: str | Path) -> ConnectorConfig:
         ConnectorConfig,
         table,
         {"participant": _participant, "metrics": lambda _, key: astuple(table.address(key))},
-        without=("outputs", "inputs", "tables"),
+        without=("outputs", "inputs", "tables", "routine"),
         path=file,
         gateway=read_url(table, "gateway", "http://", "https://"),
         data=data,
@@ -149,10 +150,11 @@ def load_connector_config(path: str | Path) -> ConnectorConfig:
     outputs = tuple(_output(name, each, taken) for name, each in _channels(table, "out", taken))
     inputs = tuple(_input(name, each, taken) for name, each in _channels(table, "in", taken))
     tables = _tables(table.subtable("tables"), bool(config.envelope_keys)) if "tables" in table else None
+    routine = read_routine(table.subtable("routine"), _secrets) if "routine" in table else None
     table.end()
-    if not 1 <= len(outputs) + len(inputs) + (tables is not None) <= MAX_CHANNELS:
+    if not 1 <= len(outputs) + len(inputs) + (tables is not None or routine is not None) <= MAX_CHANNELS:
         raise table.fault("out", f"expected 1 to {MAX_CHANNELS} sections such as [out.NAME], [in.NAME] and [tables]")
-    return replace(config, outputs=outputs, inputs=inputs, tables=tables)
+    return replace(config, outputs=outputs, inputs=inputs, tables=tables, routine=routine)
 
 
 def _tables(table: ConfigTable, has_envelope_keys: bool) -> Tables:

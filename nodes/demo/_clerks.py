@@ -7,25 +7,36 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import re
 import time
 from collections.abc import Mapping
 from typing import Any, Final
 
 from comity.api._payload_fields import decision_subject
 from comity.api.client.http import AsyncClient, ClientError
+from comity.contracts.declaration.record import Declaration
+from comity.contracts.escort.record import Movement
+from comity.contracts.escort.trip_request import Trip as TripRequest
 from comity.nodes.demo.authoring.custom_stories import recognition_of
-from comity.nodes.demo.traffic import POLL_S, TrafficGenerator, Trip
+from comity.nodes.demo.traffic import _OF_TRAFFIC, POLL_S, TrafficGenerator, Trip
 
 STEP_S: Final = 5.0
-# The traffic takes its own declarations through customs.
-_OF_TRAFFIC: Final = re.compile(r"[A-Z]{2}26-[A-Z]+-[0-9]+")
 _EVENTS: Final = ("register", "accept", "release", "accept_amendment", "recognise")
-_TERMS: Final = ("vehicle", "truck", "trailer", "receiver", "empty", "manned", "priority")
+
+
+def is_left_to_routine(
+    traffic: TrafficGenerator, authority: str, record: TripRequest | Movement | Declaration, has_clerks: bool = True
+) -> bool:
+    """Return whether the connector may act on a record: one of the traffic at once, and a visitor's as clerks would."""
+    if isinstance(record, Movement):
+        name = "".join(ucr for ucr, _ in record.plan.declarations)
+    else:
+        name = record.ucr if isinstance(record, Declaration) else record.subject
+    has_waited = time.time() - record.since_ms / 1000 >= traffic.pace.patience_s
+    return bool(_OF_TRAFFIC.fullmatch(name)) or (has_clerks and (has_waited or traffic.decides_soon(authority)))
 
 
 class Clerks:
-    """Decides on visitors' declarations and trip requests, one step at a time."""
+    """Decides on visitors' declarations, one step at a time, and drives the trips that they have requested."""
 
     def __init__(self, traffic: TrafficGenerator, clients: Mapping[str, AsyncClient]) -> None:
         self._traffic = traffic
@@ -36,10 +47,11 @@ class Clerks:
         while True:
             await asyncio.sleep(2 * POLL_S)
             for authority, client in self._clients.items():
-                for contract in ("declaration", "trip"):
-                    with contextlib.suppress(ClientError):
-                        for item in [each async for each in client.work(contract)]:
-                            await self._decide(authority, item)
+                with contextlib.suppress(ClientError):
+                    for item in [each async for each in client.work("declaration")]:
+                        await self._decide(authority, item)
+                    for record in [each async for each in client.movements(state="planned")]:
+                        await self._drive(record)
 
     async def _decide(self, authority: str, item: Mapping[str, Any]) -> None:
         traffic = self._traffic
@@ -47,16 +59,13 @@ class Clerks:
         if _OF_TRAFFIC.fullmatch(item["subject"]) or time.time() - item["since_ms"] / 1000 < wait_s:
             return
         awaited = {task["event"].split()[0] for task in item["tasks"] if task["by"] == authority}
-        event = "plan" if item["contract"] == "trip" else next((each for each in _EVENTS[::-1] if each in awaited), "")
+        event = next((each for each in _EVENTS[::-1] if each in awaited), "")
         # What the ledger rejects is left to a person: trying again would only use up the signer's allowance.
         attempt = (item["key"], event, item["since_ms"])
         if not event or attempt in self._tried:
             return
         self._tried.add(attempt)
-        if event == "plan":
-            await self._plan(authority, item["subject"], item["record"])
-        else:
-            await self._advance(authority, event, item["record"])
+        await self._advance(authority, event, item["record"])
 
     def _new_trip(self, authority: str, truck_id: str = "") -> Trip:
         """Return a trip that leaves an authority's country, for its route and its unused numbers."""
@@ -76,20 +85,16 @@ class Clerks:
             payload["number"] = trip.national_number(side)
         await trip.customs(side, kind, record["ucr"], payload)
 
-    async def _plan(self, authority: str, reference: str, request: Mapping[str, Any]) -> None:
-        """Plan the trip. If one of the demo's trucks is to carry one container, it also drives."""
-        terms = request["terms"]
-        trip = self._new_trip(authority, terms.get("truck", ""))
-        load = {name: terms.get(name, []) for name in ("declarations", "containers")}
-        plan = {name: value for name, value in trip.plan_payload().items() if name != "truck"}
-        plan |= load | {name: terms[name] for name in _TERMS if name in terms}
-        if terms.get("empty"):
-            plan["partner"] = trip.partner.name
-        await trip.customs(
-            trip.home, "escort.plan", trip.mrn, plan | {"carrier": request["carrier"], "request": reference}
-        )
-        if trip.truck.id == terms.get("truck") and all(len(each) == 1 for each in load.values()):
-            (trip.ucr,), (trip.container,) = load.values()
-            declaration = await self._traffic.record(authority, "declarations", trip.ucr)
-            trip.mass_g = declaration["content"]["gross_mass_g"]
-            self._traffic.adopt(trip)
+    async def _drive(self, record: Mapping[str, Any]) -> None:
+        """Drive a visitor's trip, if the connector has planned it for one of the demo's trucks and one container."""
+        traffic, home, attempt = self._traffic, record["departure"], (record["mrn"], "drive", 0)
+        ucrs = [each["ucr"] for each in record["declarations"] if not _OF_TRAFFIC.fullmatch(each["ucr"])]
+        is_routine = record["steps"][:1] and record["steps"][0]["by"] == traffic.scenario.authority(home).system
+        if attempt in self._tried or not is_routine or not len(ucrs) == len(record["containers"]) == 1:
+            return
+        self._tried.add(attempt)
+        trip = self._new_trip(home, record["truck"])
+        if trip.truck.id == record["truck"]:
+            trip.mrn, (trip.ucr,), (trip.container,) = record["mrn"], ucrs, record["containers"]
+            trip.mass_g = (await traffic.record(home, "declarations", trip.ucr))["content"]["gross_mass_g"]
+            traffic.adopt(trip)

@@ -11,11 +11,15 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import datetime
+import math
 import random
+import re
 import secrets
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import partial
+from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Final
 
 from comity.api.client._sender.commands import send_through_outages
@@ -42,6 +46,7 @@ INCIDENT_CYCLE_TRIPS: Final = (
 WAITING_MAX: Final = 3
 BROKEN, DIFFERS, WAITS = 1, 3, 5
 DISPUTED_MASS_SHARE: Final = 0.97  # the shortfall exceeds every tolerance
+_OF_TRAFFIC: Final = re.compile(r"[A-Z]{2}26-[A-Z]+-[0-9]+")  # the UCRs and trip requests that are not a visitor's
 UNDER_WAY: Final = (
     "planned",
     "loaded",
@@ -102,6 +107,7 @@ class TrafficGenerator:
         self.speaking = speaking
         self.counts = TrafficCounts()
         self.genesis_sha256 = genesis_sha256
+        self._has_routine = False  # whether connectors take the routine steps
         self._keys = keys
         self._clients = clients
         self._pace = pace
@@ -166,14 +172,18 @@ class TrafficGenerator:
                 await asyncio.sleep(self._pace.step_s * 2)
 
     async def _left_on_the_road(self) -> list[Trip]:
-        """Find the trips that were in progress when the network stopped, each with the number from its MRN."""
+        """Find the trips that were in progress when the network stopped, each with the number from its UCR."""
         found = []
         for state in UNDER_WAY:
             client = next(iter(self._clients.values()))
             async for record in client.movements(state=state):
-                truck, number = self.scenario.trucks.get(record["truck"]), record["mrn"][4:16]
-                if truck is not None and number.isdigit():  # otherwise a visitor planned it, with another number
-                    found.append(Trip(self, truck, int(number), 0))
+                truck, ucr = (
+                    self.scenario.trucks.get(record["truck"]),
+                    "".join(each["ucr"] for each in record["declarations"]),
+                )
+                if truck is not None and _OF_TRAFFIC.fullmatch(ucr):
+                    found.append(trip := Trip(self, truck, int(ucr.rpartition("-")[2]), 0))
+                    trip.mrn = record["mrn"]
         return found
 
     async def _follow(self, trip: Trip, *, planned: bool = True) -> None:
@@ -229,7 +239,8 @@ class TrafficGenerator:
         while True:
             with contextlib.suppress(Unavailable, Overloaded, Unreachable):
                 client = self._clients[ground]
-                found = await (client.movement(subject) if collection == "movements" else client.declaration(subject))
+                readers: dict[str, Any] = {"movements": client.movement, "trips": partial(client.record, "trip")}
+                found = await readers.get(collection, client.declaration)(subject)
                 record: dict[str, Any] = found["record"]
                 return record
             await asyncio.sleep(RETRY_S)
@@ -327,6 +338,8 @@ class Trip:
                 # A visitor acted first: reload the state.
                 if error.outcome not in ("movement_transition_not_allowed", "finding_not_open"):
                     raise
+        if await self._is_taken_as_routine("declarations", self.home, "released"):
+            return
         cleared = {"note": f"Exit confirmed by {self.mrn}"}
         try:
             await self.customs(self.home, "declaration.clear", self.ucr, cleared)
@@ -335,6 +348,13 @@ class Trip:
                 raise
             less = {**cleared, "rest": "The weighbridge at the border showed less"}
             await self.customs(self.home, "declaration.clear", self.ucr, less)
+
+    async def _is_taken_as_routine(self, collection: str, side: Authority, state: str) -> bool:
+        """Wait for the connector or a visitor to move the record on. If neither does, simulated customs must."""
+        if not self.traffic._has_routine:
+            return False
+        state_of = itemgetter("status" if collection == "declarations" else "state")
+        return bool(state_of(await self._watch(collection, side, SOON_S, state_of, state)) != state)
 
     async def _record(self) -> dict[str, Any]:
         return await self.traffic.record(self.home.name, "movements", self.mrn)
@@ -393,8 +413,19 @@ class Trip:
         }
 
     async def plan(self) -> None:
-        await self.customs(self.home, "escort.plan", self.mrn, self.plan_payload())
-        self.traffic.counts.planned += 1
+        traffic, plan = self.traffic, self.plan_payload()
+        if traffic._has_routine and self.carrier in traffic._keys:
+            terms = {name: plan[name] for name in ("declarations", "truck", "vehicle", "receiver", "containers")}
+            await traffic.say(
+                self.carrier, self.home.name, "trip.request", self.ucr, {"departure": self.home.name, **terms}
+            )
+            request = await self._watch("trips", self.home, math.inf, itemgetter("state"), "requested")
+            if not request["mrn"]:
+                raise TripEnded(request["state"])
+            self.mrn = request["mrn"]
+        else:  # only a visiting carrier has the key for its own requests
+            await self.customs(self.home, "escort.plan", self.mrn, plan)
+        traffic.counts.planned += 1
 
     def _places(self) -> list[str]:
         """Return the two posts and the bends of the road between them."""
@@ -413,7 +444,8 @@ class Trip:
         await self.camera(self.leaves, "gate", "seal", {"seals": seals}, "seal")
 
     async def start(self) -> None:
-        await self.customs(self.home, "escort.start", self.mrn, {})
+        if not await self._is_taken_as_routine("movements", self.home, "sealed"):
+            await self.customs(self.home, "escort.start", self.mrn, {})
 
     def _receiver(self) -> str:
         scenario = self.traffic.scenario
@@ -546,7 +578,10 @@ class Trip:
 
     async def unload(self) -> None:
         unload = {"as_declared": True, "seals": await self._readings()}
-        await self.customs(self.partner, "escort.unload", self.mrn, unload)
+        if self.traffic._has_routine and not (await self._record())["finding_details"]:
+            await self.terminal(self.enters, "weighbridge", "read", {"seals": unload["seals"], "mass_g": self.mass_g})
+        if not await self._is_taken_as_routine("movements", self.partner, "arrived"):
+            await self.customs(self.partner, "escort.unload", self.mrn, unload)
 
     async def _readings(self) -> list[dict[str, str]]:
         """Return intact readings of the current seals, whoever applied them."""

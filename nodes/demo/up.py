@@ -15,6 +15,7 @@ import time
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from typing import Any, Final, cast
 from urllib.parse import quote
@@ -25,6 +26,7 @@ from rich.console import Console
 from comity.api.client.http import AsyncClient, Client, ClientError, RejectedStatement, TokenSigner
 from comity.api.runtime.proxies import httpx_mounts
 from comity.api.tokens import sign_token
+from comity.contracts._corridors.in_force import corridor_of, pilot_corridor
 from comity.contracts.kernel.machine import AGENCY
 from comity.contracts.official_documents.kinds import BY_AGENCY
 from comity.contracts.queries.dwell import post_code
@@ -33,8 +35,9 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.keys.loader import private_key
 from comity.ledger.tlog.entry import Genesis, parse_entry
-from comity.nodes.demo._clerks import Clerks
+from comity.nodes.demo._clerks import Clerks, is_left_to_routine
 from comity.nodes.demo._history import DAY_S, RecordedTraffic
+from comity.nodes.demo._routine import routine_steps
 from comity.nodes.demo.authoring.scenario import Scenario, shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
 from comity.nodes.demo.dashboard import Dashboard
@@ -107,17 +110,21 @@ async def demonstration(
     bridged: bool = False,
     history_days: int = 0,
     validators: int = 2,
+    _routine: Callable[[TrafficGenerator, str, Any], bool] | None = None,
 ) -> AsyncIterator[DemoNetwork]:
     """Start the network, resuming any that is in the folder, and stop it afterwards. Raises CheckFailed.
 
-    A new network begins with `history_days` of simulated traffic.
+    A new network begins with `history_days` of simulated traffic. With `_routine`, it has the pilot's corridor file,
+    and connectors take the routine steps of the records that this function allows.
     """
     scenario = load_scenario(shipped_scenario())
     history_days = 0 if (root / "network").exists() else history_days
+    if _routine is not None:
+        scenario = replace(scenario, parameters={**scenario.parameters, "corridor": pilot_corridor().text()})
     network = _network(root, scenario, history_days, validators)
     # A network that an earlier release made rejects the fields of newer contract versions.
-    versions = cast(Genesis, parse_entry(network.genesis.read_bytes())).contracts
-    scenario = replace(scenario, contracts=(f"declaration:{versions.get('declaration', 1)}",))
+    genesis = cast(Genesis, parse_entry(network.genesis.read_bytes()))
+    scenario = replace(scenario, contracts=(f"declaration:{genesis.contracts.get('declaration', 1)}",))
     keys = _keys(root, network, scenario)
     try:
         history = await _record_history(scenario, keys, network) if history_days else None
@@ -156,6 +163,9 @@ async def demonstration(
             await _start_documents(network, traffic)
         else:
             await _until_executed(running, history.size)
+        if _routine is not None and corridor_of(genesis.parameters).agreed:
+            ending.enter_context(routine_steps(root, scenario, running, partial(_routine, traffic)))
+            traffic._has_routine = True
         if bridged:
             from comity.nodes.demo.bridged_trucks import bridge
 
@@ -224,6 +234,7 @@ async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.
             bridged=options.bridge,
             history_days=options.history_days,
             validators=options.validators,
+            _routine=partial(is_left_to_routine, has_clerks=options.clerks),
         )
         async with starting as started:
             for name in started.clients:

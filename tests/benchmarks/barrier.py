@@ -14,6 +14,7 @@ from pathlib import Path
 from statistics import median
 from types import SimpleNamespace
 
+from comity.contracts._corridors.in_force import pilot_corridor
 from comity.contracts.catalogue import default_versions
 from comity.nodes.demo._lanes import trucks
 from comity.nodes.demo._lanes.devices import running_lane
@@ -27,8 +28,16 @@ DRIVING_IN_S = 3
 GROSS_KG = trucks.TARE_KG + trucks.GOODS_KG
 
 
+async def plan_truck(cast, scenario, number):
+    terms, marks = await trucks.declare(cast, scenario, number)
+    mrn = trucks.with_check_digit(f"{time.strftime('%y')}KZBKT{number:09}J")
+    terms |= {"manned": True, "tare_g": trucks.TARE_KG * 1000, "carrier": trucks.CARRIER, "receiver": trucks.CARRIER}
+    await cast.say(trucks.KZ_SYSTEM, "escort.plan", mrn, terms | pilot_corridor().plan_fields("KZ/BAKHTY", "CNBKT"))
+    return trucks.Truck(mrn, marks)
+
+
 async def _started(cast, number):
-    truck = await trucks.plan_truck(cast, lanes_scenario(), number)
+    truck = await plan_truck(cast, lanes_scenario(), number)
     load = {"containers": truck.marks["containers"], "mass_g": GROSS_KG * 1000}
     seals = {"seals": [{"id": each, "class": "H"} for each in truck.marks["seals"]], "photo_sha256": bytes(32)}
     for who, event, payload in (

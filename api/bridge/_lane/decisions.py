@@ -127,6 +127,8 @@ class Visit:
         """Return the steps of this visit. The empty vehicle is weighed on a visit of its own."""
         signs, view = self.rules.signs, self.view
         loaded = tuple(each for each in signs if each not in (WEIGH_IN, WEIGH_OUT))
+        if WEIGH_IN in signs and view["empty"] and self._clearance(WEIGH_IN) and not self._is_used(WEIGH_IN):
+            return (WEIGH_IN,)
         is_light = could_be_empty(self.passage.seen.mass_g or 0, view["tare_g"], view["containers"])
         if WEIGH_IN in signs and view["milestone"] == "planned" and is_light and not self._is_used(WEIGH_IN):
             return (WEIGH_IN,)

@@ -26,6 +26,14 @@ def summary_of(raw: bytes | None) -> Summary:
     return Summary() if raw is None else Summary(*json.loads(raw))
 
 
+def keys_in_states(store: Store, contract: str, states: Sequence[str]) -> list[str]:
+    """Return the keys of a contract's records that are in one of these states, without decoding any record."""
+    first, is_named = f"{_SUMMARY}{contract}", " OR ".join("instr(value, ?)" for _ in states)
+    query = f"SELECT key, value FROM state WHERE key > ? AND key < ? AND ({is_named})"
+    rows = store.rows(query, f"{first}/", f"{first}0", *(each.encode() for each in states))
+    return [key.removeprefix(_SUMMARY) for key, raw in rows if summary_of(raw).state in states]
+
+
 class Batch:
     """Changes to the state and the events behind them, not stored yet. Reads see the changes."""
 

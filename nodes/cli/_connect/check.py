@@ -127,6 +127,8 @@ def _ledger(config: ConnectorConfig, secrets: Secrets) -> Iterator[Result]:
             yield from _data(session)
             yield from _opening(session)
             yield from _codes(session)
+            if config.routine is not None:
+                yield Result(f"routine steps: {', '.join(config.routine.rules)}", session.routine_trouble())
             if config.tables is not None and not session.reads_whole_log:
                 yield Result("tables", "they need the key of customs or an auditor")
     except ClientError as error:

@@ -266,6 +266,10 @@ def _show_status(found: dict[str, Any], as_json: bool) -> None:
         click.echo(_printable(f"failing: {part}: {trouble}"))
     if found["data_loss"]:
         click.echo(f"{found['data_loss']}; `reconcile --repair` acknowledges this")
+    if routine := found["routine"]:
+        click.echo(f"routine: {routine['done']} done, {len(routine['left'])} not taken")
+        for each in routine["left"]:
+            click.echo(_printable(f"  {each['what']}: {each['reason']}"))
     for each in found["channels"]:
         age = f" (the oldest for {each['oldest_waiting_s']:.0f} s)" if each["waiting"] else ""
         counts = f"{each['done']} done, {each['waiting']} waiting{age}, {each['dead_letters']} dead letters"

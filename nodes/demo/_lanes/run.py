@@ -6,23 +6,35 @@ import asyncio
 from collections.abc import Mapping
 from contextlib import AsyncExitStack, aclosing
 from dataclasses import replace
+from functools import partial
+from pathlib import Path
 from typing import Any, Final
 
+from comity.contracts._corridors.in_force import pilot_corridor
 from comity.nodes.demo._farm_goods.run import farm_goods_scenario, play_program
+from comity.nodes.demo._lanes.connectors import connector_process
 from comity.nodes.demo._lanes.devices import LaneDevices, running_lane
 from comity.nodes.demo._lanes.trucks import (
+    BACK_ENTRY,
+    BACK_EXIT,
+    BACK_SCALE,
+    CARRIER,
     CN,
     CN_SYSTEM,
     ENTRY,
     EXIT,
     GOODS_KG,
+    KZ,
     KZ_SYSTEM,
-    SIGNS,
+    ROUND_TRIP,
+    SHUTTLES,
     TARE_KG,
+    TERMINAL,
     YARD,
     Truck,
+    declare,
     enrol,
-    plan_truck,
+    request_trip,
     with_check_digit,
 )
 from comity.nodes.demo._participants import Participants, eventually
@@ -31,10 +43,12 @@ from comity.nodes.demo.checks.after_shutdown import audit_archive
 from comity.nodes.demo.checks.archive import run_comity
 from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.network import RunningNetwork
+from comity.nodes.demo.processes import NodeProcesses
 from comity.nodes.demo.steps import require
 from comity.nodes.provisioning.rehearsal_network import Network
 
 LANES: Final = "lanes"
+_LEAVING_S: Final = 0.5  # for which a scale is empty between two trucks
 # For each honest truck: what happens to it, what the exit lane reads instead of the truth, and the fuel that it takes.
 _HONEST: Final[tuple[tuple[str, dict[str, Any], int], ...]] = (
     ("A camera read B as 8", {"plate": "KZ/111A8C18"}, 0),
@@ -44,8 +58,14 @@ _HONEST: Final[tuple[tuple[str, dict[str, Any], int], ...]] = (
 
 
 def lanes_scenario() -> Scenario:
-    title = "Trucks pass real lanes with misreadings, and a swapped container is stopped"
-    return replace(farm_goods_scenario(), name=LANES, title=title, origin=f"comity.example/{LANES}")
+    title = "Trucks cross and return without officers, and a swapped container is stopped"
+    return replace(
+        farm_goods_scenario(),
+        name=LANES,
+        title=title,
+        origin=f"comity.example/{LANES}",
+        parameters={"corridor": pilot_corridor().text()},
+    )
 
 
 async def run_lanes(run: DemoRun) -> Network:
@@ -54,50 +74,98 @@ async def run_lanes(run: DemoRun) -> Network:
 
 async def _tell(run: DemoRun, running: RunningNetwork) -> None:
     async with aclosing(Participants(running, run.keys, run.places.work)) as cast, AsyncExitStack() as stack:
-        with run.steps.step("lanes", "Three lane bridges run, with simulated devices") as step:
+        with run.steps.step(
+            "lanes", "Lane bridges run with simulated devices, and connectors take routine steps"
+        ) as step:
             step.detail = f"{await enrol(cast)} participants"
-            lanes = {}
-            for who, signs in SIGNS.items():
-                lanes[who] = await stack.enter_async_context(
-                    running_lane(cast, who, signs, run.places.work / signs[-1])
-                )
-            trucks = await asyncio.gather(*(plan_truck(cast, run.scenario, n + 1) for n in range(len(_HONEST) + 1)))
+            lanes = await _start_programs(cast, stack, run.places.work)
+        with run.steps.step("requests", "The carrier's requests were planned, and its trucks weighed in") as step:
+            trucks = await asyncio.gather(*(_requested(cast, run.scenario, n + 1) for n in range(len(_HONEST) + 1)))
+            for truck in trucks:
+                await _pass(lanes[YARD], truck.marks | {"seals": []}, TARE_KG)
+            step.detail = f"{len(trucks)} trips"
         for number, (title, misread, fuel_kg) in enumerate(_HONEST):
             with run.steps.step(f"truck-{number + 1}", f"{title}: nobody was needed") as step:
                 await _cross(cast, lanes, trucks[number], misread, TARE_KG + fuel_kg)
                 step.detail = trucks[number].mrn
         with run.steps.step("swap", "A swapped container was held at the exit") as step:
             step.detail = await _swap(cast, lanes, trucks[-1])
+        with run.steps.step("unload", "The trucks weighed out, and their exits were confirmed"):
+            for truck, (_, _, fuel_kg) in zip(trucks, _HONEST, strict=False):
+                await _unload(cast, lanes, truck, TARE_KG + fuel_kg)
+        with run.steps.step("return", "The unmanned shuttles came back empty") as step:
+            returned = [await _return(cast, lanes, *each) for each in zip(trucks, SHUTTLES, strict=False)]
+            step.detail = ", ".join(returned)
         run.places.papers.mkdir(exist_ok=True)
-        for truck in trucks:
-            (run.places.papers / f"{truck.mrn}.crossing").write_bytes(
-                await cast.client(CN_SYSTEM).certificate(truck.mrn)
-            )
+        for mrn in (*(truck.mrn for truck in trucks), *returned):
+            (run.places.papers / f"{mrn}.crossing").write_bytes(await cast.client(CARRIER).certificate(mrn))
         run.report["scenario"] = {"name": run.scenario.name, "title": run.scenario.title, "trucks": len(trucks)}
 
 
-async def _pass(lane: LaneDevices, marks: Mapping[str, Any], tare_kg: int = TARE_KG) -> None:
+async def _start_programs(cast: Participants, stack: AsyncExitStack, work: Path) -> dict[str, LaneDevices]:
+    # Kazakhstan runs two copies, as an authority would that cannot afford to lose one.
+    systems = enumerate((KZ_SYSTEM, KZ_SYSTEM, CN_SYSTEM), 1)
+    stack.enter_context(
+        NodeProcesses(connector_process(cast, who, work / f"connector-{n}") for n, who in systems)
+    ).start()
+    return {
+        who: await stack.enter_async_context(running_lane(cast, who, signs, work / who.replace("/", "-")))
+        for who, signs in ROUND_TRIP.items()
+    }
+
+
+async def _requested(cast: Participants, scenario: Scenario, number: int) -> Truck:
+    terms, marks = await declare(cast, scenario, number)
+    terms |= {"truck": SHUTTLES[number - 1]} if number <= len(SHUTTLES) else {"manned": True}
+    return Truck(await request_trip(cast, f"OUT-{number}", {"departure": KZ, **terms}), marks)
+
+
+async def _reaches(cast: Participants, mrn: str, state: str) -> Mapping[str, Any]:
+    ask = partial(cast.client(CARRIER).movement, mrn)
+    return dict(
+        (await eventually(f"{mrn} to be {state}", ask, lambda each: each["record"]["state"] == state))["record"]
+    )
+
+
+async def _pass(lane: LaneDevices, marks: Mapping[str, Any], mass_kg: int) -> None:
     async def is_open() -> bool:
         return lane.opened.is_set()
 
     await lane.read(**marks)
-    lane.weigh(tare_kg + GOODS_KG)
+    lane.weigh(mass_kg)
     await eventually(f"the barrier to open for {marks['plate']}", is_open)
     lane.weigh(0)
+    await asyncio.sleep(_LEAVING_S)
 
 
 async def _cross(
     cast: Participants, lanes: Mapping[str, LaneDevices], truck: Truck, misread: dict[str, Any], tare_kg: int
 ) -> None:
-    await _pass(lanes[YARD], truck.marks)
-    await cast.say(KZ_SYSTEM, "escort.start", truck.mrn)
-    await _pass(lanes[EXIT], truck.marks | misread, tare_kg)
-    await _pass(lanes[ENTRY], truck.marks, tare_kg)
-    seals = [{"id": each, "state": "intact"} for each in truck.marks["seals"]]
-    masses = {"mass_g": (tare_kg + GOODS_KG) * 1000, "tare_g": tare_kg * 1000}
-    await cast.say(CN_SYSTEM, "escort.unload", truck.mrn, {"as_declared": True, "seals": seals, **masses})
-    poor = (await cast.client(CN_SYSTEM).movement(truck.mrn))["record"]["poor_readings"]
+    await _pass(lanes[YARD], truck.marks, TARE_KG + GOODS_KG)
+    await _reaches(cast, truck.mrn, "started")
+    for who in (EXIT, ENTRY, TERMINAL):
+        await _pass(lanes[who], truck.marks | (misread if who == EXIT else {}), tare_kg + GOODS_KG)
+    poor = (await _reaches(cast, truck.mrn, "arrived"))["poor_readings"]
     require([each["by"] for each in poor] == [EXIT], f"expected one poor reading at the exit, got {poor}")
+
+
+async def _unload(cast: Participants, lanes: Mapping[str, LaneDevices], truck: Truck, tare_kg: int) -> None:
+    await _pass(lanes[TERMINAL], truck.marks | {"seals": []}, tare_kg)
+    ucr = (await _reaches(cast, truck.mrn, "discharged"))["declarations"][0]["ucr"]
+    ask = partial(cast.client(KZ_SYSTEM).declaration, ucr)
+    await eventually(f"the exit of {ucr} to be confirmed", ask, lambda each: each["record"]["status"] == "cleared")
+
+
+async def _return(cast: Participants, lanes: Mapping[str, LaneDevices], truck: Truck, computer: str) -> str:
+    marks = truck.marks | {"seals": []}
+    vehicle = {"vehicle": marks["plate"], "trailer": marks["trailer"], "containers": marks["containers"]}
+    mrn = await request_trip(cast, f"BACK-{truck.mrn}", {"departure": CN, "empty": True, "truck": computer, **vehicle})
+    await _pass(lanes[BACK_SCALE], marks, TARE_KG)
+    await _reaches(cast, mrn, "started")
+    for who in (BACK_EXIT, BACK_ENTRY):
+        await _pass(lanes[who], marks, TARE_KG)
+    await _reaches(cast, mrn, "discharged")
+    return mrn
 
 
 async def _swap(cast: Participants, lanes: Mapping[str, LaneDevices], truck: Truck) -> str:
@@ -105,8 +173,8 @@ async def _swap(cast: Participants, lanes: Mapping[str, LaneDevices], truck: Tru
         record = await cast.connection(KZ_SYSTEM).movement(truck.mrn).get()
         return list(record.differences)
 
-    await _pass(lanes[YARD], truck.marks)
-    await cast.say(KZ_SYSTEM, "escort.start", truck.mrn)
+    await _pass(lanes[YARD], truck.marks, TARE_KG + GOODS_KG)
+    await _reaches(cast, truck.mrn, "started")
     await lanes[EXIT].read(**truck.marks | {"containers": [with_check_digit("TGHU777777")]})
     lanes[EXIT].weigh(TARE_KG + GOODS_KG)
     found = await eventually("a finding about the container", differences)
@@ -121,9 +189,10 @@ def check_lanes(run: DemoRun, network: Network) -> None:
         files = sorted(run.places.papers.iterdir())
         proofs = run_comity("verify", *map(str, files), *options).report()["proofs"]
         answers = [each["assessment"]["in_order"] for each in proofs if each["holds"]]
-        require(answers == [*["yes"] * len(_HONEST), "no"], f"the certificates say: {answers}")
+        honest = len(_HONEST) + len(SHUTTLES)
+        require(sorted(answers) == ["no", *["yes"] * honest], f"the certificates say: {answers}")
         traffic = run_comity("traffic", str(run.places.archive), "--no-index", *options).report()
-        require(traffic["unaided"] == traffic["trucks"] == len(_HONEST), f"comity traffic says: {traffic}")
+        require(traffic["unaided"] == traffic["trucks"] == honest, f"comity traffic says: {traffic}")
         run.report["papers"] = {"files": [f"papers/{each.name}" for each in files], "printed": None}
         step.detail = f"{traffic['unaided']} of {traffic['trucks']} crossings needed no person"
     audit_archive(run, network)

@@ -1,4 +1,4 @@
-"""The trucks of the scenario, with their declarations and plans."""
+"""The trucks of the scenario, with their declarations and trip requests."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from comity.contracts.kernel.identifiers import iso6346_check_digit
 from comity.ledger.algorithms import EDDSA, PrivateKey
-from comity.nodes.demo._participants import Participants
+from comity.nodes.demo._participants import Participants, eventually
 from comity.nodes.demo.authoring.custom_stories import recognition_of
 from comity.nodes.demo.authoring.scenario import Scenario
 from comity.nodes.provisioning.rehearsal_network import document_statements
@@ -17,11 +17,28 @@ from comity.nodes.provisioning.rehearsal_network import document_statements
 KZ, CN = "kz-kgd", "cn-gacc"
 KZ_SYSTEM, CN_SYSTEM, TRADER, CARRIER = f"{KZ}/system", f"{CN}/system", "kz/astyk-agro", "kz/zhetysu-trans"
 YARD, EXIT, ENTRY = "kz/bakhty/yard", "kz/bakhty/lane-1", "cn/baketu/lane-1"
+TERMINAL, BACK_SCALE, BACK_EXIT, BACK_ENTRY = (
+    "cn/baketu/yard",
+    "cn/baketu/scale",
+    "cn/baketu/lane-2",
+    "kz/bakhty/lane-2",
+)
 SIGNS: Final = {YARD: ("load", "seal"), EXIT: ("reach_border", "offer"), ENTRY: ("accept",)}
+# The lanes of a round trip on which nobody states a tare.
+ROUND_TRIP: Final = {
+    **SIGNS,
+    YARD: ("weigh_in", *SIGNS[YARD]),
+    TERMINAL: ("arrive", "weigh_out"),
+    BACK_SCALE: ("weigh_in",),
+    BACK_EXIT: SIGNS[EXIT],
+    BACK_ENTRY: SIGNS[ENTRY],
+}
+SHUTTLES: Final = ("kz/truck/s-1", "kz/truck/s-2")
 TARE_KG, GOODS_KG = 17_000, 24_000
 _ROLES: Final = {
     **dict.fromkeys((KZ_SYSTEM, CN_SYSTEM), "customs.system"),
-    **dict.fromkeys(SIGNS, "terminal"),
+    **dict.fromkeys(ROUND_TRIP, "terminal"),
+    **dict.fromkeys(SHUTTLES, "truck"),
     f"{KZ}/officer": "customs.officer",  # only exports the archive
     TRADER: "declarant",
     CARRIER: "carrier",
@@ -51,10 +68,10 @@ async def enrol(cast: Participants) -> int:
     return len(_ROLES)
 
 
-async def plan_truck(cast: Participants, scenario: Scenario, number: int) -> Truck:
-    """Declare one container of flour, have both sides agree to it, and plan its truck."""
+async def declare(cast: Participants, scenario: Scenario, number: int) -> tuple[dict[str, Any], dict[str, Any]]:
+    """Declare one container of flour, and have both sides agree to it. Return the terms of its trip, and its marks."""
     today, container = datetime.datetime.now(datetime.UTC), with_check_digit(f"KZTU{number:06}")
-    ucr, mrn = f"KZ{today:%y}-FLOUR-{number:04}", with_check_digit(f"{today:%y}KZBKT{number:09}J")
+    ucr = f"KZ{today:%y}-FLOUR-{number:04}"
     plate, trailer = f"KZ/{100 + 11 * number}ABC18", f"KZ/{100 + 11 * number}KLM18"
     content = {
         "consignor": TRADER,
@@ -66,16 +83,23 @@ async def plan_truck(cast: Participants, scenario: Scenario, number: int) -> Tru
         "containers": [container],
         "documents": [],
     }
-    await cast.say(TRADER, "declaration.lodge", ucr, {"home": KZ, "partner": CN, "content": content})
+    await cast.say(
+        TRADER, "declaration.lodge", ucr, {"home": KZ, "partner": CN, "carrier": CARRIER, "content": content}
+    )
     await cast.say(KZ_SYSTEM, "declaration.register", ucr)
     await cast.say(KZ_SYSTEM, "declaration.accept", ucr, {"number": f"51804/{today:%d%m%y}/{number:07}"})
     await cast.say(KZ_SYSTEM, "declaration.release", ucr, {"version": 1})
     recognition = {**recognition_of(scenario, 1, f"Released by {KZ}"), "number": f"9405{today.year}1{number:09}"}
     await cast.say(CN_SYSTEM, "declaration.recognise", ucr, recognition)
-    places = [post.place for post in scenario.posts.values()]
-    vehicle = {"vehicle": plate, "trailer": trailer, "manned": True, "tare_g": TARE_KG * 1000}
-    load = {"declarations": [ucr], "containers": [container], "carrier": CARRIER, "receiver": CARRIER}
-    way = {"exit_post": places[0], "entry_post": places[1], "route": places, "corridor_m": 150}
-    limits = {"limit_to_border_s": 5_400, "limit_to_destination_s": 5_400}
-    await cast.say(KZ_SYSTEM, "escort.plan", mrn, {**vehicle, **load, **way, **limits})
-    return Truck(mrn, {"plate": plate, "trailer": trailer, "containers": [container], "seals": [f"HS{number:08}"]})
+    terms = {"vehicle": plate, "trailer": trailer, "declarations": [ucr], "containers": [container]}
+    return terms, {"plate": plate, "trailer": trailer, "containers": [container], "seals": [f"HS{number:08}"]}
+
+
+async def request_trip(cast: Participants, reference: str, terms: dict[str, Any]) -> str:
+    """Ask for a trip as the carrier, and return its MRN once a connector has planned it."""
+
+    async def mrn() -> str:
+        return str((await cast.client(CARRIER).record("trip", reference))["record"]["mrn"] or "")
+
+    await cast.say(CARRIER, "trip.request", reference, terms)
+    return await eventually(f"a plan for {reference}", mrn)

@@ -40,7 +40,9 @@ async def border(tmp_path_factory):
     with pytest.MonkeyPatch.context() as patch:
         # Three days would otherwise have no dispute, whose ruling must carry the simulated time.
         patch.setattr(_history, "_INCIDENTS", (*_history._INCIDENTS, *[DIFFERS] * 8))
-        async with demonstration(folder, TrafficTiming(step_s=0), history_days=3) as started:
+        async with demonstration(
+            folder, TrafficTiming(step_s=0), history_days=3, _routine=_clerks.is_left_to_routine
+        ) as started:
             yield started
 
 
@@ -294,3 +296,5 @@ async def test_the_demos_customs_release_a_visitors_goods_and_drive_the_requeste
         clerks.cancel()
     await traffic._adopted[truck.id].go_on()
     assert (await traffic.record(KZ, "declarations", "VISITOR-1"))["status"] == "cleared"
+    unloading = (await traffic.record(KZ, "movements", traffic._adopted[truck.id].mrn))["readings"][-1]
+    assert unloading["remark"].startswith("Routine step.")

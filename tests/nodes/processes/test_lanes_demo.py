@@ -12,4 +12,6 @@ pytestmark = pytest.mark.processes
 def test_misread_trucks_cross_and_a_swapped_container_is_held(tmp_path):
     done = manual.comity(["demo", "--scenario", "lanes", "--json"], tmp_path)
     assert done.returncode == 0, done.stderr
-    assert {"truck-3", "swap", "verify", "audit"} <= {step["name"] for step in json.loads(done.stdout)["steps"]}
+    assert {"truck-3", "swap", "unload", "return", "verify", "audit"} <= {
+        step["name"] for step in json.loads(done.stdout)["steps"]
+    }

@@ -50,7 +50,8 @@ export function placesText(masses_g) {
 }
 
 /** An adverse fact of a movement's summary. */
-export const adverseText = ({ topic, value }) => pair(word("remark", topic), word(TOPICS[topic]?.words, value));
+export const adverseText = ({ topic, value }) =>
+  pair(word(topic === "goods" ? "field" : "remark", topic), word(TOPICS[topic]?.words, value));
 
 /** In the review of a decision on a declaration or a document: the trucks that it would stop. */
 export const stoppedTrucks = ({ stopped = /** @type {any[]} */ ([]), more_trucks = false }) => ({
@@ -70,7 +71,7 @@ export function findingText({ kind, subject, expected = null, seen = null }) {
   }
   const name = capitalised(word("finding", kind));
   if (kind === "undeclared" && expected)
-    return pair(name, t("timeline.found_goods", { expected: mass(expected), seen }));
+    return pair(name, t("timeline.found_goods", { expected: mass(Number(expected)), seen }));
   // Its subject is the id of an inspection result, or the kind of control.
   if (kind === "inspection")
     return pair(name, subject.includes("/") ? documentNumber(subject) : word("value", subject));

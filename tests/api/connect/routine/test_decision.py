@@ -1,0 +1,167 @@
+"""Which steps are routine, with careless and dishonest carriers. Masses are in tonnes, and a truck weighs 15."""
+
+import pytest
+
+from comity.api.connect._config import ROUTINE_STEPS, Routine, RoutineRule
+from comity.api.connect._errors import NotRoutineError
+from comity.api.connect._routine.decision import RoutineJudge
+from comity.api.connect._routine.sampling import is_selected, is_selected_and_unstarted
+from comity.contracts._corridors.in_force import pilot_corridor
+from comity.contracts.catalogue import read_record
+from tests.border_day.post import Ledger
+from tests.contracts import corridor as c
+from tests.contracts.escort.v4.post_support import (
+    AGRO,
+    CN,
+    CN_SYSTEM,
+    FAR,
+    KZ,
+    KZ_SYSTEM,
+    SILK,
+    STEPPE,
+    WHY,
+    grams,
+)
+
+
+@pytest.fixture
+def p():
+    return Ledger()
+
+
+def routine(steps=ROUTINE_STEPS, secret=b"s", **limits):
+    return Routine(dict.fromkeys(steps, RoutineRule(**limits)), secret)
+
+
+def taken(p, key, who=KZ_SYSTEM, rules=None, others=()):
+    """Take the routine step. Return its kind, or why it is left to officers, or None if none is due."""
+    rules = rules or routine()
+    selected = [each for each in map(p.movement, others) if is_selected_and_unstarted(rules, each, p.now_ms)]
+    judge = RoutineJudge(rules, who.split("/")[0], {"kz-kgd": "KZ", "cn-gacc": "CN"}, p.state, p.now_ms, selected)
+    try:
+        intent = judge.next_step(key, read_record(key.split("/")[0], p.state.get(key))[1])
+        if intent is None:
+            return None
+        judge.check_result(
+            c.fake_statement(intent.kind, who, intent.subject, intent.payload, p.now_ms // 1000), p.height
+        )
+    except NotRoutineError as error:
+        return str(error)
+    p.do(intent.kind, who, intent.subject, intent.payload)
+    return intent.kind
+
+
+def requested(p, carrier=STEPPE, recognised=True, **terms):
+    p.govern("corridor", pilot_corridor().text())
+    ucr = p.declare(recognised=recognised)
+    if carrier:
+        p.do("declaration.name_carrier", AGRO, ucr, {"carrier": carrier, "reason": "It has the contract."})
+    usual = {"departure": "kz-kgd", "vehicle": "KZ/778ABC18", "manned": True, "declarations": [ucr]}
+    p.do("trip.request", STEPPE, ucr, usual | terms)
+    return f"trip/{ucr}"
+
+
+@pytest.mark.parametrize(
+    ("terms", "limits", "result"),
+    [
+        ({}, {"carriers": (STEPPE,), "posts": ("CNBKT",), "goods": ("84",)}, "escort.plan"),
+        ({"empty": True, "declarations": []}, {}, "escort.plan"),
+        ({}, {"carriers": (SILK,)}, "`carriers`"),
+        ({}, {"posts": ("KZDOS",)}, "`posts`"),
+        ({}, {"goods": ("10",)}, "`goods`"),
+        ({"carrier": SILK}, {"needs_named_carrier": False}, "does not name"),
+        ({"carrier": None}, {}, "does not name"),
+        ({"carrier": None}, {"needs_named_carrier": False}, "escort.plan"),
+        ({"receiver": SILK}, {}, "liable"),
+        ({"receiver": SILK}, {"receivers": (SILK,)}, "escort.plan"),
+        ({"recognised": False}, {}, "recognised"),
+        ({"declarations": ["NONE-1"]}, {}, "no declaration"),
+        ({"exit_post": "KZDOS"}, {}, "0 routes"),
+        ({"empty": True}, {}, "would reject"),
+    ],
+)
+def test_a_request_is_planned_only_within_the_limits(p, terms, limits, result):
+    assert result in taken(p, requested(p, **terms), rules=routine(**limits))
+
+
+def test_a_step_is_taken_once_by_its_own_side_and_only_if_it_is_turned_on(p):
+    key = requested(p)
+    attempts = taken(p, key, CN_SYSTEM), taken(p, key, rules=routine(["start"])), taken(p, key), taken(p, key)
+    assert attempts == (None, None, "escort.plan", None)
+
+
+@pytest.mark.parametrize(
+    ("event", "who", "payload"),
+    [
+        ("read", KZ, {"found": ["The tarpaulin is torn."]}),
+        ("note", KZ, {"kind": "laboratory", "pending": True}),
+        ("declaration.suspend_recognition", CN, c.decision()),
+        ("declaration.request_invalidation", AGRO, {"reason": "The sale was cancelled."}),
+    ],
+)
+def test_a_truck_with_anything_open_is_not_started(p, event, who, payload):
+    mrn = p.trip(ucr := p.declare(), "sealed")
+    p.do(event, who, ucr if "." in event else mrn, payload)
+    assert taken(p, f"escort/{mrn}")
+    assert p.movement(mrn).state == "sealed"
+
+
+def test_a_start_that_an_officer_has_undone_is_not_taken_again(p):
+    mrn = p.trip(p.declare(), "sealed")
+    assert taken(p, f"escort/{mrn}") == "escort.start"
+    p.do("undo", KZ, mrn, {"statement": p.last_statement.id, **WHY})
+    assert "undone" in taken(p, f"escort/{mrn}")
+
+
+@pytest.mark.parametrize(
+    ("who", "tonnes", "reading", "is_routine"),
+    [
+        (FAR, 45, {"tare_g": grams(15)}, True),
+        (CN, 45, {"tare_g": grams(15)}, False),
+        (FAR, 45, {}, False),
+        (FAR, 45, {"tare_g": grams(15), "seals": None}, False),
+        (FAR, 45, {"tare_g": grams(15.4)}, False),
+        (FAR, 43, {"tare_g": grams(15)}, False),
+    ],
+)
+def test_unloading_and_clearance_need_a_terminals_seals_and_net_mass(p, who, tonnes, reading, is_routine):
+    mrn = p.trip(ucr := p.declare(), "arrived")
+    assert "no terminal" in taken(p, f"escort/{mrn}", CN_SYSTEM)  # the entry gate's readings do not count
+    p.do("read", who, mrn, p.weighed(mrn, tonnes) | reading)
+    taken(p, f"escort/{mrn}", CN_SYSTEM)
+    taken(p, f"declaration/{ucr}")
+    assert (p.movement(mrn).state == "discharged", p.declaration(ucr).status == "cleared") == (is_routine, is_routine)
+
+
+def test_the_exit_is_not_confirmed_while_goods_are_to_come_or_after_a_loss(p):
+    p.trip(ucr := p.declare(60), "discharged")
+    assert "to come" in taken(p, f"declaration/{ucr}")
+    p.deliver(mrn := p.trip(ucr, "handed_over"), 43)
+    p.answer(CN, mrn)
+    assert taken(p, f"escort/{mrn}", CN_SYSTEM) is None
+    p.do("discharge", CN, mrn, WHY)
+    assert taken(p, f"declaration/{ucr}") not in (None, "declaration.clear")
+
+
+def test_the_share_is_as_chosen_and_depends_on_the_secret():
+    one, other = (
+        {n for n in range(4000) if is_selected(routine(secret=each, officer_percent=5), "start", str(n))}
+        for each in (b"a", b"b")
+    )
+    assert 160 < len(one) < 240
+    assert len(one & other) < 25
+
+
+def test_abandoning_a_selected_truck_gives_no_second_draw(p):
+    ucr, other_ucr, plate = p.declare(300), p.declare(), "KZ/778ABC18"
+    first, beside = p.trip(ucr, "sealed", vehicle=plate), p.trip(ucr, "sealed")
+    later = [c.make_mrn(n) for n in range(4, 9)]
+    candidates = (routine(secret=b"%d" % n, officer_percent=20) for n in range(999))
+    rules = next(
+        each for each in candidates if [mrn for mrn in (first, *later) if is_selected(each, "start", mrn)] == [first]
+    )
+    assert taken(p, f"escort/{first}", rules=rules) == "it is in the officers' share"
+    assert taken(p, f"escort/{beside}", rules=rules, others=[first]) == "escort.start"
+    p.do("end", KZ, first, {"result": "cancelled", "reason_code": "trader_request"})
+    for again in (p.trip(ucr, "sealed"), p.trip(other_ucr, "sealed", vehicle=plate)):
+        assert f"in place of {first}" in taken(p, f"escort/{again}", rules=rules, others=[first])
