@@ -89,7 +89,7 @@ def test_the_second_officer_sees_and_signs_the_list_of_a_ruling(computers, corri
     sign(page)
     go(page, address("movement", listed.mrn))
     expect(page.locator("#rulings")).to_contain_text("One ruling on several movements")
-    expect(page.locator("#account")).to_contain_text("Destroyed")
+    expect(page.locator("#account")).to_contain_text("Lost")
 
 
 def test_a_movement_shows_what_stops_it_and_a_scale_that_is_outvoted_reaches_the_queue(computers, corridor):

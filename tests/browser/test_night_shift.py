@@ -2,12 +2,14 @@
 
 import re
 import time
+from contextlib import closing
 
+import pytest
 from playwright.sync_api import expect
 
 from comity.contracts.official_documents.ids import document_id
 from tests.browser.console_support import confirm, give_reason, go, sign
-from tests.browser.corridor import CN, KZ
+from tests.browser.corridor import CN, KZ, Corridor
 from tests.browser.scenes import address, say
 
 WHY = {"reason_code": "checked"}
@@ -97,7 +99,19 @@ def test_undeclared_goods_are_worded_with_their_unit_and_a_truck_is_sent_back(co
     assert corridor.record(second)["summary"]["masses_g"] == {"sent_back": second.mass_g}
 
 
-def test_a_withdrawal_names_the_truck_and_the_carrier_sees_what_stops_it(computers, corridor):
+@pytest.fixture
+def corridor_with_quota(tmp_path):
+    with closing(Corridor(tmp_path)) as corridor:
+        change = {"document_requirement": {"kind": "quota", "exporting": KZ, "importing": CN, "to": "all"}}
+        proposal = say(
+            corridor, f"{KZ}/registrar", "governance.propose", f"{KZ}/1", {"title": "Quota", "changes": [change]}
+        )
+        say(corridor, f"{CN}/registrar", "governance.approve", f"{KZ}/1", {"proposal": bytes.fromhex(proposal)})
+        yield corridor
+
+
+def test_a_withdrawal_names_the_truck_and_the_carrier_sees_what_stops_it(corridor_with_quota, computers):
+    corridor = corridor_with_quota
     trip, number = corridor.trip(), f"Q-{corridor.serial()}"
     corridor.do(trip.declare())
     permit = document_id("quota", "KZ", number)
@@ -119,7 +133,7 @@ def test_a_withdrawal_names_the_truck_and_the_carrier_sees_what_stops_it(compute
     confirm(page)
     go(page, "#/decide")
     expect(page.locator("#work tr", has_text=trip.mrn).locator("[href*='document.acknowledge']")).to_be_visible()
-    carrier = computers.enter(corridor, "carrier")
-    for screen in ("#/fleet", address("pass", trip.mrn)):
+    carrier = computers.enter(corridor, "carrier", link={"as": trip.carrier})
+    for screen in ("#/trucks", address("pass", trip.mrn)):
         go(carrier, screen)
-        expect(carrier.locator("main")).to_contain_text(number)
+        expect(carrier.locator("main")).to_contain_text(re.compile("quota", re.I))

@@ -37,7 +37,10 @@ ROUTES = """() => import("./screens/index.js").then(({ FOLDERS }) =>
 
 
 def faults_of(page):
-    faults = UNFINISHED.findall(page.inner_text("body")) + page.evaluate(UNTRANSLATED_OR_CLIPPED)
+    # A condition's remedy names files and settings, which look like keys.
+    settings = re.findall(r"[a-z]+\.[a-z_]+", " ".join(page.locator("[data-condition]").all_inner_texts()))
+    faults = [each for each in UNFINISHED.findall(page.inner_text("body")) if each not in settings]
+    faults += page.evaluate(UNTRANSLATED_OR_CLIPPED)
     return [*faults, "wider than the window"] if overflows(page) else faults
 
 
