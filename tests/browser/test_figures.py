@@ -134,6 +134,14 @@ def log_page(_, before=450, **query):
     return {"entries": entries, "next": entries[-1]["index"] or None}
 
 
+def test_the_overview_shows_the_crossings_that_needed_no_person(corridor, day, ask, computers):
+    traffic = ask("statistics/traffic", **{"from": date_of(c.NUMBERS_MS, -1440), "to": date_of(day.post.now_ms, 1440)})
+    page = enter(computers, corridor, {r"/v1/statistics/traffic\?": lambda *_, **__: traffic})
+    go(page, "#/overview")
+    expect(page.locator("[data-unaided]")).to_contain_text(f"{traffic['unaided']} of {traffic['trucks']}")
+    page.unroute_all(behavior="ignoreErrors")
+
+
 def test_the_overview_shows_the_wait_and_a_csv_file_has_the_rows_that_are_not_loaded(corridor, computers):
     page = enter(computers, corridor, {"/v1/statistics/wait": wait_of, r"/v1/entries\?": log_page})
     go(page, "#/overview")

@@ -168,7 +168,7 @@ function Banners({ person, expires_ms }) {
 }
 
 function Screen({ component: Component, ...props }) {
-  const [error] = useErrorBoundary(reportError);
+  const [error] = useErrorBoundary((thrown) => reportError(thrown));
   if (!error) return html`<${Component} ...${props} />`;
   return html`<${Page} title=${t("screen.failed")}><${Empty} icon="triangle-alert" title=${t("screen.failed.advice")}>${String(error)}<//><//>`;
 }

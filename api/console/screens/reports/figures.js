@@ -53,7 +53,9 @@ function trafficSource(period, post) {
     const parts = await getEach("v1/statistics/traffic", trafficParts(period), post);
     const [figures, by_post] = ["figures", "by_post"].map((name) => parts.flatMap((part) => part[name]));
     const [trucks, mass_g, days] = ["trucks", "mass_g", "days"].map((name) => sum(parts, (part) => part[name]));
-    return { figures, by_post, trucks, mass_g, days };
+    // Only the overview shows these, and its period fits into one request.
+    const { unaided = null, causes = [] } = parts.length === 1 ? parts[0] : {};
+    return { figures, by_post, trucks, mass_g, days, unaided, causes };
   };
   return { key: query("traffic", { ...period, post }), load };
 }
