@@ -208,6 +208,28 @@ async def test_weighing_out_finds_what_fuel_has_hidden(p, gate, tare, found):
     assert p.open(mrn) == found
 
 
+@pytest.mark.parametrize(("tare", "found"), [(15, []), (15.48, ["mass"])])
+async def test_another_lane_weighs_out(p, gate, tare, found):
+    mrn = trip(p, "handed_over")
+    assert await drives_in(gate(("arrive",)), mrn)
+    assert (await drives_in(gate(("weigh_out",)), mrn, tare), p.open(mrn)) == (not found, found)
+
+
+@pytest.mark.parametrize("verdict", ["confirmed", "misread"])
+@pytest.mark.parametrize(("tare", "found"), [(15, []), (9, []), (15.48, ["mass"]), (18, ["mass"]), (45, ["mass"])])
+async def test_weighing_out_after_the_discharge_is_still_compared(p, gate, tare, found, verdict):
+    mrn, lane = trip(p, "handed_over"), gate(("arrive", "weigh_out"))
+    assert await drives_in(lane, mrn)
+    seals = [{"id": each, "state": "intact"} for each in p.movement(mrn).seals_in_force()]
+    assert p.say("unload", CN, mrn, {"as_declared": True, "seals": seals, "not_weighed": "later"}) == "discharged"
+    assert (await drives_in(lane, mrn, tare), p.open(mrn)) == (not found, found)
+    if found:
+        p.do("answer", CN, mrn, {"findings": [1], "verdict": verdict, **WHY})
+        assert await opens(lane)
+    lost_g = grams(tare) - grams(15) if found and verdict == "confirmed" else 0
+    assert p.view(mrn)["balance"]["lost_g"] == lost_g
+
+
 async def test_a_neighbours_seal_is_not_applied_and_does_not_stop_the_neighbour(p, gate):
     first, second, lane = trip(p, "planned"), trip(p, "planned", vehicle="KZ/123XYZ02", trailer=None), gate(YARD)
     assert not await drives_in(lane, first, tare=15, seals=["HS2", "HS3"])

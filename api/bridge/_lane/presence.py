@@ -11,7 +11,8 @@ left the lane:
 - when another plate is read, unless its own is read again within 10 seconds;
 - when its plate was not read for `unseen_s`, unless it is on the weighbridge.
 
-So cameras should repeat the plate. Two alternating plates count as a truck and its trailer.
+So cameras should repeat the plate. Two alternating plates count as a truck and its trailer. For 10 seconds after the
+barrier opens, readings count as the departing vehicle's until another plate is read, so all readers should repeat.
 
 If the barrier is beyond the weighbridge (`until_open = false`), an empty weighbridge only means that the vehicle has
 driven on to the barrier. Later weighings belong to the next vehicle.

@@ -17,6 +17,8 @@ Customs and auditors of either authority see everything. Everybody else sees onl
   the terminals of the departure side until the border, those of both sides there, and those of the destination side
   after the handover. While a finding about its mass, a plate or something unread stops it, the terminals of that side
   see it for a second reading. So does a lane that an officer has named.
+- A lane sees the movements for which it has a clearance. The destination side's terminals see such a movement until it
+  is unloaded, so that any of them can weigh it out.
 - A participant's record is seen by that participant.
 - An official document is seen by its holders, and by the agencies of both sides that are enrolled for its kind.
 - A record of another contract is seen by the participants that the contract's `visible_to` names.
@@ -59,6 +61,7 @@ from comity.api.tokens import UnverifiedToken, audience_of, parse_token, verify_
 from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts, read_record
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort.record import (
+    ARRIVED,
     DISPUTED,
     HELD,
     Movement,
@@ -436,6 +439,10 @@ def named_by_movement(movement: Movement) -> Viewers:
     """Return the viewers that the record itself names. Its declarants, who see it too, are in other records."""
     members, speakers = movement_members(movement), movement_authors(movement)
     terminals_of = active_terminal_authorities(movement) | _sides_that_may_weigh_again(movement)
+    if movement.timeline is not None and (clearances := movement.timeline.supplement.additions.clearances):
+        speakers |= {each.lane for each in clearances}
+        if movement.timeline.milestone == ARRIVED:  # any lane may weigh it out
+            terminals_of |= {movement.plan.destination}
     return Viewers(members, terminals_of, speakers, former_devices(movement))
 
 

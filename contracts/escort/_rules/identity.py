@@ -8,6 +8,7 @@ all other identifiers must agree, and one of those must have been read exactly, 
 
 These are always findings:
 
+- an unread container at `weigh_in`, because one that is not in the tare would count as goods;
 - a seal that is reported broken or missing;
 - another container number with a right check digit;
 - the plate of another open movement, or its seal in the place of this one's;

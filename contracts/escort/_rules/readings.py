@@ -16,6 +16,8 @@ dispute, the receiving gate accepts again.
   differences are findings for the side with custody.
 - **A statement that arrives over five minutes late counts as of when it was signed.** Its weighing replaces no newer
   one. A late acceptance passes custody if an offer was open then. Otherwise it is the finding `out_of_place`.
+- **Weigh out before `unload`.** For two hours after the discharge, the lane that signed the arrival still stops a truck
+  whose net mass differs, but the guarantee is already released.
 - Parcels cross under one declaration with a `manifest`, and findings name its lines. The parcels' own declarations stay
   in the national systems.
 """
@@ -24,7 +26,7 @@ from __future__ import annotations
 
 from comity.contracts.declaration.quantities import from_millionths, to_millionths
 from comity.contracts.escort._account import crossed_at_ms
-from comity.contracts.escort._lane_steps import WEIGH_IN
+from comity.contracts.escort._lane_steps import WEIGH_IN, WEIGH_OUT
 from comity.contracts.escort._rules.answers import close_findings, close_unknown_tare
 from comity.contracts.escort._rules.crossing import uncovered_gain
 from comity.contracts.escort._rules.draft import MovementDraft
@@ -63,6 +65,7 @@ from comity.contracts.kernel.container_types import typical_tare_g
 MAX_UNITS = 16  # in which one movement is compared
 # These events say what is on the vehicle from now on, so their weighing replaces every earlier one.
 _RESTATING_THE_LOAD = ("load", "amend", "resume", "send_back")
+_WEIGH_OUT_WITHIN_MS = 2 * 3_600_000  # of the discharge; a later weighing may be of another journey
 
 
 def record_reading(draft: MovementDraft, *, with_identity: bool = True) -> None:
@@ -137,6 +140,7 @@ def compare(draft: MovementDraft, *, with_identity: bool = True, weighs_containe
     """Open a finding for each difference and take what agrees. Return the mass of the goods, if they were weighed."""
     payload, timeline, rules = draft.payload, draft.timeline, draft.rules
     if timeline.phase == CLOSED:  # the vehicle is on other journeys by now
+        _compare_after_discharge(draft)
         return None
     counted, goods_g = timeline.lots, None
     # After a ruling on the count, or after unloading, a first weighing does not show that less has crossed.
@@ -167,6 +171,24 @@ def compare(draft: MovementDraft, *, with_identity: bool = True, weighs_containe
         )
     open_reported_findings(draft)
     return goods_g
+
+
+def _compare_after_discharge(draft: MovementDraft) -> None:
+    """Compare the net mass of a vehicle that is weighed out after customs has signed its unloading."""
+    payload = draft.payload
+    if draft.passage.get("step") != WEIGH_OUT or "mass_g" not in payload or "tare_g" not in payload:
+        return
+    has_left = any(each.step == WEIGH_OUT for each in draft.additions.clearances)
+    if has_left or draft.happened_ms - draft.record.since_ms > _WEIGH_OUT_WITHIN_MS:
+        return
+    if payload["tare_g"] < (draft.extension.tare_g or 0) - draft.parameters.empty_tolerance_g:
+        return  # its trailer and containers are free by now, and may have stayed behind
+    goods_g = max(0, payload["mass_g"] - payload["tare_g"])
+    known = (each.seen for each in draft.timeline.findings if (each.kind, each.by) == (FindingKind.MASS, draft.by))
+    if any(abs(int(seen or 0) - goods_g) <= draft.parameters.mass_tolerance_g for seen in known):
+        return  # the lane signs its weighing again after the officer's answer
+    if (expected_g := differs_from(draft, GRAMS, goods_g, payload["tare_g"])) is not None:
+        open_finding(draft, FindingKind.MASS, expected=expected_g, seen=goods_g)
 
 
 def _take_particulars(draft: MovementDraft) -> None:
