@@ -47,6 +47,7 @@ nav:
           - guides/declarant.md
           - guides/officer.md
           - guides/exceptions.md
+          - guides/outage.md
           - guides/permits.md
           - guides/personal-data.md
           - guides/auditor.md

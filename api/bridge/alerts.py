@@ -63,6 +63,8 @@ HALT_REASONS: Final[Mapping[str, str]] = {
     "no_pass": "the ledger cannot be asked, and no crossing pass was read",
     "bad_pass": "the ledger cannot be asked, and the crossing pass does not hold",
     "used_pass": "the ledger cannot be asked, and a vehicle has passed with this crossing pass",
+    "no_offer": "the ledger cannot be asked, and no offer of the exit lane has come",
+    "stopped": "an officer has stopped the vehicle at this lane",
     "no_key": "the token with the key of this lane cannot be reached",
     "barrier": "the barrier does not open",
     "finding": "a finding blocks the vehicle until an officer decides",

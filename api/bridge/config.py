@@ -75,3 +75,6 @@ class LaneConfig:
     broker: Broker | None = None
     topics: Mapping[str, str] = field(default_factory=dict)
     weighbridge: OpcUaSource | TcpLineSource | None = None
+    # The direct connection between the posts: where an exit lane posts its offers, and where an entry lane takes them.
+    offers_to: tuple[str, ...] = ()
+    offers_listen: tuple[str, int] | None = None

@@ -143,7 +143,10 @@ class AsyncOperations:
         return await self._run(self._driver.status_proof(collection, name))
 
     async def crossing_pass(self, mrn: str, *, form: int = 1) -> bytes:
-        """Return a movement's crossing pass, which a gate can verify offline. Form 2 also names trusted traders."""
+        """Return a movement's crossing pass, which a gate can verify offline.
+
+        Form 2 also names trusted traders. Form 3 adds the mass, the trailer and the tolerances.
+        """
         return await self._run(self._driver.crossing_pass(mrn, form))
 
     async def declaration(self, ucr: str) -> dict[str, Any]:
@@ -246,6 +249,13 @@ class AsyncOperations:
         `need` is the JSON body of `PUT /v1/gates/{lane}`.
         """
         await self._run(self._driver.gate(lane, need))
+
+    def _for_lanes(self, name: str, step: str = "") -> AsyncIterator[dict[str, Any]]:
+        """Iterate over the `trucks` that a terminal expects for a step, or over the `plates` in use."""
+        return self._pages(lambda cursor: self._driver._lanes_page(name, step, cursor))
+
+    async def _lane_proof(self, terminal: str) -> bytes:
+        return await self._run(self._driver.octets(f"/v1/lanes/keys/{exchange.segment(terminal)}", authenticated=True))
 
     async def evidence(self) -> list[dict[str, Any]]:
         """List the evidence of misbehaviour that the validators of the gateway's authority have collected."""

@@ -577,6 +577,24 @@ const sortSaid = (sort) =>
 
 // --- crossing pass
 
+function isBaseline(baseline) {
+  const text = (value) => typeof value === "string";
+  const int = (value) => typeof value === "number" || typeof value === "bigint";
+  const mass = (value) => value === null || int(value);
+  const list = (item) => (value) => Array.isArray(value) && value.every(item);
+  const row = (items) => (value) =>
+    Array.isArray(value) && value.length === items.length && items.every((item, at) => item(value[at]));
+  return row([
+    ...[text, int, (value) => value instanceof Uint8Array, text, mass, mass, mass, int],
+    row(Array(8).fill(int)),
+    list(int),
+    list(row([int, int, text, int, int])),
+    list(row([text, int, int])),
+    list(row([text, text, text, text, text, int])),
+    list(row([text, text, int])),
+  ])(baseline);
+}
+
 const PASSING = ["started", "at_border", "offered", "handed_over", "sent_back"];
 const PASS_FIELDS = [
   "as_of_s",
@@ -611,7 +629,7 @@ function parsePass(data) {
   const some = facts instanceof Map && facts.has("dangerous") ? 1 : 0; // optional field
   if (
     !(facts instanceof Map) ||
-    facts.size !== PASS_FIELDS.length + some + Number(facts.has("trusted")) ||
+    facts.size !== PASS_FIELDS.length + some + Number(facts.has("trusted")) + Number(facts.has("baseline")) ||
     PASS_FIELDS.some((name) => !facts.has(name))
   )
     throw new Malformed("facts of a pass have other fields");
@@ -632,6 +650,8 @@ function parsePass(data) {
     values.declarations.some((each) => !Array.isArray(each) || each.length !== 6)
   )
     throw new Malformed("declarations must be arrays of six");
+  // Only a lane compares with the baseline.
+  if (facts.has("baseline") && !isBaseline(values.baseline)) throw new Malformed("baseline has another layout");
   const { dangerous, trusted = [] } = values;
   const ucrs = values.declarations.map(([ucr]) => ucr);
   if (
@@ -737,6 +757,7 @@ async function pass(checks, data, context, report) {
     ];
   });
   if (signedBy !== null) report.assessment = assessPass(facts, signedBy, checks.failed());
+  if (facts.baseline) report.notChecked.push(said("not.mass"));
   if (facts.dangerous?.length === 99) report.notChecked.push(said("not.more_dangers", { count: 99 }));
   const some = (names) => (names.length ? names : said("none"));
   const goods = (facts.dangerous ?? []).map(

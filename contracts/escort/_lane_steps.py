@@ -11,6 +11,7 @@ WEIGH_IN, WEIGH_OUT = "weigh_in", "weigh_out"
 STRICT, NORMAL, LENIENT = STRICTNESS = ("strict", "normal", "lenient")
 GARBLED_CHARS = 20  # kept of a container number that is not valid
 VOUCHED_MS = 600_000  # how long an officer's word counts that a truck stands at a lane
+BEFORE_HANDOVER = ("started", "at_border", "offered")  # the milestones of a truck that the border expects
 BLOCKING_FLAGS = frozenset((FINDING, HELD, DISPUTED))
 _HEAVIEST_VEHICLE_G = 22_000_000
 _HEAVIEST_CONTAINER_G = 5_000_000

@@ -25,6 +25,8 @@ failures are `pass_expired`, `pass_not_yet_valid` and `quorum_not_met`.
 Gateways issue no pass (409 `may_not_pass`) after a declaration is suspended, withdrawn or amended, or while the
 movement has a breach and is not being sent back. An earlier pass stays valid until it expires, by default after 30
 minutes. An offline gate cannot know whether a pass was used elsewhere. To detect reuse, it must keep its own list.
+
+Form 3 also has the mass, the trailer and the tolerances, which [a lane compares](docs/reference/bridges.md#offline).
 """
 
 from __future__ import annotations
@@ -42,6 +44,7 @@ from comity.contracts.kernel.identifiers import (
     parse_seal,
     parse_ucr,
 )
+from comity.contracts.proofs._pass_baseline import Baseline, parse_baseline
 from comity.ledger import cbor
 from comity.ledger.algorithms import EDDSA, KID_BYTES
 from comity.ledger.errors import Malformed, Misuse, Untrue
@@ -104,9 +107,10 @@ _NAMES = (
     "vehicle",
 )
 _DANGEROUS = "dangerous"
-# Only in form 2, which must be asked for: released gates refuse a pass with a key that they do not know.
+# From form 2 on, which must be asked for: released gates refuse a pass with a key that they do not know.
 _TRUSTED = "trusted"
-NEWEST_FORM = 2
+_BASELINE = "baseline"  # only in form 3
+NEWEST_FORM = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,10 +164,11 @@ class PassFacts:
     trusted: tuple[str, ...] | None = None
     # Why the goods may not cross. It is never encoded, because no pass is signed while there is a reason.
     obstacles: tuple[str, ...] = ()
+    baseline: Baseline | None = None
 
     @property
     def form(self) -> int:
-        return 1 if self.trusted is None else 2
+        return 3 if self.baseline is not None else 1 if self.trusted is None else 2
 
     @property
     def is_trusted(self) -> bool:
@@ -181,6 +186,8 @@ class PassFacts:
             values[_DANGEROUS] = [list(each) for each in self.dangerous]
         if self.trusted is not None:
             values[_TRUSTED] = self.trusted
+        if self.baseline is not None:
+            values[_BASELINE] = tuple(self.baseline)
         return cbor.encode({name: list(v) if type(v) is tuple else v for name, v in values.items()})
 
 
@@ -281,8 +288,9 @@ def _parse_signer(value: cbor.Value) -> tuple[bytes, bytes]:
 def parse_facts(payload: bytes) -> PassFacts:
     """Parse the payload of a pass. Raises Malformed unless it is canonical."""
     values = cbor.decode(payload, max_bytes=MAX_PASS_BYTES)
-    if type(values) is not dict or values.keys() - {_DANGEROUS, _TRUSTED} != set(_NAMES):
-        raise _bad(f"facts of a pass must be a map of {', '.join(_NAMES)}, and optionally {_DANGEROUS}, {_TRUSTED}")
+    optional = (_DANGEROUS, _TRUSTED, _BASELINE)
+    if type(values) is not dict or values.keys() - set(optional) != set(_NAMES):
+        raise _bad(f"facts of a pass must be a map of {', '.join(_NAMES)}, and optionally {', '.join(optional)}")
     as_of_s = _number(values, "as_of_s", MAX_TIME_S)
     until_s = _number(values, "until_s", MAX_TIME_S)
     if not as_of_s < until_s <= as_of_s + 60 * MAX_PASS_MINUTES:
@@ -314,6 +322,7 @@ def parse_facts(payload: bytes) -> PassFacts:
         seals=_identifiers(parse_seal, values, "seals", MAX_SEALS),
         declarations=declarations,
         trusted=trusted,
+        baseline=parse_baseline(values[_BASELINE]) if _BASELINE in values else None,
         dangerous=_dangers(values) if _DANGEROUS in values else (),
     )
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from comity.contracts.declaration.record import RECOGNISED, declaration_key, decode_declaration
+from comity.contracts.escort._rules.draft import RecordContext
 from comity.contracts.escort._rules.queries import crossing_obstacles, is_in_force
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, Plan, decode_movement, movement_key
@@ -16,6 +17,7 @@ from comity.contracts.escort.timeline import BREACH, FINDING_KINDS
 from comity.contracts.kernel.parameters import parameter_value, read_parameters
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.trusted import trusted_status
+from comity.contracts.proofs._pass_record import baseline_of
 from comity.contracts.proofs.crossing_pass import MAX_DANGERS, MAX_TRUCK_KEYS, PassDeclaration, PassFacts
 from comity.contracts.queries.work import TrackedState
 from comity.contracts.registry.record import decode_participant, participant_key
@@ -26,7 +28,8 @@ def pass_facts(
 ) -> PassFacts | None:
     """Return the pass facts of a movement, or None if there is no such movement.
 
-    `get` reads the state as of the checkpoint of this size and root. Form 2 adds the trusted-trader status.
+    `get` reads the state as of the checkpoint of this size and root. Form 2 adds the trusted-trader status. Form 3
+    adds the baseline, from version 7 of `escort` on.
     """
     raw = get(movement_key(mrn))
     if raw is None:
@@ -35,6 +38,10 @@ def pass_facts(
     plan = movement.plan
     # If the vehicle has no computer, the driver shows the pass on a phone or on paper, and the carrier is responsible.
     bearer = movement.truck or plan.carrier
+    baseline = None
+    if form >= 3:
+        working = WorkingSet(TrackedState(get))
+        baseline = baseline_of(RecordContext(working, read_parameters(get), as_of_s * 1000, movement))
     return PassFacts(
         origin=origin,
         size=size,
@@ -54,6 +61,7 @@ def pass_facts(
         declarations=tuple(_passed(get, ucr, version) for ucr, version in plan.declarations),
         dangerous=_dangerous(get, plan.declarations),
         trusted=_trusted(get, plan, as_of_s * 1000) if form >= 2 else None,
+        baseline=baseline,
         obstacles=_obstacles(get, movement, as_of_s * 1000),
     )
 

@@ -17,6 +17,7 @@ from comity.contracts.official_documents.ids import parse_document_id
 from comity.contracts.official_documents.record import OfficialDocument
 from comity.contracts.proofs import crossing_pass
 from comity.contracts.proofs._assessment.proofs import assess_pass, assess_statement, assess_status
+from comity.contracts.proofs._pass_baseline import baseline_view
 from comity.contracts.proofs.crossing_pass import (
     GOING_BACK,
     MAX_DANGERS,
@@ -481,6 +482,8 @@ def _check_pass_facts(checks: CheckList, crossing: CrossingPass, context: Contex
         named = ", ".join(f"{each.ucr} (version {each.version})" for each in facts.declarations)
         checks.holds("goods", f"released, recognised in the version planned with, not suspended: {named}")
     not_checked = list(PASS_NOT_CHECKED)
+    if facts.baseline is not None:
+        not_checked.append("the mass and the trailer, which a lane compares")
     if len(facts.dangerous) == MAX_DANGERS:
         not_checked.append(f"further dangerous goods: a pass lists at most {MAX_DANGERS}; read the declarations")
     if context.vehicle is None:
@@ -539,6 +542,7 @@ def pass_view(crossing: CrossingPass) -> dict[str, Any]:
             for each in facts.declarations
         ],
         **({} if facts.trusted is None else {"trusted": list(facts.trusted)}),
+        **({} if facts.baseline is None else baseline_view(facts.baseline)),
         "signers": [kid.hex() for kid, _ in crossing.signatures],
         "may_pass": not crossing_pass.objections(facts),
     }

@@ -14,6 +14,10 @@ the terminal's private key.
 | `reread_s`, `patience_s`, `unseen_s` | how long it reads again, waits to call a person, and remembers a vehicle |
 | `strictness` | `normal`, `strict` or `lenient` about [poor readings](docs/reference/border-rules.md#poor-readings) |
 | `listen` | where devices post to `/NAME`. **It is unauthenticated:** keep it on the gate's own network |
+| `opens_offline` | false keeps the barrier shut in [an outage](#offline) |
+| `exit_lanes` | at the entry: the other side's terminals whose offers count in an outage |
+| `offers_listen` | at the entry: host:port at which they deliver. It takes only what they or the validators signed |
+| `offers_to` | at the exit: the URLs of those addresses. `GET /offer` at `listen` has the leaving truck's QR text |
 | `readings.name`, `topic` | the device's name, and its MQTT topic if it does not post |
 | `readings.kind` | `vehicle`, `containers`, `seals`, `photo` (JPEG), `pass` (QR text), `hikvision` or `dahua` |
 | `readings.field` | the JSON path of the value, such as `result.0.plate` |
@@ -107,8 +111,27 @@ def load_lane_config(path: str | Path) -> LaneConfig:
         topics,
         scale,
     )
+    config = _with_offers(table, config)
     table.end()
     return config
+
+
+def _with_offers(table: ConfigTable, config: LaneConfig) -> LaneConfig:
+    urls = table.one_or_more_texts("offers_to") if "offers_to" in table else ()
+    listen = table.address("offers_listen") if "offers_listen" in table else None
+    for key, value, step in (("offers_to", urls, "offer"), ("exit_lanes", config.rules.exit_lanes, "accept")):
+        if value and config.rules.border_step != step:
+            raise table.fault(key, f"expected it only in a lane that signs {step}")
+    if not all(re.fullmatch(r"https?://[^\s/]+\S*", url) for url in urls):
+        raise table.fault("offers_to", "expected URLs that begin with http:// or https://")
+    if listen is not None and not config.rules.exit_lanes:
+        raise table.fault("exit_lanes", "is missing: offers_listen takes only the offers of these terminals")
+    try:
+        for each in config.rules.exit_lanes:
+            parse_participant_id(each)
+    except IdentifierError as error:
+        raise table.fault("exit_lanes", str(error)) from error
+    return replace(config, offers_to=urls, offers_listen=None if listen is None else (listen.host, listen.port))
 
 
 def _rules(

@@ -25,6 +25,8 @@ def trucks_of(seed, honest, dishonest=0, **fleet):
 class Day:
     """Each journey is an asynchronous generator that yields the seconds for which it waits."""
 
+    gate_type = Gate
+
     def __init__(self, folder, trucks, noise=1, ledger=None, **rules):
         self.ledger, self.trucks, self.noise, self._folder, self._rules = (
             ledger or Ledger(),
@@ -38,13 +40,16 @@ class Day:
     def play(self):
         with mock.patch("os.fsync", id), mock.patch("os.fdatasync", id):  # nothing here must survive a power cut
             for place, signs in zip(self._queues, (YARD, EXIT, ENTRY), strict=True):
-                self.gates[place] = Gate(self.ledger, self._folder, signs, place, **self._rules)
+                self.gates[place] = self.gate_type(self.ledger, self._folder, signs, place, **self._rules)
             asyncio.run(self._run())
         return self
 
+    def _actors(self):
+        now_ms = self.ledger.now_ms
+        return [(now_ms + n * HEADWAY_S * 1000, n, self._journey(each)) for n, each in enumerate(self.trucks)]
+
     async def _run(self):
-        ledger = self.ledger
-        due = [(ledger.now_ms + n * HEADWAY_S * 1000, n, self._journey(each)) for n, each in enumerate(self.trucks)]
+        ledger, due = self.ledger, sorted(self._actors())
         while due:
             time_ms, number, journey = heapq.heappop(due)
             ledger.now_ms = max(ledger.now_ms, time_ms)

@@ -4,10 +4,9 @@ import pytest
 
 from comity.contracts.queries._figures.crossings import traffic_of, traffic_report
 from tests.border_day.post import ENTRY, EXIT, YARD, Gate, Ledger
+from tests.border_day.single_trucks import PLATE, TRAILER, drives_in, opens, trip
 from tests.contracts.escort.v4.post_support import CN, KZ, KZ_SYSTEM, MINUTE, WHY, box, grams
-from tests.contracts.escort.v5.border_support import EMPTY, WHEAT
-
-PLATE, TRAILER = "KZ/778ABC18", "KZ/41KLM16"
+from tests.contracts.escort.v5.border_support import EMPTY
 
 
 @pytest.fixture
@@ -18,28 +17,6 @@ def p():
 @pytest.fixture
 def gate(p, tmp_path):
     return lambda signs, name="", **rules: Gate(p, tmp_path, signs, name, **rules)
-
-
-def trip(p, until, tonnes=30, **more):
-    return p.trip(p.declare(tonnes, hs=WHEAT), until, **{"vehicle": PLATE, "trailer": TRAILER, **more})
-
-
-async def opens(lane):
-    for pause_s in (0, 5, 90):
-        lane.ledger.now_ms += pause_s * 1000
-        if await lane.work():
-            return True
-    return False
-
-
-async def drives_in(lane, mrn, tonnes=45, tare=None, **other):
-    """Return whether the barrier opens. Whatever is not given is read as the record has it."""
-    view, seals = lane.ledger.view(mrn), [*lane.ledger.movement(mrn).seals_in_force()]
-    usual = {"plate": [view["vehicle"]], "trailer": view["trailer"] and [view["trailer"]], "seals": seals}
-    lane.leave()
-    lane.ledger.now_ms += 11_000
-    lane.enter(grams(tonnes), tare and grams(tare), **{**usual, "containers": view["containers"], **other})
-    return await opens(lane)
 
 
 @pytest.mark.parametrize("version", [6, 7])

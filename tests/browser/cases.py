@@ -10,6 +10,7 @@ from functools import cache
 from hashlib import sha256, sha512
 from typing import Any
 
+from comity.contracts.proofs._pass_baseline import Baseline
 from comity.contracts.proofs.crossing_history import is_certificate_kind
 from comity.contracts.proofs.crossing_pass import CrossingPass
 from comity.contracts.proofs.file_verifier import Context, Verification, verify_file
@@ -76,6 +77,11 @@ def under_trust(documents: list[Document], trust: TrustFile) -> list[Case]:
     return [Case(each.name, each.file, each.statement, trust.encode(), each.at_s) for each in documents]
 
 
+def _of_form_3() -> CrossingPass:
+    baseline = Baseline("cn-gacc", 1, b"", "KZ/41KLM16", 30_000_000, None, 0, 0, (5,) * 8, (1,), (), (), (), ())
+    return signed(replace(crossing_pass().facts, trusted=(), baseline=baseline))
+
+
 def _with_petrol() -> CrossingPass:
     facts = replace(crossing_pass().facts, dangerous=(("1203", "3", "II"), ("1999", "", "")))
     return signed(facts)
@@ -91,6 +97,7 @@ def good() -> tuple[Case, ...]:
         Case("a.status-proof", status().encode()),
         Case("a.pass", crossing_pass().encode()),
         Case("petrol.pass", _with_petrol().encode()),
+        Case("lane.pass", _of_form_3().encode()),
         Case("back.pass", signed(replace(crossing_pass().facts, state="sent_back")).encode()),
         Case("typed.pass", encode_pass_code(crossing_pass().encode()).encode() + b"\r\n"),
         Case("saved.pass", encode_pass_code(crossing_pass().encode()).lower().encode("utf-16")),

@@ -181,7 +181,7 @@ def test_tampered_files_fail_at_the_same_check(node: str, tmp_path: Path) -> Non
     }
     # The beginning of a receipt is that of a statement: `comity verify` goes by the name of the file.
     assert set(differs) <= less_strict | {("receipt", "statement")}
-    assert len(differs) < 18
+    assert len(differs) < 19
 
 
 def test_of_receipts_the_page_says_word_for_word_what_the_command_line_says(node: str, tmp_path: Path) -> None:

@@ -62,6 +62,7 @@ def test_the_page_leads_to_a_final_statement_and_an_open_barrier(tmp_path: Path)
         reader.run("trap 'kill $(jobs -p) 2>/dev/null || true' EXIT\n")
         reader.follow(DOCS / "guides" / "devices.md")
         reader.run("for bridge in $(jobs -p); do wait $bridge; done\n")  # fails unless each exits with 0
+        reader.follow(DOCS / "guides" / "outage.md")
         assert devices.opened.is_set()
         assert "\nstate: offered\n" in reader.run("comity movement show $MRN $OFFICER\n")
     said = "".join((tmp_path / log).read_text() for log in ("fleet.log", "lane.log"))

@@ -18,6 +18,7 @@ from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli.bridges.lane import run_lane
 from comity.nodes.config._lane import load_lane_config
 from tests.api.bridge.lane.lane_support import GATE, JPEG, VEHICLE, Link
+from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.contracts.proving import POLICY
 from tests.nodes.config.lane_config_support import written
@@ -100,3 +101,22 @@ async def test_two_lanes_do_not_keep_their_vehicles_in_one_folder(
     assert "give each lane its own folder as `data`" in capsys.readouterr().err
     async with lane(other, Said(), dry_run=False):
         pass
+
+
+def test_a_stop_that_would_stop_nothing_is_an_error(tmp_path: Path) -> None:
+    file = written(tmp_path)
+    run_command("bridge", "stop", "all", file, "--reason", "a tip", status=3)
+    (tmp_path / "lane").mkdir()
+    run_command("bridge", "stop", "778ABC18", file, "--reason", "a tip", status=2)
+    for truck in ("kz/778 abc 18", f"ucr:{c.UCR}"):
+        run_command("bridge", "stop", truck, file, "--reason", "a tip", status=0)
+    run_command("bridge", "lift", "KZ/779ABC18", file, status=1)
+    shown = run_command("bridge", "passes", file, status=1).stdout
+    assert all(each in shown for each in ("NOT ready", "stops KZ/778ABC18: a tip", f"stops {c.UCR}"))
+
+
+@pytest.mark.parametrize("line", ['exit_lanes = ["cn/lane"]', 'offers_to = "lane:80"', 'offers_listen = "127.0.0.1:2"'])
+def test_a_setting_for_offers_that_cannot_work_is_refused(tmp_path: Path, line: str) -> None:
+    file = written(tmp_path)
+    file.write_text(f"{line}\n{file.read_text()}")
+    assert line.split()[0] in run_command("bridge", "passes", file, status=2).output

@@ -92,8 +92,8 @@ class Visit:
             return Action.OPEN
         step = next((each for each in steps if self._is_due(each)), "")
         is_followed = step == "reach_border" and "offer" in steps
-        if not (is_followed and self._is_as_recorded(steps[-1])) and not self._has_finished_reading(steps):
-            return Halt("incomplete", missing=("mass",)) if self._lacks_mass() else Action.WAIT
+        if not (is_followed and self._is_as_recorded(steps[-1])) and not self.has_finished_reading(steps):
+            return Halt("incomplete", missing=("mass",)) if self.lacks_mass() else Action.WAIT
         findings = [*dict.fromkeys(each["kind"] for each in view["finding_details"] if each["open"])]
         is_blocked = not BLOCKING_FLAGS.isdisjoint(view["flags"])
         if step == "seal" and (not is_blocked or findings == ["seal_count"]):
@@ -101,7 +101,7 @@ class Visit:
         if is_blocked:
             halt = Halt("finding", ", ".join(findings)) if findings else Halt("other_state", view["state"])
             return self._report(steps[-1], halt)
-        if step and not is_followed and self._lacks_mass() and not self._is_vouched_weighing(step):
+        if step and not is_followed and self.lacks_mass() and not self._is_vouched_weighing(step):
             return self._report(steps[-1], Halt("incomplete", missing=("mass",)))
         has_no_readings = step not in CARRY_READINGS and not is_followed
         if not step or step in (WEIGH_IN, WEIGH_OUT) or (has_no_readings and not self._has_reported(steps[-1])):
@@ -142,7 +142,7 @@ class Visit:
             step == "reach_border" and has_taken(step, self.view)
         )
 
-    def _lacks_mass(self) -> bool:
+    def lacks_mass(self) -> bool:
         return self.rules.weighs and self.passage.seen.mass_g is None
 
     def _is_vouched_weighing(self, step: str) -> bool:
@@ -165,26 +165,26 @@ class Visit:
         is_garbled = bool(seen.garbled) and not seen.containers
         return expected - unreadable <= read <= expected and not is_garbled
 
-    def _has_lasted(self, since_ms: int, seconds: float) -> bool:
+    def has_lasted(self, since_ms: int, seconds: float) -> bool:
         return not 0 <= self.now_ms - since_ms < seconds * 1000  # a clock that is set back must not delay a truck
 
-    def _has_finished_reading(self, steps: tuple[str, ...]) -> bool:
+    def has_finished_reading(self, steps: tuple[str, ...]) -> bool:
         passage, view = self.passage, self.view
-        if self._lacks_mass():
-            return self._has_lasted(passage.began_ms, self.rules.patience_s)
+        if self.lacks_mass():
+            return self.has_lasted(passage.began_ms, self.rules.patience_s)
         is_truck_silent = view["truck"] and view["at_border"]["truck_ms"] is None
         awaits_more = "offer" in steps and (is_truck_silent or passage.seen.photo_sha256 is None)
         if self._is_as_recorded(steps[-1]) and not awaits_more:
             return True
-        return self._has_lasted(max(passage.began_ms, passage.weighed_ms), self.rules.reread_s)
+        return self.has_lasted(max(passage.began_ms, passage.weighed_ms), self.rules.reread_s)
 
     def _seal(self, last: str) -> Decision:
         passage, seals = self.passage, self.passage.seen.seals
         expected = expected_seals(self.view["seal_count"] or 0, self.rules.seals_per_container, self.view["containers"])
-        if not self._has_lasted(passage.seals_changed_ms, SEALS_SETTLE_S):
+        if not self.has_lasted(passage.seals_changed_ms, SEALS_SETTLE_S):
             return Action.WAIT
         if len(seals) != expected or {*seals.values()} != {INTACT}:
-            if len(seals) <= expected and not self._has_lasted(passage.began_ms, self.rules.patience_s):
+            if len(seals) <= expected and not self.has_lasted(passage.began_ms, self.rules.patience_s):
                 return Halt("incomplete", missing=("seals",))  # somebody may still be closing them
             return self._report(last, Halt("finding", "seal_count"), with_seals=True)
         if passage.seen.photo_sha256 is None:

@@ -10,7 +10,7 @@ calls an officer, who [names the lane](docs/reference/border-rules.md#clearances
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Final
 
@@ -82,7 +82,7 @@ class MovementFinder:
         asked = [*read[:_IDENTIFIERS_LOOKED_UP], ("participant", self._terminal)]
         found = await asyncio.gather(*(self._look_up(*each) for each in asked))
         views += await self._views(mrn for each in found for mrn in each if mrn != passage.movement)
-        return self._best(views, {*read}, passage.ticket, now_ms)
+        return best_matches(self._rules, self._terminal, views, {*read}, passage.ticket, now_ms)
 
     def _stays_with(self, passage: Passage, view: View) -> bool:
         """Return whether it is needless to ask if a new movement was planned while the vehicle waited."""
@@ -113,20 +113,24 @@ class MovementFinder:
         has_skipped_exit = "accept" in signs and view["milestone"] == "at_border"
         return has_skipped_exit or is_expected(self._rules, view) or any(has_taken(step, view) for step in signs)
 
-    def _best(self, views: list[View], read: set[Identifier], ticket: int, now_ms: int) -> list[View]:
-        seals = {each for each in read if each[0] == "seal"}
 
-        def matched(view: View) -> frozenset[Identifier]:
-            found = frozenset(read & identifiers_of(view))
-            return frozenset() if found < seals else found  # one seal among several may be a neighbour's
+def best_matches(
+    rules: LaneRules, terminal: str, views: Sequence[View], read: set[Identifier], ticket: int, now_ms: int
+) -> list[View]:
+    """Return those of the records that most of the identifiers match."""
+    seals = {each for each in read if each[0] == "seal"}
 
-        def rank(view: View) -> tuple[int, bool]:
-            is_cleared = any(each["step"] == self._rules.signs[-1] for each in view["clearances"])
-            is_own = any(each["ticket"] == ticket for each in view["clearances"])
-            return len(matched(view)), is_sent_here(self._terminal, view, now_ms) and (is_own or not is_cleared)
+    def matched(view: View) -> frozenset[Identifier]:
+        found = frozenset(read & identifiers_of(view))
+        return frozenset() if found < seals else found  # one seal among several may be a neighbour's
 
-        best = max(map(rank, views), default=(0, False))
-        leading = [each for each in views if rank(each) == best and any(best)]
-        # Movements that the same identifiers match are trips of one truck. The newest that is expected here wins.
-        leading.sort(key=lambda each: (is_expected(self._rules, each), each["planned"]["time_ms"]))
-        return leading if best == (0, True) else [*{matched(each): each for each in leading}.values()]
+    def rank(view: View) -> tuple[int, bool]:
+        is_cleared = any(each["step"] == rules.signs[-1] for each in view["clearances"])
+        is_own = any(each["ticket"] == ticket for each in view["clearances"])
+        return len(matched(view)), is_sent_here(terminal, view, now_ms) and (is_own or not is_cleared)
+
+    best = max(map(rank, views), default=(0, False))
+    leading = [each for each in views if rank(each) == best and any(best)]
+    # Movements that the same identifiers match are trips of one truck. The newest that is expected here wins.
+    leading.sort(key=lambda each: (is_expected(rules, each), each["planned"]["time_ms"]))
+    return leading if best == (0, True) else [*{matched(each): each for each in leading}.values()]

@@ -80,10 +80,19 @@ class ReadingReceiver:
 
     # ---- HTTP
 
-    def app(self) -> Starlette:
-        """Return the ASGI application, which accepts the readings of device NAME at POST /NAME and below it."""
+    def app(self, offer_code: Callable[[], str] = str) -> Starlette:
+        """Return the ASGI application, which accepts the readings of device NAME at POST /NAME and below it.
+
+        GET /offer returns `offer_code`, for a printer or a roadside unit that hands it to the truck.
+        """
+
+        async def get_offer(_: Request) -> Response:
+            code = offer_code()
+            return PlainTextResponse(code) if code else Response(status_code=NO_CONTENT)
+
         paths = ("/{name}", "/{name}/{rest:path}")
-        return Starlette(routes=[Route(path, self._handle_post, methods=["POST"]) for path in paths])
+        posts = [Route(path, self._handle_post, methods=["POST"]) for path in paths]
+        return Starlette(routes=[*posts, Route("/offer", get_offer)])
 
     def _device_at(self, name: str) -> ReaderConfig | None:
         """Return the device with this name. A lane's only Dahua camera may keep its default paths."""
@@ -137,7 +146,10 @@ class ReadingReceiver:
         return take
 
     async def _take_in_loop(self, found: DeviceReading) -> None:
-        self._take(found)
+        try:
+            self._take(found)
+        except Unreadable as error:
+            self._counts.unusable("not understood", str(error))
 
 
 class ReadingServer(uvicorn.Server):

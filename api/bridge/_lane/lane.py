@@ -13,9 +13,7 @@ The barrier opens once, when a proof that both authorities have cosigned shows
 - **A vehicle that still waits** after `patience_s`, for whatever reason, appears in the console with its readings. An
   officer can then sign instead, and the barrier opens.
 - **After a rejection**, the lane tries again on a new reading, or after a minute.
-- **Offline**, which means no network for 5 seconds or no response for 10, the vehicle's crossing pass opens the
-  barrier, once for each pass. The pass must show the state that the lane expects, so an accepting lane needs one from
-  after the offer.
+- **An officer's `comity bridge stop`** keeps the barrier shut until it is lifted, online and [offline](#offline).
 - **After an outage**, the lane sends what it has signed. An acceptance counts as of its signing, even if the offer has
   lapsed since. Rejected statements show in the console for a day. `let-through.jsonl` lists the vehicles that passed.
 - **After a restart**, the lane continues with the same vehicle. After more than two minutes, it must first see the
@@ -31,7 +29,7 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
-from typing import Any, Final, Protocol
+from typing import Any, Final, Protocol, cast
 
 from comity.api._payload_fields import version_in_force
 from comity.api.bridge._drivers.barrier import Barrier, BarrierFailed
@@ -40,7 +38,8 @@ from comity.api.bridge._lane.alerter import LaneAlerter
 from comity.api.bridge._lane.blocked import BlockedMovements
 from comity.api.bridge._lane.decisions import SEALS_SETTLE_S as SEALS_SETTLE_S
 from comity.api.bridge._lane.decisions import Action, Decision, Statement, Visit
-from comity.api.bridge._lane.identification import MovementFinder, View, identifiers_read
+from comity.api.bridge._lane.identification import MovementFinder, View, identifiers_of, identifiers_read
+from comity.api.bridge._lane.offline import OfflineGate
 from comity.api.bridge._lane.offline_passages import ALERT_DURATION_MS, OfflinePassageLog
 from comity.api.bridge._lane.passage import (
     DIFFERENCES,
@@ -58,13 +57,14 @@ from comity.api.bridge._lane.readings import DeviceReading
 from comity.api.bridge._lane.rules import SEAL_CLASSES as SEAL_CLASSES
 from comity.api.bridge._lane.rules import LaneRules as LaneRules
 from comity.api.bridge._lane.statements import lane_payload
+from comity.api.bridge._lane.stops import Stops
 from comity.api.bridge.alerts import ALERT_INTERVAL_S, AlertPublisher, Halt, LaneAlert, with_timeout
 from comity.api.client._sender.trust import FollowedTrust
 from comity.api.client._sender.verdicts import Verdict as SendVerdict
 from comity.api.client._sender.verdicts import classify
 from comity.api.client.exchange import ClientError, Overloaded, RejectedStatement, Unavailable, Unreachable
 from comity.api.client.http import AsyncClient
-from comity.api.client.onboard import Refusal, SendResult
+from comity.api.client.onboard import OnboardDevice, Refusal, SendResult
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.proofs.file_verifier import Context
 from comity.contracts.proofs.proof_verifiers import check_pass
@@ -105,6 +105,12 @@ class Signer(Protocol):
     async def send_async(self, link: AsyncClient, /) -> SendResult: ...
 
 
+def _note_names(passage: Passage, view: View) -> None:
+    passage.recorded_vehicle = view["vehicle"]
+    ucrs = (each["ucr"] for each in view["declarations"])
+    passage.recorded_names = (*(text for _, text in identifiers_of(view)), *ucrs)
+
+
 class Lane:
     """The controller of one gate lane, from device readings to signed statements and the barrier."""
 
@@ -132,6 +138,10 @@ class Lane:
         self._pictures = PhotoStore(folder / "photos", say, clock_ms, device)
         self._let_through = OfflinePassageLog(folder / "let-through.jsonl", clock_ms())
         self._blocked = BlockedMovements(folder / "blocked.json")
+        self._stops = Stops(folder)
+        # A dry run fetches no passes, so it never needs more of its signer.
+        signer = cast(OnboardDevice, device)
+        self.offline = OfflineGate(rules, signer, self._pictures, self._trust, folder, say, clock_ms)
         # The last known version of the contract `escort`, which decides the fields that a reading may have.
         self._escort_version = 0
         self._version_asked_for: Passage | None = None
@@ -171,10 +181,20 @@ class Lane:
         else:
             replace_file(self._file, self._presence.passage.encode(), PRIVATE_FILE_MODE)
 
+    @property
+    def leaving(self) -> str:
+        """The movement for which the barrier has opened, until the next vehicle comes."""
+        passage = self._presence.passage
+        return passage.movement if passage is not None and passage.opened_ms else ""
+
     # ---- readings
 
     def take(self, read: DeviceReading) -> None:
-        """Add a device reading, and write it to disk before returning. Raises OSError."""
+        """Add a device reading, and write it to disk before returning. Raises OSError, or Unreadable for an offer."""
+        if read.offer:
+            self.offline.receive(read.offer)
+            self._changed.set()
+            return
         now_ms = self._clock_ms()
         if read.photo and read.seen.photo_sha256 is not None and not self._presence.is_leaving(read.seen, now_ms):
             self._pictures.keep(read.seen.photo_sha256, read.photo)
@@ -224,6 +244,7 @@ class Lane:
 
     async def step(self) -> float:
         """Advance the vehicle in the lane by one step, and return the seconds to wait before the next."""
+        self.offline.finish_openings()
         if self._presence.look(self._clock_ms()):
             self._save_passage()
         passage = self._presence.passage
@@ -311,8 +332,8 @@ class Lane:
         error, statement = refusal.error, refusal.statement
         self._log(f"{'' if statement is None else statement.sub}: refused: {error}")
         outcome = error.outcome if isinstance(error, RejectedStatement) else str(error)
-        if statement is None:
-            return
+        if statement is None or (statement.kind == "escort.reach_border" and self._let_through.has(statement.sub)):
+            return  # the offer, which the entry lane may have sent first, has reported the border too
         if passage is not None and statement.sub == passage.movement:
             passage.refused, passage.refused_ms = outcome, self._clock_ms()
             passage.refused_event, passage.signed = statement.kind.removeprefix("escort."), passage.signed_before
@@ -356,6 +377,8 @@ class Lane:
             return Halt("no_answer", str(error))
         if self._presence.passage is not passage or identifiers_read(passage) != read:
             return None  # during the request, the vehicle has left, or was read as something else
+        if stop := self._stop_for(passage):
+            return stop
         if isinstance(decision, Statement):
             return self._sign_once(decision, passage, unsent)
         # A statement that is too early holds up only its own movement.
@@ -364,6 +387,10 @@ class Lane:
         if decision is Action.OPEN:
             return await self._open_on_proof(passage)
         return decision if isinstance(decision, Halt) else None
+
+    def _stop_for(self, passage: Passage) -> Halt | None:
+        read = (text for _, text in identifiers_read(passage))
+        return self._stops.halt_for((passage.movement, *passage.recorded_names, *read))
 
     @property
     def _has_clearances(self) -> bool:
@@ -386,7 +413,7 @@ class Lane:
             return Halt("ambiguous", ", ".join(sorted(each["mrn"] for each in views)))
         if not views:
             return Halt("no_movement", passage.seen.vehicle) if identifiers_read(passage) else _NOTHING_READ
-        passage.recorded_vehicle = views[0]["vehicle"]
+        _note_names(passage, views[0])
         self._note_movement(passage, MovementStatus.of_view(views[0]))
         if any(self._device.waits(f"escort.{event}", passage.movement) for event in (*self._rules.signs, READ)):
             return Action.WAIT  # the record does not show yet what the contract makes of it
@@ -440,7 +467,13 @@ class Lane:
             may_open = self._visit(passage, view).may_open()
         else:
             may_open = view and has_passed_lane(self._rules.signs, MovementStatus.of_view(view))
-        return await self._open(passage) if may_open else None
+        if not may_open:
+            return None
+        _note_names(passage, view)
+        halt = self._stop_for(passage) or await self._open(passage)
+        if passage.opened_ms:
+            self.offline.note_opened_online(passage)
+        return halt
 
     async def _open(self, passage: Passage) -> Halt | None:
         if self._presence.passage is not passage:
@@ -471,6 +504,23 @@ class Lane:
         now_ms = self._clock_ms()
         if now_ms - self._offline_since_ms < OFFLINE_AFTER_S * 1000 or self._presence.passage is not passage:
             return None
+        if not self._rules.opens_offline:
+            return Halt("no_answer", str(error))
+        if not self.offline.is_responsible(passage):
+            return await self._offline_without_baseline(passage, error)
+        visit = self.offline.identify(passage) if passage.shows_vehicle else _NOTHING_READ
+        if isinstance(visit, Halt):
+            return visit
+        _note_names(passage, visit.view)
+        passage.movement = visit.view["mrn"]
+        findings = self._blocked.findings(passage.movement)
+        held = self._stop_for(passage) or (Halt("finding", findings) if findings else None)
+        halt = await self.offline.decide(visit, held, lambda: self._open(passage))
+        if passage.opened_ms:
+            self._let_through.add(passage, self._clock_ms())
+        return halt
+
+    async def _offline_without_baseline(self, passage: Passage, error: ClientError) -> Halt | None:
         if not passage.seen.vehicle:
             return _NOTHING_READ
         if not passage.crossing_pass or self._rules.weighs_empty_vehicles:
@@ -479,7 +529,7 @@ class Lane:
         intact = tuple(sorted(number for number, state in seen.seals.items() if state == "intact"))
         context = Context(
             self._trust.data,
-            now_ms // 1000,
+            self._clock_ms() // 1000,
             vehicle=seen.vehicle,
             containers=seen.containers or None,
             seals=intact if seen.seals or reads_seals(self._rules.signs) else None,
@@ -490,6 +540,9 @@ class Lane:
             return Halt("bad_pass", faults)
         facts = found.facts
         standing = MovementStatus(facts["mrn"], facts["state"], tuple(facts["seals"]), tuple(facts["containers"]))
+        passage.recorded_names = (*standing.containers, *(each["ucr"] for each in facts["declarations"]))
+        if stop := self._stop_for(passage):
+            return stop
         if findings := self._blocked.findings(standing.mrn):
             return Halt("finding", findings)
         has_passed = passage.movement == standing.mrn and has_passed_lane(self._rules.signs, standing)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, cast
 
 from comity.api.attachments.kinds import PHOTO
 from comity.api.client._sender.files import File, with_files
@@ -16,6 +16,7 @@ from comity.api.client.http import AsyncClient
 from comity.api.client.onboard import ROUND_ENDING_ERRORS, OnboardDevice
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity.ledger.keys.token import KeyUnavailable
+from comity.ledger.statement import Statement
 
 # After a misread plate, an older photo may be needed.
 PICTURES_MAX: Final = 50
@@ -61,12 +62,19 @@ class PhotoStore:
 
     def sign(self, kind: str, subject: str, payload: Mapping[str, Any]) -> None:
         """Sign a statement, and queue it with the photo that it names. Raises what the device's `sign` does."""
-        path = self._folder / f"{payload.get('photo_sha256', b'').hex()}{_SEEN}"
-        if isinstance(self._device, OnboardDevice) and path.exists():
-            self._device.keep(with_files(self._device.make(kind, subject, payload), [path.read_bytes()]))
+        if isinstance(self._device, OnboardDevice):
+            self.queue(self._device.make(kind, subject, payload))
+        else:
+            self._device.sign(kind, subject, payload)
+
+    def queue(self, statement: Statement) -> None:
+        """Queue a signed statement with the photo that it names. Raises OSError."""
+        path = self._folder / f"{cast(bytes, statement.payload.get('photo_sha256', b'')).hex()}{_SEEN}"
+        if path.exists():
+            self._device.keep(with_files(statement, [path.read_bytes()]))
             path.unlink()
         else:  # it has no photo, or an earlier statement has queued it
-            self._device.sign(kind, subject, payload)
+            self._device.keep(statement)
 
     def name(self, sha256: bytes) -> None:
         """Queue a photo by itself, for a statement that is signed elsewhere. Raises OSError."""

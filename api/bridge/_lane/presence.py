@@ -61,6 +61,7 @@ class Passage:
     ticket: int = 0
     # The fields below are not stored. After a restart, the lane signs its readings again.
     recorded_vehicle: str = ""  # the movement's plate, if another identifier may have found the movement
+    recorded_names: tuple[str, ...] = ()  # all by which an officer may have stopped the movement
     weighed_ms: int = 0
     seals_changed_ms: int = 0
     refused_event: str = ""

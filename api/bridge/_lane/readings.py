@@ -24,15 +24,17 @@ from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel._plates import parse_any_vehicle
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_seal
 from comity.contracts.proofs.crossing_pass import parse_pass
-from comity.contracts.proofs.pass_code import decode_pass_code
+from comity.contracts.proofs.pass_code import _decode_base45, decode_pass_code, encode_pass_code
 from comity.ledger.errors import Malformed
 from comity.ledger.parsing.codes import LOOK_ALIKES
+from comity.ledger.statement import STATEMENT_START, parse_statement
 
 KINDS: Final = ("vehicle", "containers", "seals", "photo", "pass", *CAMERAS)
 # What cameras send when they could not read a plate. Every plate has a digit, but fleet vehicle names need not.
 _NOTHING_READ: Final = ("", "UNKNOWN", "NOPLATE", "NONE", "NULL", "NA")
 # A container number has 11 characters. Cameras also read size codes and brands, which have fewer digits.
 _resembles_container = re.compile(r"(?=(?:\D*\d){4})[A-Z0-9?*_]{9,13}").fullmatch
+_OFFER_START: Final = encode_pass_code(STATEMENT_START)
 SEAL_STATES: Final = (INTACT, "broken", "missing")
 
 
@@ -63,11 +65,12 @@ class DeviceReading:
     photo: bytes = b""
     crossing_pass: bytes = b""
     remark: str = ""
+    offer: bytes = b""  # an exit lane's statement, which the truck has brought
 
     @property
     def is_empty(self) -> bool:
         """Whether the message only shows that its device works."""
-        return self.seen == LaneReadings() and not self.crossing_pass
+        return self.seen == LaneReadings() and not self.crossing_pass and not self.offer
 
 
 def read(reading: ReaderConfig, payload: bytes) -> DeviceReading:
@@ -78,6 +81,8 @@ def read(reading: ReaderConfig, payload: bytes) -> DeviceReading:
                 return _of_capture(reading, CAMERAS[camera](payload))
             case "photo":
                 return DeviceReading(LaneReadings(photo_sha256=_photo_sha256(payload)), photo=payload)
+            case "pass" if (code := _code(payload)).startswith(_OFFER_START):
+                return DeviceReading(LaneReadings(), offer=parse_statement(_decode_base45(code)).raw)
             case "pass":
                 crossing_pass = decode_pass_code(payload)
                 parse_pass(crossing_pass)
@@ -89,6 +94,11 @@ def read(reading: ReaderConfig, payload: bytes) -> DeviceReading:
         return _seals(value_at(parse_json_object(payload), reading.field))
     except (IdentifierError, Malformed) as error:
         raise Unreadable(f"{reading.name}: {error}") from error
+
+
+def _code(scanned: bytes) -> str:
+    """Return a scanner's text without line breaks and Caps Lock. A space is a letter of the code."""
+    return re.sub(r"[\r\n\t]", "", scanned.decode("utf-8-sig", "replace")).upper()
 
 
 def _photo_sha256(photo: bytes) -> bytes:

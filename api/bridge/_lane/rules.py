@@ -36,6 +36,14 @@ class LaneRules:
     devices: tuple[str, ...] = ()
     # Whether the scale subtracts the vehicle by itself.
     weighs_net: bool = False
+    opens_offline: bool = True
+    # The terminals of the other side whose offers an entry lane takes in an outage.
+    exit_lanes: tuple[str, ...] = ()
+
+    @property
+    def border_step(self) -> str:
+        """`offer` at the exit, `accept` at the entry, and empty at any other lane."""
+        return next((each for each in ("offer", "accept") if each in self.signs), "")
 
     @property
     def weighs(self) -> bool:

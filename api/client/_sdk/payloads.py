@@ -47,6 +47,8 @@ class Passage(TypedDict):
     - `garbled`: container numbers that are not valid
     - `seals_per_container`: 1 by default; the plan's `seal_count` comes first
     - `net`: true: the scale has already subtracted the vehicle
+    - `opened`: from an offline lane: whether its barrier has opened on the crossing pass
+    - `offer`: from an offline entry lane: the id of the offer on which it has opened
     """
 
     step: Literal["weigh_in", "load", "seal", "reach_border", "offer", "accept", "arrive", "weigh_out"]
@@ -56,6 +58,8 @@ class Passage(TypedDict):
     garbled: NotRequired[list[str]]
     seals_per_container: NotRequired[int]
     net: NotRequired[bool]
+    opened: NotRequired[bool]
+    offer: NotRequired[bytes]
 
 
 NewSeal = TypedDict(

@@ -44,6 +44,10 @@ export interface Passage {
   seals_per_container?: number;
   /** true: the scale has already subtracted the vehicle */
   net?: boolean;
+  /** from an offline lane: whether its barrier has opened on the crossing pass */
+  opened?: boolean;
+  /** from an offline entry lane: the id of the offer on which it has opened */
+  offer?: Uint8Array;
 }
 
 export interface NewSeal {

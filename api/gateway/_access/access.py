@@ -19,7 +19,9 @@ Customs and auditors of either authority see everything. Everybody else sees onl
   see it for a second reading. So does a lane that an officer has named.
 - A lane sees the movements for which it has a clearance. The destination side's terminals see such a movement until it
   is unloaded, so that any of them can weigh it out.
-- A participant's record is seen by that participant.
+- To prepare for an outage, the terminals on a movement's route get its plates while it is open, and its pass from the
+  start to the handover. A terminal that is bound to no post is on every route.
+- A participant's record is seen by that participant. That of a terminal is proven to the other side's terminals too.
 - An official document is seen by its holders, and by the agencies of both sides that are enrolled for its kind.
 - A record of another contract is seen by the participants that the contract's `visible_to` names.
 - A statement is seen by its issuer, and by those who may see its subject's record. Everybody may see a statement that
@@ -72,9 +74,10 @@ from comity.contracts.escort.record import (
 from comity.contracts.governance._replaced_keys import registrar_topic, replacement_in
 from comity.contracts.governance.record import decode_proposal, pending_key, proposal_key
 from comity.contracts.governance.v4.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
-from comity.contracts.kernel.machine import AGENCY, REGISTRAR
+from comity.contracts.kernel.machine import AGENCY, REGISTRAR, TERMINAL
 from comity.contracts.kernel.working_set import row_of
 from comity.contracts.official_documents.record import agency_group
+from comity.contracts.proofs._expected_trucks import expects
 from comity.contracts.registry.record import Participant
 from comity.contracts.registry.succession import MAX_SUCCESSIONS, successor_in_row, successor_key
 from comity.contracts.registry.v1_2.contract import key_refusal
@@ -355,6 +358,15 @@ class AccessControl:
 
     async def may_see_movement(self, principal: Principal, mrn: str) -> bool:
         return await self.may_see_record(principal, "escort", mrn)
+
+    async def expects_to_accept(self, principal: Principal, mrn: str) -> bool:
+        """Return whether the caller is a terminal at which this started truck may enter."""
+        if TERMINAL not in principal.roles:
+            return False
+        terminal, records = await self._participant_with(principal.id, [key := f"escort/{mrn}"])
+        if terminal is None or key not in records:
+            return False
+        return expects(terminal, "accept", read_record("escort", records[key])[1])
 
     async def _record_viewers(self, contract: str, subject: str, index: int) -> _RecordViewers:
         """Return the viewers of a record, in a state that includes entry `index`."""

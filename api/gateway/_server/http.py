@@ -39,7 +39,7 @@ from comity.api.gateway.routes._network import enrolment_lists as _enrolment_lis
 from comity.api.gateway.routes._network import enrolments, governance, membership, reference, status
 from comity.api.gateway.routes._pages import console, verify
 from comity.api.gateway.routes._proofs import bundles as _bundles
-from comity.api.gateway.routes._proofs import certificates, proofs
+from comity.api.gateway.routes._proofs import certificates, lanes, proofs
 from comity.api.gateway.routes._proofs import freshness as _freshness
 from comity.api.gateway.routes._records import any_contract as _any_contract
 from comity.api.gateway.routes._records import citations as _citations
@@ -96,6 +96,7 @@ ROUTES = (
     status,
     enrolments,
     gates,
+    lanes,
     verify,
     console,
 )

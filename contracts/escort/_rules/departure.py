@@ -11,6 +11,7 @@ from comity.contracts.escort._rules.answers import close_as_mended
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.findings import open_finding
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
+from comity.contracts.escort._rules.order import started_ms
 from comity.contracts.escort._rules.quantities import divide
 from comity.contracts.escort._rules.readings import append_reading, record_reading
 from comity.contracts.escort._rules.seals import restate_seals
@@ -94,6 +95,9 @@ def note_gate(ctx: Context, draft: MovementDraft) -> None:
 
 def reach_border(ctx: Context, draft: MovementDraft) -> None:
     party = "truck" if reports_for_truck(ctx) else "gate"
+    if draft.rules.crosses_on_pass and draft.is_late and draft.timeline.milestone != states.STARTED:
+        # After an outage, the lanes' statements may arrive before this earlier one.
+        draft.happened_ms = min(draft.happened_ms, max(draft.signed_s * 1000, started_ms(draft.plan, draft.timeline)))
     note_gate(ctx, draft)
     if draft.extension.stood_in or "in_place_of" in ctx.payload:
         others = tuple(each for each in draft.extension.stood_in if each[0] != party)

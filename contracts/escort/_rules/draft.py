@@ -62,7 +62,9 @@ class RecordContext(NamedTuple):
 
 
 def is_late(ctx: Context) -> bool:
-    """Return whether a statement was signed longer ago than clocks may differ, so that its sender was offline."""
+    """Return whether a statement was signed longer ago than clocks may differ, or says that its lane was offline."""
+    if "opened" in ctx.payload.get("passage", ()):
+        return True
     return ctx.time_ms > (ctx.statement.iat_s + ctx.parameters.iat_skew_soft_s) * 1000
 
 
@@ -115,7 +117,7 @@ class MovementDraft:
             self.signed_s, self.is_late = statement.iat_s, is_late(ctx)
             # A statement that was signed offline happened when it was signed, but not before what it follows.
             if self.is_late:
-                self.happened_ms = max(self.signed_s * 1000, self.timeline.moved_ms)
+                self.happened_ms = max(min(self.signed_s * 1000, self.time_ms), self.timeline.moved_ms)
 
     @property
     def reason(self) -> tuple[str, str]:
@@ -253,7 +255,7 @@ def begin_change(rules: Rules, ctx: Context, record: Movement) -> MovementDraft:
     if draft.is_late and rules.late_handover_counts and lapse_of(draft.timeline) is not None:
         # A lapse is no event at the post, so a statement that was signed before it does not have to follow it.
         offers = (each.happened_ms for each in draft.timeline.readings if each.event == "offer")
-        draft.happened_ms = max([draft.signed_s * 1000, *offers])
+        draft.happened_ms = max([min(draft.signed_s * 1000, draft.time_ms), *offers])
     if "shares" in draft.payload and rules.tracks_parts_of_load and not draft.is_ruling:
         shares, stowage = _split_shares(draft.payload["shares"])
         items = tuple(Part(each["ucr"], each["hs"], each["mass_g"]) for each in draft.payload["shares"] if "hs" in each)

@@ -24,6 +24,7 @@ from comity.contracts.escort._rules.draft import MovementDraft, Violation, is_la
 from comity.contracts.escort._rules.findings import open_finding, open_findings_for
 from comity.contracts.escort._rules.kinds import FindingKind, StepKind
 from comity.contracts.escort._rules.mass import take_amount
+from comity.contracts.escort._rules.outage import note_arrival, refer_to_both_sides, was_let_out
 from comity.contracts.escort._rules.quantities import agrees
 from comity.contracts.escort._rules.readings import (
     append_reading,
@@ -55,6 +56,7 @@ _MENDABLE = (OPEN_FINDING, FindingKind.INSPECTION, FindingKind.UNWEIGHED)
 def offer(ctx: Context, draft: MovementDraft) -> None:
     """Offer the goods. If the acceptance has overtaken this offer and agrees with it, custody passes at once."""
     acceptance = None
+    note_arrival(draft)
     if draft.rules.late_handover_counts:
         if draft.is_late and (lapse := lapse_of(draft.timeline)) is not None and draft.happened_ms < lapse.happened_ms:
             _void_lapse(draft, lapse)  # the offer was renewed in time
@@ -74,13 +76,21 @@ def offer(ctx: Context, draft: MovementDraft) -> None:
 def accept(ctx: Context, draft: MovementDraft) -> None:
     """Compare the receiving side's reading. Custody passes if nothing is open; otherwise a dispute begins."""
     timeline, counts_late = draft.timeline, draft.rules.late_handover_counts
-    if timeline.phase != OFFERED and not (counts_late and _reopen_lapsed_offer(draft)):
+    has_opened = draft.passage.get("opened")
+    if (has_opened and not was_let_out(draft)) or (
+        timeline.phase != OFFERED and not (counts_late and _reopen_lapsed_offer(draft))
+    ):
         _accept_without_offer(draft)
         return
     was_offline = counts_late and draft.happened_ms != draft.time_ms
     if was_offline:
         draft.happened_ms = _earliest_ms(draft, draft.happened_ms)
     _record_as(draft, "acceptance")
+    if has_opened:
+        _doubt_acceptance(draft)
+        refer_to_both_sides(draft)
+        hand_over(draft)
+        return
     if was_offline:
         _judge_past_crossing(draft)
     elif draft.rules.one_crossing_rule:
@@ -182,6 +192,8 @@ def _accept_without_offer(draft: MovementDraft) -> None:
     if draft.rules.late_handover_counts:
         # It may have been signed before the milestone that has been recorded since.
         draft.happened_ms = max(draft.signed_s * 1000, draft.plan.planned_ms)
+        if "opened" in draft.passage:  # its clock may be ahead
+            draft.happened_ms = min(draft.happened_ms, draft.time_ms)
         if any(each.authority == draft.plan.destination for each in draft.timeline.custody):
             append_reading(draft, None)  # the crossing is on record, and the load may have changed since
             return

@@ -9,7 +9,7 @@ from comity.contracts.declaration.v1.payloads import PARTICIPANT
 from comity.contracts.escort._base.fields import MAX_CONTAINERS, MAX_SEALS, TIME
 from comity.contracts.escort._lane_steps import GARBLED_CHARS, LANE_STEPS, STRICTNESS
 from comity.contracts.escort.timeline import _OF_VEHICLE, CONFIRMED, MISREAD
-from comity.contracts.kernel.schema import Field, Schema, boolean, choice, integer, list_of, map_of, text
+from comity.contracts.kernel.schema import Field, Schema, boolean, choice, integer, list_of, map_of, sha256, text
 
 LANE_EVENTS = ("load", "seal", "reach_border", "offer", "accept", "arrive", "read")
 _SEAL_COUNT = integer(1, MAX_SEALS)
@@ -26,6 +26,8 @@ _PASSAGE = Schema(
         ),
         Field("seals_per_container", _SEAL_COUNT, False, "1 by default; the plan's `seal_count` comes first"),
         Field("net", boolean(), False, "true: the scale has already subtracted the vehicle"),
+        Field("opened", boolean(), False, "from an offline lane: whether its barrier has opened on the crossing pass"),
+        Field("offer", sha256(), False, "from an offline entry lane: the id of the offer on which it has opened"),
     )
 )
 _OF_A_LANE = (

@@ -117,8 +117,12 @@ def update_clearances(draft: MovementDraft) -> None:
             clearances = tuple(each for each in clearances if each.step not in _PASSED_ANEW.get(what, ()))
     if "passage" in draft.payload:
         step = lane_step(draft)
-        if all(each.step != step for each in clearances) and _may_pass(draft, step):
-            clearances = (*clearances, Clearance(step, draft.by, draft.passage["ticket"]))
+        own, has_opened = Clearance(step, draft.by, draft.passage["ticket"]), draft.passage.get("opened")
+        if all(each.step != step for each in clearances):
+            clearances += (own,) if has_opened or (has_opened is None and _may_pass(draft, step)) else ()
+        elif has_opened and own not in clearances:
+            for side in (draft.plan.departure, draft.plan.destination):
+                open_finding(draft, FindingKind.REPORTED, seen="the crossing pass was used twice", authority=side)
     elif "lane" in draft.payload or (draft.event in LANE_STEPS and draft.issuer and OFFICER in draft.issuer.roles):
         entry = Assistance(draft.event, draft.payload.get("lane", ""), draft.by, draft.time_ms)
         draft.amend_additions(assistance=appended(draft.additions.assistance, entry, ENTRIES_KEPT))

@@ -21,7 +21,7 @@ one, and 5 t more for each container. State the tare of a heavier vehicle in its
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from comity.contracts.escort._additions import ENTRIES_KEPT, VehicleChange
 from comity.contracts.escort._rules.draft import MovementDraft
@@ -70,14 +70,19 @@ def _allowance_g(draft: MovementDraft, since_ms: int) -> tuple[int, int]:
     return -min(burnt_g, parameters.fuel_burn_limit_g), parameters.fuel_tank_g if driven_ms else 0
 
 
+def road_times_ms(timeline: Timeline) -> Iterator[int]:
+    """Yield the times at which the vehicle set off and stopped, in turn."""
+    is_driving = False
+    for step in timeline.steps:
+        if not step.void and step.what in (_STOPS if is_driving else _SETS_OFF):
+            is_driving = not is_driving
+            yield step.happened_ms
+
+
 def _road_time_ms(timeline: Timeline, since_ms: int, until_ms: int) -> int:
-    total_ms, set_off_ms = 0, None
-    for step in (each for each in timeline.steps if not each.void):
-        if set_off_ms is None and step.what in _SETS_OFF:
-            set_off_ms = max(since_ms, step.happened_ms)
-        elif set_off_ms is not None and step.what in _STOPS:
-            total_ms, set_off_ms = total_ms + max(0, step.happened_ms - set_off_ms), None
-    return total_ms + (0 if set_off_ms is None else max(0, until_ms - set_off_ms))
+    times_ms = [*road_times_ms(timeline), until_ms]
+    legs = zip(times_ms[::2], times_ms[1::2], strict=False)
+    return sum(max(0, stop_ms - max(since_ms, start_ms)) for start_ms, stop_ms in legs)
 
 
 def _last_weighing(draft: MovementDraft) -> Reading | None:

@@ -90,6 +90,8 @@ class Rules:
     clears_lanes: bool = False
     # An offer lasts for as long as a truck may wait between the gates.
     offer_outlasts_queue: bool = False
+    # An offline lane says whether it opened, and a crossing on a pass is always recorded (`outage`).
+    crosses_on_pass: bool = False
     # Fuel and an officer's verdict can explain a change of mass, and an unknown tare is not zero (`vehicle_mass`).
     vehicle_has_own_mass: bool = False
 
@@ -182,6 +184,7 @@ VERSION_7 = replace(
     forgives_poor_readings=True,
     clears_lanes=True,
     offer_outlasts_queue=True,
+    crosses_on_pass=True,
     vehicle_has_own_mass=True,
 )
 _NEWEST_FIRST = (VERSION_7, VERSION_6, VERSION_5, VERSION_4)

@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import click
 
 from comity.nodes.cli._stores import check_store, claim_store
+from comity.nodes.cli.bridges import _outage
 from comity.nodes.cli.offline import stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
@@ -47,6 +48,10 @@ def bridge() -> None:
     """
     # asyncua warns of routine events at every connection. The bridge reports real faults itself, once.
     logging.getLogger("asyncua").setLevel(logging.CRITICAL)
+
+
+for _command in (_outage.passes, _outage.stop_truck, _outage.lift):
+    bridge.add_command(_command)
 
 
 def _load_config(load: Callable[[Path], T], file: Path) -> T:

@@ -27,6 +27,8 @@ from comity.nodes.cli.offline import read_policy, stop
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
+    from starlette.applications import Starlette
+
     from comity.api.bridge._drivers.barrier import Barrier
     from comity.api.bridge._drivers.mqtt import Message, MqttListener
     from comity.api.bridge._health import DeviceHealth
@@ -123,6 +125,8 @@ async def _run(
     from comity.api.bridge._health import DeviceHealth
     from comity.api.bridge._lane.intake import ReadingReceiver
     from comity.api.bridge._lane.lane import Lane
+    from comity.api.bridge._lane.offers import OfferRelay, offer_app
+    from comity.api.bridge._lane.pass_renewal import PassRenewal
     from comity.api.bridge.counters import BridgeCounters
     from comity.api.client.onboard import OnboardDevice
 
@@ -145,11 +149,19 @@ async def _run(
         if isinstance(barrier, MqttBarrier):
             barrier = replace(barrier, listener=listener)
         lane = Lane(config.rules, device, client, barrier, folder, policy, output.trouble, alert)
-        tasks = [asyncio.create_task(lane.run(stopping)), *_serve_readings(config, intake, stopping, output)]
+        relay = OfferRelay(folder, config.offers_to, output.trouble)
+        lane.offline.hand_on = relay.add
+        readings = intake.app(lambda: relay.code_of(lane.leaving))
+        tasks = [asyncio.create_task(lane.run(stopping))]
+        tasks += _serve(config.listen, readings, "readings at {}NAME", stopping, output)
         background = [
             asyncio.create_task(health.run(lambda name, row: alert(f"{config.rules.name}: {name}", row))),
             asyncio.create_task(_watch_devices(config, intake, listener, output)),
         ]
+        if config.rules.border_step and config.rules.opens_offline and not is_dry_run:
+            tasks += _serve(config.offers_listen, offer_app(lane.offline.receive), "offers at {}", stopping, output)
+            renewal = PassRenewal(lane.offline, client, output.trouble)
+            background += [asyncio.create_task(renewal.run()), asyncio.create_task(relay.run())]
         if listener is not None:
             listener.start()
         if config.weighbridge is not None:
@@ -206,19 +218,20 @@ def _listener(
     return MqttListener(broker, topics, take, output.trouble, keep_session=False, health=health)
 
 
-def _serve_readings(
-    config: LaneConfig, intake: ReadingReceiver, stopping: asyncio.Event, output: BridgeOutput
+def _serve(
+    address: tuple[str, int] | None, app: Starlette, what: str, stopping: asyncio.Event, output: BridgeOutput
 ) -> list[asyncio.Task[None]]:
+    """Start a server if it has an address. `what` describes it, with {} for its URL."""
     from comity.api.bridge._lane.intake import ReadingServer
 
-    if config.listen is None:
+    if address is None:
         return []
-    host, port = config.listen
+    host, port = address
     try:
-        server = ReadingServer(intake.app(), host, port)
+        server = ReadingServer(app, host, port)
     except OSError as error:
         stop(f"{host}:{port}: {error.strerror or error}", EXIT_UNAVAILABLE)
-    output.trouble(f"listening for readings at http://{host}:{server.port}/NAME")
+    output.trouble(f"listening for {what.format(f'http://{host}:{server.port}/')}")
     return [asyncio.create_task(server.run_until(stopping))]
 
 

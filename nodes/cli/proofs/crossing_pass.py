@@ -64,10 +64,11 @@ def crossing_pass() -> None:
 )
 @click.option(
     "--form",
-    type=click.IntRange(1, 2),
+    type=click.IntRange(1, 3),
     default=1,
     show_default=True,
-    help="2 also names the goods of trusted traders. Gates of release 0.2 and earlier read only form 1.",
+    help="2 also names the goods of trusted traders, for gates from release 0.3 on. 3 adds the mass, the trailer and "
+    "the tolerances, for lanes from release 0.6 on.",
 )
 def fetch(
     mrn: str,
@@ -135,6 +136,9 @@ def show(file: Path, qr: Path | None, as_json: bool) -> None:
         click.echo(
             f"  containers {', '.join(view['containers']) or 'none'}; seals {', '.join(view['seals']) or 'none'}"
         )
+        if "tolerances" in view:
+            goods, tare = ("unknown" if view[n] is None else f"{view[n] // 1000} kg" for n in ("goods_g", "tare_g"))
+            click.echo(f"  trailer {view['trailer'] or 'none'}; goods {goods}; tare {tare}")
         for each in view["declarations"]:
             click.echo(
                 f"  declaration {each['ucr']} version {each['version']}: {each['status']}, {each['recognition']}"

@@ -69,8 +69,10 @@ class LaneDevices:
 
 
 @asynccontextmanager
-async def running_lane(cast: Participants, who: str, signs: Sequence[str], folder: Path) -> AsyncIterator[LaneDevices]:
-    """Start the bridge of an enrolled terminal, with its files in a new folder."""
+async def running_lane(
+    cast: Participants, who: str, signs: Sequence[str], folder: Path, **more: object
+) -> AsyncIterator[LaneDevices]:
+    """Start the bridge of an enrolled terminal, with its files in a new folder and `more` settings."""
     side = next(each for each in cast.running.network.authorities if each.name == cast.side_of(who))
     await asyncio.to_thread(folder.mkdir)
     (folder / "lane.key").touch(0o600)
@@ -95,6 +97,7 @@ async def running_lane(cast: Participants, who: str, signs: Sequence[str], folde
             "reread_s": 1,
             "weighbridge.lines": scale,
             "barrier.url": f"http://{barrier}/open",
+            **more,
         }
         lines = (f"{name} = {json.dumps(value, ensure_ascii=False)}\n" for name, value in settings.items())
         (folder / "lane.toml").write_text("".join(lines) + _READERS, encoding="utf-8")

@@ -230,6 +230,9 @@ def _of_writers(story: s.Story[Any]) -> Iterator[Question]:
     yield Question("/v1/gates/2", "", "PUT", need, "application/json", sided=True)
     yield Question("/v1/gates/2", "", "DELETE", sided=True)
     yield Question("/v1/gates", sided=True)
+    yield Question("/v1/lanes/trucks")
+    yield Question("/v1/lanes/plates")
+    yield Question(f"/v1/lanes/keys/{s.GATE}")
     yield Question("/v1/import", "", "POST", b"<a/>", "application/xml")
     profile = b'format = "eaeu-r055"\n[importer]\nname = "A"'
     yield Question(

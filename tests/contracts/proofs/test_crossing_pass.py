@@ -13,6 +13,7 @@ from comity.contracts.escort._base import fields as escort_fields
 from comity.contracts.kernel.machine import ABSENT
 from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, encode_parameter, parameter_key
 from comity.contracts.proofs import crossing_pass
+from comity.contracts.proofs._pass_baseline import Baseline
 from comity.contracts.proofs.crossing_pass import (
     MAX_GATE_BEHIND_S,
     MAX_PASS_BYTES,
@@ -289,6 +290,7 @@ def test_the_signature_of_one_validator_is_not_that_of_another() -> None:
 
 
 CHANGES: dict[str, Any] = {
+    "baseline": Baseline("cn-gacc", 1, b"", "", 1, None, 0, 0, (5,) * 8, (), (), (), (), ()),
     "trusted": (DECLARATION.ucr,),
     "dangerous": (("1203", "3", "II"),),
     "origin": "other.example/log",

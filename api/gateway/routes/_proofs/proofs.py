@@ -22,6 +22,7 @@ from comity.api.gateway.routes.subjects import (
     check_sees_movement,
     check_sees_participant,
 )
+from comity.api.problems import Problem
 from comity.contracts.proofs.crossing_pass import NEWEST_FORM
 
 PASS_TYPE = "application/vnd.comity.pass+cose"
@@ -174,9 +175,15 @@ async def get_pass(
             ge=1,
             le=NEWEST_FORM,
             description="The newest form that the gate can read. Form 2 names the goods of trusted traders; gates of "
-            "release 0.2 and earlier refuse it. You get form 1 while a signing validator runs such a release.",
+            "release 0.2 and earlier refuse it. You get form 1 while a signing validator runs such a release. "
+            "Form 3 adds the mass, the trailer and the tolerances, for lanes from release 0.6 on, and the entry lane "
+            "may fetch it too. Before version 7 of `escort`, you get an earlier form.",
         ),
     ] = 1,
 ) -> Response:
-    await check_sees_movement(gateway, caller, mrn)
+    try:
+        await check_sees_movement(gateway, caller, mrn)
+    except Problem as problem:
+        if problem.code != "not_found" or form < 3 or not await gateway.access.expects_to_accept(caller, mrn):
+            raise
     return Response(await gateway.crossing_pass(mrn, form), media_type=PASS_TYPE, headers=NO_STORE)

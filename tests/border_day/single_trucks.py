@@ -1,0 +1,28 @@
+"""Takes one truck through a lane. Masses are in tonnes, and a truck weighs 15."""
+
+from tests.contracts.escort.v4.post_support import grams
+from tests.contracts.escort.v5.border_support import WHEAT
+
+PLATE, TRAILER = "KZ/778ABC18", "KZ/41KLM16"
+
+
+def trip(p, until, tonnes=30, **more):
+    return p.trip(p.declare(tonnes, hs=WHEAT), until, **{"vehicle": PLATE, "trailer": TRAILER, **more})
+
+
+async def opens(lane):
+    for pause_s in (0, 5, 90):
+        lane.ledger.now_ms += pause_s * 1000
+        if await lane.work():
+            return True
+    return False
+
+
+async def drives_in(lane, mrn, tonnes=45, tare=None, **other):
+    """Return whether the barrier opens. Whatever is not given is read as the record has it."""
+    view, seals = lane.ledger.view(mrn), [*lane.ledger.movement(mrn).seals_in_force()]
+    usual = {"plate": [view["vehicle"]], "trailer": view["trailer"] and [view["trailer"]], "seals": seals}
+    lane.leave()
+    lane.ledger.now_ms += 11_000
+    lane.enter(grams(tonnes), tare and grams(tare), **{**usual, "containers": view["containers"], **other})
+    return await opens(lane)
