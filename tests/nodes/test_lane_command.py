@@ -12,8 +12,8 @@ from typing import Any
 import httpx
 import pytest
 
+from comity.api.bridge import _failover
 from comity.api.bridge.config import LaneConfig
-from comity.api.client import http
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli.bridges.lane import run_lane
 from comity.nodes.config._lane import load_lane_config
@@ -61,7 +61,7 @@ def set_up(folder: Path, monkeypatch: pytest.MonkeyPatch, link: Link) -> Path:
     async def gateway(*_: Any, **__: Any) -> AsyncIterator[Link]:
         yield link
 
-    monkeypatch.setattr(http, "AsyncClient", gateway)
+    monkeypatch.setattr(_failover, "client_of", gateway)
     (folder / "gate.key").write_bytes(PrivateKey.generate().to_pem())
     (folder / "kz.policy").write_bytes(POLICY)
     file = written(folder)

@@ -17,10 +17,10 @@ import pytest
 from paho.mqtt.client import Client
 from paho.mqtt.enums import CallbackAPIVersion
 
+from comity.api.bridge import _failover
 from comity.api.bridge._drivers.barrier import BarrierFailed, MqttBarrier
 from comity.api.bridge._lane.passage import LaneReadings
 from comity.api.bridge._lane.presence import Passage
-from comity.api.client import http
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli.bridges.lane import run_lane
 from comity.nodes.config._lane import load_lane_config
@@ -113,7 +113,7 @@ async def lane(file: Path, link: Link, monkeypatch: pytest.MonkeyPatch) -> Async
     async def gateway(*_: Any, **__: Any) -> AsyncIterator[Link]:
         yield link
 
-    monkeypatch.setattr(http, "AsyncClient", gateway)
+    monkeypatch.setattr(_failover, "client_of", gateway)
     said, told = Said(), asyncio.Event()
     running = asyncio.create_task(run_lane(load_lane_config(file), told, said, dry_run=False))
     try:
