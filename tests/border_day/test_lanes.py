@@ -201,6 +201,7 @@ async def test_weighing_out_after_the_discharge_is_still_compared(p, gate, tare,
     assert p.say("unload", CN, mrn, {"as_declared": True, "seals": seals, "not_weighed": "later"}) == "discharged"
     assert (await drives_in(lane, mrn, tare), p.open(mrn)) == (not found, found)
     if found:
+        assert [(each["event"], each["by"]) for each in p.view(mrn)["pending"]] == [("answer", "cn-gacc")]
         p.do("answer", CN, mrn, {"findings": [1], "verdict": verdict, **WHY})
         assert await opens(lane)
     lost_g = grams(tare) - grams(15) if found and verdict == "confirmed" else 0

@@ -17,6 +17,9 @@ containers. If a terminal sends such a mass for a part load, `balance.basis` is 
 A loaded truck is not taken for an empty one: `weigh_in` accepts at most 2 t above the tare on record, or 22 t without
 one, and 5 t more for each container. State the tare of a heavier vehicle in its plan. A lane's `load` within
 `empty_tolerance_g` of the tare leaves the movement planned, unless it was planned with at most twice as much.
+
+A truck must not refuel between its two weighings at a terminal, because that fuel would count as goods. One that leaves
+its container at the destination needs an officer at `weigh_out`.
 """
 
 from __future__ import annotations

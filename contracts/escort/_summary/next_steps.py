@@ -36,8 +36,9 @@ def next_steps(record: Movement) -> list[PendingView]:
     if timeline is None or not (timeline.flags or timeline.proposals or timeline.nominees):
         return _of_state(record)
     plan, found = record.plan, timeline.open_findings()
-    # A cancelled plan keeps its findings unanswered. Only an inspection's still matters after the end.
-    due = [each for each in found if timeline.phase != CLOSED or each.kind == "inspection"]
+    # A cancelled plan keeps its findings unanswered. After the end, only an inspection's or a later one matters.
+    is_open = timeline.phase != CLOSED
+    due = [each for each in found if is_open or each.kind == "inspection" or each.recorded_ms > record.since_ms]
     sides = dict.fromkeys(each.authority for each in due if each.kind not in _NEED_A_RULING)
     pending = [pending_view("answer", side, "officer") for side in sides]
     proposed = [each.authority for each in live_proposals(timeline) if each.event == "rule"]
