@@ -10,8 +10,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from comity.contracts._completed_rulings import RESOLVE, completed_ruling, reasons_of, signers_of
+from comity.contracts.escort._summary.cures import is_correction
 from comity.contracts.escort.record import Movement, load_movement
-from comity.contracts.escort.timeline import BREACH, Breach
+from comity.contracts.escort.timeline import BREACH, Breach, Finding
 from comity.contracts.governance.record import last_change_key
 from comity.contracts.kernel.working_set import Record, Row, StateView, WorkingSet
 from comity.ledger.audit._attention import Category, Notice
@@ -43,7 +44,8 @@ class NoticingWorkingSet(WorkingSet):
     def put(self, key: str, value: Record | Row | None) -> None:
         if isinstance(value, Movement):
             timeline, mrn = value.timeline, value.plan.mrn
-            if timeline is not None and (timeline.rulings or timeline.breaches) and mrn not in self._earlier_breaches:
+            is_eventful = timeline is not None and (timeline.rulings or timeline.breaches or timeline.findings)
+            if is_eventful and mrn not in self._earlier_breaches:
                 self._earlier_breaches[mrn] = _standing_breaches(load_movement(self, mrn))
         elif key.startswith(_KEY_CHANGES) and isinstance(value, tuple):
             *_, kind, authority = key.split("/")
@@ -77,6 +79,9 @@ def _of_movement(
     for breach in standing:
         if breach not in earlier:
             yield Notice(Category.BREACHES, breach.kind, mrn, about=breach.subject)
+    for finding in record.timeline.findings if record.timeline else ():
+        if statement is not None and finding.answer_statement == statement.id and is_correction(finding):
+            yield _of_correction(mrn, finding)
     if statement is not None and (ruling := completed_ruling(record, statement, time_ms)) is not None:
         yield Notice(
             Category.RULINGS,
@@ -87,6 +92,19 @@ def _of_movement(
             goods_g=ruling.goods_g,
             lifts_breaches=bool(earlier) and set(earlier).isdisjoint(standing),
         )
+
+
+def _of_correction(mrn: str, finding: Finding) -> Notice:
+    """One officer's word can make a difference lawful, so an auditor sees each, whatever the summary says."""
+    expected, seen = finding.expected, finding.seen
+    return Notice(
+        Category.CORRECTIONS,
+        finding.verdict,
+        mrn,
+        signers=(finding.answered_by,),
+        reason="; ".join(filter(None, (finding.reason_code, finding.reason))),
+        goods_g=seen - expected if isinstance(seen, int) and isinstance(expected, int) else None,
+    )
 
 
 def _of_statement(statement: Statement) -> Iterator[Notice]:

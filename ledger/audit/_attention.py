@@ -11,6 +11,7 @@ The report of a valid archive opens with its exceptional events. They do not cha
 | --- | --- |
 | `breaches` | goods that crossed against the rules; one that a later ruling lifted says so |
 | `rulings` | joint rulings, with their result, mass and signers |
+| `corrections` | masses that an officer corrected or attributed to the vehicle, even if the truck is in order |
 | `withdrawals` | withdrawn recognitions and official documents, and legal bases that were struck out |
 | `authority_keys` | a registrar's key, log key or CA, at the block in which its replacement took effect |
 | `participant_keys` | participants' keys that a registrar replaced or revoked |
@@ -38,16 +39,22 @@ class Category(StrEnum):
 
     BREACHES = "breaches"
     RULINGS = "rulings"
+    CORRECTIONS = "corrections"
     WITHDRAWALS = "withdrawals"
     AUTHORITY_KEYS = "authority_keys"
     PARTICIPANT_KEYS = "participant_keys"
+
+
+# Release 0.5.0 saved all but the last.
+_STORED = sorted(Category, key=lambda each: each is Category.CORRECTIONS)
 
 
 class Notice(NamedTuple):
     """One event. `entry` is its statement, or the block record if it happened at the start of a block.
 
     `what` is the kind of a breach, the result of a ruling, the kind of a statement, or the kind of an authority's key.
-    `about` is the declaration, document or other thing that a breach concerns, a legal basis, or a proposal.
+    `about` is the declaration, document or other thing that a breach concerns, a legal basis, or a proposal. For a
+    correction, `goods_g` is the mass that was found less that on record.
     """
 
     category: Category
@@ -83,6 +90,7 @@ class Attention:
 
     counts: dict[Category, int] = field(default_factory=lambda: dict.fromkeys(Category, 0))
     newest: dict[Category, deque[Notice]] = field(default_factory=_empty_lists)
+    lacks_corrections: bool = False
 
     def add(self, notice: Notice) -> None:
         self.counts[notice.category] += 1
@@ -90,12 +98,13 @@ class Attention:
 
     def extend(self, later: Attention) -> None:
         """Add the notices of the entries that follow."""
+        self.lacks_corrections |= later.lacks_corrections
         for category in Category:
             self.counts[category] += later.counts[category]
             self.newest[category] += later.newest[category]
 
     def encode(self) -> bytes:
-        return cbor.encode([(self.counts[each], [notice[1:] for notice in self.newest[each]]) for each in Category])
+        return cbor.encode([(self.counts[each], [notice[1:] for notice in self.newest[each]]) for each in _STORED])
 
     @classmethod
     def decode(cls, data: bytes) -> Attention:
@@ -103,7 +112,9 @@ class Attention:
         attention = cls()
         rows: Any = cbor.decode(data, max_bytes=len(data), max_items=len(data))
         try:
-            for category, (count, notices) in zip(Category, rows, strict=True):
+            attention.lacks_corrections = len(rows) < len(_STORED)
+            stored = _STORED[:-1] if attention.lacks_corrections else _STORED
+            for category, (count, notices) in zip(stored, rows, strict=True):
                 attention.counts[category] += count
                 attention.newest[category].extend(_decoded_notice(category, each) for each in notices)
         except (TypeError, ValueError) as error:
@@ -139,6 +150,8 @@ def _as_dict(notice: Notice, lifted_by_entry: int | None) -> dict[str, object]:
     }
     if notice.category is Category.RULINGS:
         shown |= {"goods_g": notice.goods_g, "lifts_breaches": notice.lifts_breaches}
+    if notice.category is Category.CORRECTIONS:
+        shown["difference_g"] = notice.goods_g
     if notice.category is Category.BREACHES:
         shown["lifted_by_entry"] = lifted_by_entry
     return shown

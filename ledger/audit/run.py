@@ -322,6 +322,10 @@ class _Audit:
         period: Period | None = None,
     ) -> AuditReport:
         signers, blocks = view.signers, checks.blocks
+        if blocks.attention.lacks_corrections:
+            signers.remarks.append(
+                "periods that release 0.5.0 saved list no corrections: audit them again to see those"
+            )
         report = AuditReport(
             origin=None if signers.checkpoint is None else signers.checkpoint.origin,
             size=view.size,

@@ -35,8 +35,12 @@ def describe(language: str, notice: Notice, lifted_by_entry: int | None) -> str:
     if lifted_by_entry is not None:
         parts.append(_say(language, "lifted", entry=lifted_by_entry))
     if notice.goods_g is not None:
-        kilograms, grams = divmod(notice.goods_g, 1000)
-        parts.append(_say(language, "mass", kg=f"{kilograms}.{grams:03}" if grams else kilograms))
+        kilograms, grams = divmod(abs(notice.goods_g), 1000)
+        kg = f"{kilograms}.{grams:03}" if grams else kilograms
+        if notice.category is Category.CORRECTIONS:
+            parts.append(_say(language, "difference", kg=f"{'-' if notice.goods_g < 0 else '+'}{kg}"))
+        else:
+            parts.append(_say(language, "mass", kg=kg))
     if notice.lifts_breaches:
         parts.append(_say(language, "lifts"))
     if notice.signers:

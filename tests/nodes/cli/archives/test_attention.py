@@ -12,15 +12,18 @@ import pytest
 from comity.api._messages import catalogue
 from comity.contracts._notices import NOTICED_KINDS
 from comity.contracts.catalogue import CONTRACTS
+from comity.contracts.escort._summary.movement import summarise
 from comity.contracts.escort._summary.table import DECISIONS, TOPICS
 from comity.contracts.registry.record import lookup
+from comity.ledger import cbor
 from comity.ledger.audit._attention import MAX_NOTICES_PER_CATEGORY, Attention, Category, Notice
 from comity.ledger.tlog.entry import BlockRecord, parse_entry
 from comity.nodes.cli.archives._attention import describe, text_lines
+from tests.border_day.chained import ChainedLedger
 from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import CN, CN_REGISTRAR, FAR, KZ, KZ_REGISTRAR, T1, WHY
+from tests.contracts.escort.v4.post_support import CN, CN_REGISTRAR, FAR, GATE, KZ, KZ_REGISTRAR, T1, WHY
 from tests.contracts.timelines_support import ChainedPost
 from tests.installed import ROOT
 from tests.ledger.archives import edit, flip
@@ -216,3 +219,22 @@ def test_the_report_covers_the_withdrawals_breaches_and_rulings_that_a_verifier_
     for category, topic in ((Category.BREACHES, "breach"), (Category.RULINGS, "ruling")):
         for value in TOPICS[topic].values:
             assert value not in describe("ru", Notice(category, value, c.MRN), None)
+
+
+@pytest.mark.parametrize("verdict", ["confirmed", "vehicle"])
+def test_a_correction_is_listed_once_although_the_truck_is_in_order(tmp_path, verdict):
+    post = ChainedLedger()
+    mrn = post.trip(post.declare(), "at_border")
+    post.do("offer", GATE, mrn, post.weighed(mrn, 44.2))
+    post.do("answer", KZ, mrn, {"findings": [1], "verdict": verdict, "reason_code": "data_error"})
+    entry = last_entry(post)
+    if verdict == "confirmed":  # it is in order once somebody else has weighed the same
+        assert post.offer_and_accept(mrn, 44.2)
+    assert not summarise(post.movement(mrn)).adverse
+    assert reported(audit(post, tmp_path, "--json"))["corrections"] == [(entry, verdict, mrn)]
+    assert f"difference -800 kg; signed by {KZ}" in audit_again(tmp_path).stdout
+
+
+def test_notices_that_were_saved_without_corrections_keep_their_categories():
+    attention = Attention.decode(cbor.encode([(count, []) for count in range(1, 6)]))
+    assert (list(attention.counts.values()), attention.lacks_corrections) == ([1, 2, 0, 3, 4, 5], True)
