@@ -27,6 +27,7 @@ converts a store back.
 
 from __future__ import annotations
 
+import re
 import zlib
 from collections.abc import Callable, Iterable, Iterator
 from threading import Lock
@@ -41,6 +42,7 @@ _NUMBER_KEY: Final = b"\x00\x01"
 _NUMBER_BYTES: Final = 8
 _FIRST_KEY: Final = b"\x01"
 _CHECKED: Final = b"comity store 2"
+_LATER: Final = re.compile(rb"comity store (2 to )?([3-9]|[1-9][0-9]+)\b")
 # Followed by the last key that was rewritten.
 _REWRITING: Final = b"comity store 1 to 2 up to "
 _REWRITING_BACK: Final = b"comity store 2 to 1 up to "
@@ -55,6 +57,10 @@ class DamagedRecord(UnknownDurableState):
     def __init__(self, message: str, key: bytes) -> None:
         super().__init__(message)
         self.key = key
+
+
+class _LaterFormat(UnknownDurableState):
+    """A later release has written the store."""
 
 
 def checksum(key: bytes, value: bytes) -> bytes:
@@ -165,7 +171,8 @@ class ChecksummedStore(_CheckedReads):
                 f"{name}: the conversion back to the format without checksums was interrupted and must be finished"
             )
         elif mark != _CHECKED:
-            raise UnknownDurableState(f"{name}: has a format that this program does not know: {mark[:64]!r}")
+            refusal = _LaterFormat if _LATER.match(mark) else UnknownDurableState
+            raise refusal(f"{name}: has a format that this program does not know: {mark[:64]!r}")
         self._number = self._last_number()
         expected = acknowledged.read() if acknowledged is not None else None
         if expected is not None and self._number < expected:

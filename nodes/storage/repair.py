@@ -28,7 +28,9 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from comity.ledger.errors import LedgerError, Misuse, UnknownDurableState
+from comity.ledger.store.checksummed import _LaterFormat, has_valid_checksum
 from comity.ledger.store.interface import Store, StoreUnavailable
+from comity.ledger.store.leveldb import LevelDBStore
 from comity.nodes.data_files import DataFiles, give_to_owner
 from comity.nodes.finality.cosigning import INTENT_KEY, SigningIntent
 from comity.nodes.ordering.raft_store import RaftStore
@@ -60,6 +62,7 @@ class StoreReport:
     read_bytes: int = 0
     fault: str | None = None
     present: bool = True
+    is_later_format: bool = False
 
 
 @dataclass(slots=True)
@@ -67,6 +70,7 @@ class StorageReport:
     """The result of checking a validator's data.
 
     `verdict` is "whole" (intact), "repairable" (the ledger can be rebuilt) or "replace" (a new identity is needed).
+    It is "later_format" if nothing is damaged, but a store needs a later release.
     """
 
     directory: Path
@@ -84,8 +88,12 @@ class StorageReport:
         if self.order.fault is not None:
             return "replace"
         if self.ledger.fault is None:
-            return "whole"
-        return "repairable" if self.promise is not None else "replace"
+            return "later_format" if self._has_later_format else "whole"
+        return "repairable" if self.promise is not None or self.order.is_later_format else "replace"
+
+    @property
+    def _has_later_format(self) -> bool:
+        return self.order.is_later_format or self.ledger.is_later_format
 
 
 class RepairRefused(Exception):
@@ -131,12 +139,23 @@ def _copy(path: Path) -> Iterator[Store]:
         try:
             # The copy is discarded, so it needs no disk reserve.
             store = open_checksummed(copy, name=path, disk_reserve_bytes=0)
+        except _LaterFormat:
+            _verify_checksums(copy, path)
+            raise
         except UnknownDurableState as error:
             raise UnknownDurableState(str(error).replace(str(copy), str(path))) from error
         try:
             yield store
         finally:
             store.close()
+
+
+def _verify_checksums(copy: Path, name: Path) -> None:
+    """Check what can be checked of a later format. Its marker has a checksum, so its records have one too."""
+    with contextlib.closing(LevelDBStore(copy, disk_reserve_bytes=0)) as store:
+        for key, record in store.iterate(b"", _BEHIND_ALL_KEYS):
+            if not has_valid_checksum(key, record):
+                raise UnknownDurableState(f"{name}: record {key[:32].hex()} does not match its checksum")
 
 
 def check(data: Path, on_progress: Progress = lambda what, size: None) -> StorageReport:
@@ -156,7 +175,7 @@ def _check(data: Path, on_progress: Progress) -> StorageReport:
     _check_part(data, report.ledger, walk_ledger, on_progress, lambda store: _read_intent(report, store))
     if report.order.fault is None and (data / ROLLBACK_MARKER).exists():
         report.order.fault = (data / ROLLBACK_MARKER).read_text(errors="replace")
-    if report.order.fault is None and report.ledger.fault is None:
+    if report.verdict == "whole":
         promise, intent = report.promise, report.intent
         if promise is not None and promise.floor == 0 and (intent.size if intent else 0) < promise.size:
             report.ledger.fault = (
@@ -186,6 +205,8 @@ def _check_part(
             read_obsolete_records(store)
     except StoreUnavailable:
         raise
+    except _LaterFormat:
+        part.is_later_format = True
     except LedgerError as error:
         part.fault = str(error).removesuffix(_CHECK_ADVICE)
 
@@ -229,6 +250,8 @@ def _repair(data: Path, on_progress: Progress) -> tuple[StorageReport, RepairRes
     report = _check(data, on_progress)
     if report.verdict == "whole":
         return report, None
+    if report._has_later_format:
+        raise RepairRefused("a later release has written this folder: check and repair it with that release")
     if report.order.fault is not None:
         raise RepairRefused(f"the Raft log is damaged: {report.order.fault}; {REPLACE}")
     promise = report.promise

@@ -76,6 +76,9 @@ def _as_json(report: StorageReport) -> dict[str, Any]:
 
 def _print(report: StorageReport) -> None:
     for part in (report.order, report.ledger):
+        if part.is_later_format and not part.fault:
+            click.echo(f"{part.name:<7} Not verified: it claims a later format. Use the release that wrote it")
+            continue
         click.echo(
             f"{part.name:<7} {f'DAMAGED: {part.fault}' if part.fault else f'intact, {part.read_bytes} bytes read'}"
         )
@@ -94,7 +97,7 @@ def check_command(directory: Path, as_json: bool) -> None:
     """Read everything in DIRECTORY and check that it is intact. Changes nothing.
 
     It checks every checksum, entry, tile and index, the hash of the state, and that the Raft log has no gap. Exit
-    status: 0 intact, 1 damaged, 2 no such folder, 3 in use or cannot be read.
+    status: 0 intact, 1 damaged, 2 no such folder, 3 in use, unreadable or of a later format.
     """
     from comity.ledger.errors import Misuse
     from comity.ledger.store.interface import StoreUnavailable
@@ -115,7 +118,7 @@ def check_command(directory: Path, as_json: bool) -> None:
             click.echo(f"the ledger can be repaired: {command('storage', 'repair', directory)}")
         elif report.verdict == "replace":
             click.echo(REPLACE)
-    raise SystemExit(EXIT_OK if report.verdict == "whole" else EXIT_FAILED)
+    raise SystemExit({"whole": EXIT_OK, "later_format": EXIT_UNAVAILABLE}.get(report.verdict, EXIT_FAILED))
 
 
 @storage.command("repair")

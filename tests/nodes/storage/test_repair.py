@@ -14,7 +14,7 @@ import pytest
 
 from comity.ledger.chain import store_keys
 from comity.ledger.errors import LedgerError, Misuse, UnknownDurableState
-from comity.ledger.store.checksummed import remove_checksums
+from comity.ledger.store.checksummed import FORMAT_KEY, remove_checksums, with_checksum
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.store.leveldb import LevelDBStore, plyvel
 from comity.nodes.finality.cosigning import INTENT_KEY
@@ -544,3 +544,15 @@ def test_leveldb_can_compact_a_store_that_was_reported_intact(data: Path, tmp_pa
                 assert verdict != "whole", (table.name, at)
             shutil.rmtree(copy)
     assert fatal >= 10
+
+
+def test_a_later_format_is_not_damage_and_hides_none(data: Path) -> None:
+    store = LevelDBStore(data / "ledger")
+    store.write({FORMAT_KEY: with_checksum(FORMAT_KEY, b"comity store 3")}, sync=True)
+    store.close()
+    code, text = run("check", str(data))
+    assert (code, "Not verified: it claims a later format" in text, "order   intact" in text) == (3, True, True)
+    with pytest.raises(RepairRefused, match="later release"):
+        repair(data)
+    flip(data, "ledger", store_keys.numbered_key(store_keys.ENTRY, 7))
+    assert run("check", str(data))[0] == 1
