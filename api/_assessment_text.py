@@ -21,6 +21,7 @@ from comity.contracts.proofs._assessment.result import (
 )
 
 _ORDINARY_PLACES = {place for place, severity in TOPICS["goods"].values.items() if severity is None}
+_ONLY_IF_TRUE = ("later_format", "stale")
 
 
 class Answer(NamedTuple):
@@ -49,10 +50,11 @@ def answers(assessment: Assessment, language: str = "en") -> list[Answer]:
 
     if not assessment.authentic:
         unknown = (answer(question, "unknown", None) for question in ("in_order", "current"))
-        return [answer("authentic", "authentic.no", False), *unknown]
+        return [answer("authentic", "authentic.later" if assessment.later_format else "authentic.no", False), *unknown]
     in_order, current = assessment.in_order, assessment.current
     has_resolved = in_order is InOrder.YES and any(each.resolved for each in assessment.remarks)
     comparisons = assessment.comparisons
+    wording = "stale" if current is Current.NOT_SHOWN and assessment.stale else current
     return [
         answer("authentic", "authentic.yes", True),
         answer(
@@ -63,7 +65,7 @@ def answers(assessment: Assessment, language: str = "en") -> list[Answer]:
         ),
         answer(
             "current",
-            "current.undated" if current is Current.NOT_ASKED and assessment.as_of_ms is None else f"current.{current}",
+            "current.undated" if current is Current.NOT_ASKED and assessment.as_of_ms is None else f"current.{wording}",
             None if current in (Current.NOT_ASKED, Current.NOT_SHOWN) else current is Current.YES,
             tuple(translate(language, "answer.changed", record=key) for each in comparisons for key in each.changed),
             time=_time(assessment.as_of_ms or 0, 0),
@@ -86,7 +88,7 @@ def remark_text(remark: Remark, language: str = "en") -> str:
 def assessment_json(assessment: Assessment) -> dict[str, Any]:
     """Return the assessment as `comity verify --json` has it."""
     return {
-        **asdict(assessment),
+        **{name: value for name, value in asdict(assessment).items() if value or name not in _ONLY_IF_TRUE},
         "in_order": assessment.in_order,
         "current": assessment.current,
         "remarks": [{**asdict(each), "text": remark_text(each)} for each in assessment.remarks],

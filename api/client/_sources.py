@@ -102,6 +102,8 @@ class _Gateway(_Log):
 class _Archive(_Log):
     """An archive, as of the checkpoint that it had when it was opened."""
 
+    default_max_age_s = 86_400  # nothing in an archive tells a quiet ledger from an old copy
+
     def __init__(self, location: str, log: ArchiveFolder | ArchiveSite, stack: ExitStack) -> None:
         super().__init__(location, log)
         self._stack = stack

@@ -85,7 +85,7 @@ export function answers(assessment, language) {
   });
   if (!authentic)
     return [
-      answer("authentic", "authentic.no", false),
+      answer("authentic", assessment.later_format ? "authentic.later" : "authentic.no", false),
       answer("in_order", "unknown", null),
       answer("current", "unknown", null),
     ];

@@ -196,3 +196,16 @@ export function spellText(text) {
   const bytes = ascii.encode(text);
   return concat(head(3, bytes.length), bytes);
 }
+
+/**
+ * Return the bytes of each member of an array that `decode` has accepted.
+ * @param {Uint8Array} data
+ */
+export function encodedMembers(data) {
+  const reader = { data, at: 1, items: 0 };
+  return Array.from({ length: length(reader, data[0] & 31) }, () => {
+    const start = reader.at;
+    item(reader, MAX_DEPTH);
+    return data.subarray(start, reader.at);
+  });
+}

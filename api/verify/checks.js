@@ -9,6 +9,7 @@ import { accountOf, balanceOf } from "./account.js";
 import { assessCertificate, assessPass, assessStatement, assessStatus, NOT_AUTHENTIC } from "./assessment.js";
 import { concat, decode, equal, hex, Malformed, spellBytes, spellText } from "./cbor.js";
 import { Said, said, term } from "./languages.js";
+import { knownPart, notVerified } from "./later_formats.js";
 import { citedLegs, numberOf } from "./legs.js";
 import {
   checkUnaltered,
@@ -172,7 +173,8 @@ const encodingOf = (data) => ({ fffe: "utf-16le", feff: "utf-16be" })[hex(data.s
 const beginning = (data) => new TextDecoder(encodingOf(data)).decode(data.subarray(0, 4096));
 
 // Detect a file's type from its bytes. Statements with and without receipts are different types.
-export function kindOf(data) {
+export function kindOf(file) {
+  const data = knownPart(file) ?? file;
   const text = beginning(data);
   if (text.startsWith("c2sp.org/tlog-proof@")) return "tlog-proof";
   if (startsWith(data, tagged(7, "comity.status.v1"))) return "status-proof";
@@ -199,6 +201,8 @@ export function kindOf(data) {
 
 // `context`: { policy: bytes, statement: bytes or null, now: seconds }
 export async function verify(data, context) {
+  const readable = knownPart(data);
+  if (readable) return notVerified(await verify(readable, context));
   const found = kindOf(data);
   // Verify a bare statement too, so that the report explains that its receipts are missing.
   const kind = found === "statement" ? "transparent-statement" : found;

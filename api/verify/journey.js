@@ -5,6 +5,7 @@ import { assessed, NOT_AUTHENTIC } from "./assessment.js";
 import { decode, hex, Malformed } from "./cbor.js";
 import { Checks, kindOf, parseCrossing, verify } from "./checks.js";
 import { Said, said } from "./languages.js";
+import { knownPart, notVerified } from "./later_formats.js";
 import { legOf } from "./legs.js";
 import { Links } from "./links.js";
 import { classified } from "./remarks.js";
@@ -118,6 +119,8 @@ function checksOf(checked, gaps, differences, agreed) {
 
 // Return a report like that of `verify`, with `result`, `gaps` and `differences`. `policies` are valid trust files.
 export async function verifyJourney(data, policies) {
+  const readable = knownPart(data);
+  if (readable) return notVerified(await verifyJourney(readable, policies));
   const notChecked = [text("not.others"), text("not.between")];
   const report = {
     kind: "journey",

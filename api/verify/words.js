@@ -1339,6 +1339,8 @@ export const WORDS = {
   "answer.current": ["Current", "Актуальность", "Өзектілігі", "是否最新"],
   "answer.authentic.yes": ["Yes. Its signatures and proofs are right.", "Да. Подписи и доказательства верны.", "Иә. Қолтаңбалар мен дәлелдер дұрыс.", "是。签名和证明均正确。"],
   "answer.authentic.no": ["NO. Do not rely on this file. The checks below say why.", "НЕТ. Не полагайтесь на этот файл. Причина указана в проверках ниже.", "ЖОҚ. Бұл файлға сенбеңіз. Себебі төмендегі тексерулерде көрсетілген.", "否。请勿采信此文件，原因见下方各项检查。"],
+  "answer.authentic.later": ["Not verified: it claims a later format. Do not rely on it until a newer verifier has checked it.", "Не проверена: в файле указан более новый формат. Не полагайтесь на него, пока его не проверит новая версия программы.", "Тексерілмеді: файлда жаңарақ пішім көрсетілген. Бағдарламаның жаңа нұсқасы тексергенше оған сенбеңіз.", "未核验：文件声称采用更新的格式。在新版核验程序核验之前，请勿采信。"],
+  "answer.current.stale": ["NOT SHOWN. Nothing had changed by {compared}, but {source} is too old to speak for today.", "НЕ ВИДНО. На {compared} изменений не было, но источник {source} устарел.", "КӨРСЕТІЛМЕГЕН. {compared} кезінде өзгеріс болмаған, бірақ {source} дереккөзі ескірген.", "无法看出。截至 {compared} 没有变更，但 {source} 已过旧。"],
   "answer.unknown": ["Unknown, because the file is not proven.", "Неизвестно: файл не подтверждён.", "Белгісіз: файл расталмаған.", "未知：文件未通过核验。"],
   "answer.in_order.yes": ["Yes. Nothing adverse is on record.", "Да. Неблагоприятных записей нет.", "Иә. Қолайсыз жазбалар жоқ.", "是。没有不利记录。"],
   "answer.in_order.resolved": ["Yes. Everything adverse on record has been resolved.", "Да. Всё неблагоприятное урегулировано.", "Иә. Қолайсыз жайттардың бәрі реттелген.", "是。所有不利记录均已解决。"],

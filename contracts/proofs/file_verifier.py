@@ -24,6 +24,10 @@ imports what it needs only when it is used, so a single proof is verified quickl
 You can fetch proofs of whatever you may see. Only customs and auditors get proofs of absence, because these reveal
 which records exist. If your trust file requires [national signatures](docs/reference/keys.md#national-signatures),
 fetch with `--further`.
+
+A certificate, journey, status proof or tlog-proof whose tag names a later format is checked as far as this release can.
+Any failure gives exit status 1. Otherwise the answer is "Not verified: it claims a later format", the exit status is 3,
+and nothing of its content is shown.
 """
 
 from __future__ import annotations
@@ -35,7 +39,9 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from comity.contracts.proofs._assessment.proofs import assess_statement
+from comity.contracts.proofs._assessment.result import Assessment
 from comity.contracts.proofs._freshness.check import compare_with_ledger
+from comity.contracts.proofs._later_formats import known_part
 from comity.contracts.proofs._retired_keys import check_against_pin as check_against_pin  # released under this name
 from comity.contracts.proofs.verifier_types import CheckList, Context, Verification
 
@@ -68,6 +74,8 @@ def kind_of(data: bytes, name: str = "") -> FileKind | None:
     for kind in KINDS:
         if kind.sniff(data):
             return kind
+    if (readable := known_part(data)) is not None:
+        return kind_of(readable, name)
     return next((kind for kind in KINDS if name.lower().endswith(kind.suffix)), None)
 
 
@@ -88,8 +96,15 @@ def verify_file(data: bytes, name: str, context: Context) -> Verification:
     Raises:
         SourceUnavailable: The context has sources, and none of them could be compared with the file.
     """
-    kind = kind_of(data, name)
     checks = CheckList()
+    if (readable := known_part(data)) is not None:
+        # Only the checks are kept: the rest of the file may change what the known part means.
+        part = verify_file(readable, name, context)
+        checks.made += part.checks
+        checks.not_reached("format", "a later release")
+        assessment = Assessment(authentic=False, later_format=part.holds)
+        return Verification(part.kind, checks.made, part.not_checked, assessment=assessment)
+    kind = kind_of(data, name)
     if kind is None:
         known = ", ".join(f"{each.what} ({each.suffix})" for each in KINDS)
         packed = "a compressed file, unpack it first; " if data.startswith(_COMPRESSED) else ""

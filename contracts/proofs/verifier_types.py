@@ -57,6 +57,8 @@ class Context:
         other_policies: The trust files of further ledgers, for a journey file.
         sources: Gateways or archives from `open_source`, one for each ledger. If there are any, the file is compared
             with that of its ledger, and `assessment.current` has the result.
+        max_age_s: The age beyond which a source cannot show that a file is current. By default it is a day for an
+            archive, and a gateway has no limit.
     """
 
     policy: bytes
@@ -69,6 +71,7 @@ class Context:
     is_prefix: Callable[[Checkpoint, Pin], bool] | None = None
     other_policies: tuple[bytes, ...] = ()
     sources: tuple[Source, ...] = ()
+    max_age_s: int | None = None
 
 
 @dataclass(slots=True)

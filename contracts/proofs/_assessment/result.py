@@ -26,7 +26,7 @@ class Current(StrEnum):
 
     YES = "yes"  # a source proved that the file's records have not changed
     NO = "no"  # a source proved that they have
-    NOT_SHOWN = "not_shown"  # nothing in the file has changed, but it lacks records that may have
+    NOT_SHOWN = "not_shown"  # nothing in the file has changed, but it lacks records, or the source is old
     EXPIRED = "expired"  # a pass outside its validity
     NOT_ASKED = "not_asked"
     UNKNOWN = "unknown"  # the file is not authentic
@@ -99,6 +99,8 @@ class Assessment:
         crossings: An overview of each crossing that it proves.
         expired: True for a pass outside its validity.
         comparisons: One for each ledger on which a source was asked; empty unless that was all of the file's ledgers.
+        later_format: True if no check failed, but the file claims a format that only a later release can verify.
+        stale: True if a source is too old to show that the file is current.
     """
 
     authentic: bool
@@ -108,6 +110,8 @@ class Assessment:
     crossings: tuple[Overview, ...] = ()
     expired: bool = False
     comparisons: tuple[Comparison, ...] = ()
+    later_format: bool = False
+    stale: bool = False
 
     @property
     def in_order(self) -> InOrder:
@@ -132,7 +136,7 @@ class Assessment:
             return Current.NOT_ASKED
         if any(each.changed for each in self.comparisons):
             return Current.NO
-        return Current.YES if all(each.is_whole for each in self.comparisons) else Current.NOT_SHOWN
+        return Current.YES if not self.stale and all(each.is_whole for each in self.comparisons) else Current.NOT_SHOWN
 
 
 NOT_AUTHENTIC = Assessment(authentic=False)

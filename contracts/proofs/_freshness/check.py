@@ -21,6 +21,8 @@ source then proves the present hash of each record in the file.
 
 - **Any change counts**, because a hash cannot show what has changed. Another truck that uses the same declaration or
   permit also gives `no`.
+- An archive whose last block is over a day old gives `not_shown` instead of `yes`, and with `--require current` exit
+  status 3. `--max-age` sets another limit. A gateway has none by default, because its ledger may be quiet.
 - A source can withhold its newest checkpoint. Read the time in the answer, or refuse an old one with `--max-age`. Only
   new entries make a new checkpoint, so allow for quiet nights.
 - A source that is older than the file, or signed with retired keys, gives exit status 3.
@@ -89,7 +91,9 @@ def compare_with_ledger(found: Verification, data: bytes, context: Context) -> V
     if comparison is None:
         found.summary, found.assessment = "", NOT_AUTHENTIC
     else:
-        found.assessment = replace(found.assessment, comparisons=(comparison,))
+        limit_s = getattr(source, "default_max_age_s", None) if context.max_age_s is None else context.max_age_s
+        stale = limit_s is not None and comparison.as_of_ms < 1000 * (context.at_s - limit_s)
+        found.assessment = replace(found.assessment, comparisons=(comparison,), stale=stale)
     return found
 
 

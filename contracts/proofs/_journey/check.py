@@ -104,6 +104,7 @@ class JourneyReport:
             signers=tuple(dict.fromkeys(name for leg in legs for name in leg.signers)),
             crossings=tuple(each for leg in legs for each in leg.crossings),
             comparisons=tuple(each for leg in legs for each in leg.comparisons) if is_compared else (),
+            stale=any(leg.stale for leg in legs),
         )
 
     @property

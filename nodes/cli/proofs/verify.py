@@ -12,6 +12,7 @@ import time
 from collections.abc import Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import replace
+from datetime import timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -66,7 +67,8 @@ _START_BYTES = 64
     "max_age_s",
     type=click.IntRange(1),
     metavar="SECONDS",
-    help="Refuse an answer of --against that is older. Only new entries make a new checkpoint.",
+    help="Refuse an answer of --against that is older. Only new entries make a new checkpoint. Without it, an "
+    "archive shows that a file is current for one day.",
 )
 @click.option(
     "--require",
@@ -99,7 +101,8 @@ def verify(
     An authentic file can record a loss, and still exits with 0. To stop on bad news, add --require in-order.
 
     Exit status: 0 every check of every FILE passes, 1 a check fails or a --require is not met, 2 usage error, 3 a file
-    cannot be read, or the source is unreachable, too old, of another ledger or does not prove its answer.
+    cannot be read or claims a later format, or the source is unreachable, too old, of another ledger or does not prove
+    its answer.
     """
     from comity.contracts.proofs.verifier_types import Context, SourceUnavailable
 
@@ -113,7 +116,9 @@ def verify(
     at_s = int(time.time())
     try:
         with ExitStack() as stack:
-            context = Context(policy, at_s, other_policies=tuple(others), sources=_open_sources(locations, stack))
+            context = Context(
+                policy, at_s, other_policies=tuple(others), sources=_open_sources(locations, stack), max_age_s=max_age_s
+            )
             found = [(file, _verify_one(file, statement_path, context)) for file in files]
     except SourceUnavailable as error:
         stop(escape_controls(str(error)), EXIT_UNAVAILABLE)
@@ -167,7 +172,7 @@ def _refuse_old_answers(found: Verification, oldest_s: int) -> None:
 def report(
     found: list[tuple[Path, Verification]], as_json: bool, required: tuple[str, ...] = (), *, verbose: bool = True
 ) -> None:
-    """Print the verification results. Exit with 0 if all checks pass and each `required` answer is yes, else with 1."""
+    """Print the verification results. Exit with 0 only if all checks pass and each `required` answer is yes."""
     from comity.contracts.proofs.file_verifier import all_not_checked
 
     not_checked = all_not_checked([each for _, each in found])
@@ -187,14 +192,18 @@ def report(
         if failed and not any("comity trust update" in check.detail for check in failed):
             click.echo(stale_policy_hint("the policy file"), err=True)
     unmet = [
-        (file, name)
+        (file, name, each.assessment.stale and (name, answer) == ("current", "not_shown"))
         for file, each in found
         for name, answer in (("in-order", each.assessment.in_order), ("current", each.assessment.current))
         if name in required and answer != "yes"
     ]
-    for file, name in unmet:
-        click.echo(f"{file}: --require {name} is not met", err=True)
-    raise SystemExit(EXIT_OK if all(each.holds for _, each in found) and not unmet else EXIT_FAILED)
+    for file, name, is_stale in unmet:
+        advice = ": update the archive, or accept its age with --max-age" if is_stale else ""
+        click.echo(f"{file}: --require {name} is not met{advice}", err=True)
+    unverified = [each.assessment for _, each in found if not each.holds]
+    if not all(each.later_format for each in unverified) or not all(is_stale for *_, is_stale in unmet):
+        raise SystemExit(EXIT_FAILED)
+    raise SystemExit(EXIT_UNAVAILABLE if unverified or unmet else EXIT_OK)
 
 
 def _print(file: Path, found: Verification, *, verbose: bool) -> None:
@@ -209,6 +218,9 @@ def _print(file: Path, found: Verification, *, verbose: bool) -> None:
     click.echo()
     for answer in answers(found.assessment):
         echo_answer(answer)
+    for each in found.assessment.comparisons:
+        age = timedelta(seconds=max(0, int(time.time()) - each.as_of_ms // 1000))
+        click.echo(f"    age of the last entry at {escape_controls(each.source)}: {age}")
     checks = [each for each in found.checks if verbose or each.verdict.value == "fails"]
     if checks:
         click.echo("\n  checks:")

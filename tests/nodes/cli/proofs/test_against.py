@@ -17,6 +17,8 @@ from tests.contracts.crossings import POLICY
 from tests.contracts.proofs.freshness_support import fork, later_day
 from tests.contracts.proofs.journey_support import CorridorLedger, citation, content
 
+ANY_AGE = ("--max-age", 10**10)
+
 
 def export(border, folder):
     export_archive(border.chain, folder, border.policy, border.note())
@@ -36,7 +38,7 @@ def compare(tmp_path):
 
 
 def test_a_later_change_is_named_and_stops_a_program_that_requires_a_current_file(compare):
-    assert "proved that nothing in it has changed" in compare("unchanged", "--require", "current")
+    assert "proved that nothing in it has changed" in compare("unchanged", "--require", "current", *ANY_AGE)
     assert f"Changed since: escort/{later_day().mrns['ruled']}" in compare("ruled")
     compare("ruled", "--require", "current", status=1)
     assert "lacks records" in compare("withdrawn, cut", "--require", "current", status=1)
@@ -94,7 +96,8 @@ def test_every_leg_of_a_journey_is_compared_with_its_own_ledger(tmp_path):
     arguments += ["--against", tmp_path / "second"]
     assert "source of the ledger comity.example/cn-kz" in run_command(*arguments, status=3).output
     arguments += ["--against", tmp_path / "first"]
-    run_command(*arguments, status=0)
+    assert "too old" in run_command(*arguments, status=3).stdout
+    run_command(*arguments, *ANY_AGE, status=0)
     first.must(
         "declaration.withdraw_recognition",
         first.who("KZ", "customs.officer"),
