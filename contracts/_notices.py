@@ -1,4 +1,4 @@
-"""Finds the events that an audit reports first: breaches, rulings, withdrawals and replaced keys.
+"""Finds the events that an audit lists with their entries: breaches, rulings, corrections, withdrawals and new keys.
 
 They are taken from what execution writes, because no statement says them all: a ruling needs a second signature, it
 can put another movement in breach, and an authority's key is replaced at a later height.
@@ -11,8 +11,10 @@ from typing import Any
 
 from comity.contracts._completed_rulings import RESOLVE, completed_ruling, reasons_of, signers_of
 from comity.contracts.escort._summary.cures import is_correction
+from comity.contracts.escort._summary.remark import Remark
+from comity.contracts.escort._summary.remarks import of_breaches
 from comity.contracts.escort.record import Movement, load_movement
-from comity.contracts.escort.timeline import BREACH, Breach, Finding
+from comity.contracts.escort.timeline import Finding
 from comity.contracts.governance.record import last_change_key
 from comity.contracts.kernel.working_set import Record, Row, StateView, WorkingSet
 from comity.ledger.audit._attention import Category, Notice
@@ -38,7 +40,7 @@ class NoticingWorkingSet(WorkingSet):
 
     def __init__(self, view: StateView) -> None:
         super().__init__(view)
-        self._earlier_breaches: dict[str, tuple[Breach, ...]] = {}
+        self._earlier_breaches: dict[str, tuple[Remark, ...]] = {}
         self._key_changes: list[Notice] = []
 
     def put(self, key: str, value: Record | Row | None) -> None:
@@ -66,19 +68,18 @@ class NoticingWorkingSet(WorkingSet):
         return notices
 
 
-def _standing_breaches(record: Movement | None) -> tuple[Breach, ...]:
-    """A ruling that the goods never crossed clears the flag, and leaves the list."""
+def _standing_breaches(record: Movement | None) -> tuple[Remark, ...]:
     timeline = None if record is None else record.timeline
-    return timeline.breaches if timeline is not None and BREACH in timeline.flags else ()
+    return () if timeline is None else tuple(each for each in of_breaches(timeline) if each.stands)
 
 
 def _of_movement(
-    record: Movement, earlier: tuple[Breach, ...], statement: Statement | None, time_ms: int
+    record: Movement, earlier: tuple[Remark, ...], statement: Statement | None, time_ms: int
 ) -> Iterator[Notice]:
     mrn, standing = record.plan.mrn, _standing_breaches(record)
     for breach in standing:
         if breach not in earlier:
-            yield Notice(Category.BREACHES, breach.kind, mrn, about=breach.subject)
+            yield Notice(Category.BREACHES, breach.value, mrn, about=breach.subject)
     for finding in record.timeline.findings if record.timeline else ():
         if statement is not None and finding.answer_statement == statement.id and is_correction(finding):
             yield _of_correction(mrn, finding)

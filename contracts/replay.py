@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 
+from comity.contracts._movement_review import review_all
 from comity.contracts._notices import NoticingWorkingSet
 from comity.contracts.execute import BlockExecution, genesis_state
 from comity.contracts.governance.authority_keys import read_authority_keys
@@ -49,6 +50,8 @@ class ReplayedBlock:
 
 class ContractReplay:
     """The contract logic that `ledger.audit.run.audit_archive` needs to replay a log."""
+
+    _review_all = staticmethod(review_all)
 
     def genesis_state(self, genesis: Genesis) -> Mapping[str, bytes]:
         return genesis_state(genesis)

@@ -24,17 +24,18 @@ from comity.contracts.proofs.certificate_check import CertificateReport, check_c
 from comity.contracts.proofs.certificate_selection import SelectedStatement, StatementSelector, TimelineSelector
 from comity.contracts.queries._timelines import may_introduce_timelines
 from comity.contracts.state_from_archive import ArchivedState
-from comity.ledger.archive.export import CHECKPOINT, MAX_BUNDLE_BYTES
+from comity.ledger.archive._reader import VerifiedLog
+from comity.ledger.archive.export import CHECKPOINT
 from comity.ledger.archive.proofs import ArchiveFolder
 from comity.ledger.errors import Malformed, Untrue
-from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, Frontier, leaf_hash
+from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH
 from comity.ledger.statement import Statement, parse_statement
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.multiproof import multiproof_tiles
 from comity.ledger.tlog.note import MAX_NOTE_BYTES
 from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity.ledger.tlog.proof_check import Verdict
-from comity.ledger.tlog.tiles import ENTRIES, decode_entry_bundle, entries_path, tile_path, tile_width
+from comity.ledger.tlog.tiles import tile_path, tile_width
 
 if TYPE_CHECKING:
     from comity.contracts.queries._archive_index.index import ArchiveIndex
@@ -112,23 +113,20 @@ def certificate_of_archive(
         note = file.read(MAX_NOTE_BYTES + 1)
     checkpoint = verify_checkpoint(note, parse_policy(policy))
     size = checkpoint.size
-    tree = Frontier()
+    log = VerifiedLog(ArchiveFolder(directory), checkpoint)
     genesis = b""
     plans: list[Statement] = []
     has_timelines, last = False, b""
-    for raw in _archive_entries(directory, size, lambda done: progress and progress(done, 2 * size)):
+    for index, raw in enumerate(log.entries(lambda done, _: progress and progress(done, 2 * size))):
         genesis, last = genesis or raw, raw
-        has_timelines = has_timelines or may_introduce_timelines(tree.size, raw)
+        has_timelines = has_timelines or may_introduce_timelines(index, raw)
         statement = None if plans else _statement_naming(raw, (mrn.encode(),))
         if statement is not None and (statement.kind, statement.sub) == (PLAN, mrn):
             plans.append(statement)
-        tree.append(leaf_hash(raw))
-    if tree.root() != checkpoint.root:
-        raise Untrue("archive_differs", f"the entries of {directory} are not those of its checkpoint")
     planned = declarations_of(plans, mrn)
     ucrs = planned if declarations else ()
-    records = _execute(directory, size, mrn, declarations) if has_timelines else (None, None)
-    reading = _archive_entries(directory, size, lambda done: progress and progress(size + done, 2 * size))
+    records = _execute(log, mrn, declarations) if has_timelines else (None, None)
+    reading = log.entries(lambda done, _: progress and progress(size + done, 2 * size))
     return _assemble(directory, policy, note, (genesis, last, size), mrn, ucrs, records, lambda _: enumerate(reading))
 
 
@@ -177,9 +175,9 @@ def _assemble(
     )
 
 
-def _execute(directory: Path, size: int, mrn: str, related: bool) -> _Records:
+def _execute(log: VerifiedLog, mrn: str, related: bool) -> _Records:
     with ArchivedState() as state:
-        state.read(_archive_entries(directory, size, lambda _: None), size)
+        state.read(log.entries(), log.size)
         return _proven_records(state, mrn, related)
 
 
@@ -189,13 +187,6 @@ def _proven_records(state: ArchivedState, mrn: str, related: bool) -> _Records:
         return None, None
     keys = related_keys(movement, {key: state.get(key) for key in document_row_keys(mrn)}) if related else []
     return (raw, proof), states_that_fit(map(state.prove, keys))
-
-
-def _archive_entries(directory: Path, size: int, done: Callable[[int], object]) -> Iterator[bytes]:
-    for number in range(-(-size // TILE_WIDTH)):
-        width = tile_width(ENTRIES, number, size)
-        yield from decode_entry_bundle(_read(directory / entries_path(number, width), MAX_BUNDLE_BYTES), width)
-        done(number * TILE_WIDTH + width)
 
 
 def _read(path: Path, max_bytes: int) -> bytes:

@@ -27,6 +27,12 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "api.certificates.builder": {
         "CourseSelector": "contracts.proofs.certificate_selection:CourseSelector",
+        "ENTRIES": "ledger.tlog.tiles:ENTRIES",
+        "Frontier": "ledger.merkle:Frontier",
+        "MAX_BUNDLE_BYTES": "ledger.archive.export:MAX_BUNDLE_BYTES",
+        "decode_entry_bundle": "ledger.tlog.tiles:decode_entry_bundle",
+        "entries_path": "ledger.tlog.tiles:entries_path",
+        "leaf_hash": "ledger.merkle:leaf_hash",
         "may_introduce_courses": "contracts.queries._timelines:may_introduce_timelines",
     },
     "api.certificates.check_summary": {
@@ -361,6 +367,17 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "contracts.registry.views": {
         "View": "contracts.kernel.plain_view:View",
+    },
+    "ledger.archive.entries": {
+        "ENTRIES": "ledger.tlog.tiles:ENTRIES",
+        "Frontier": "ledger.merkle:Frontier",
+        "MAX_BUNDLE_BYTES": "ledger.archive.export:MAX_BUNDLE_BYTES",
+        "TILE_WIDTH": "ledger.merkle:TILE_WIDTH",
+        "Untrue": "ledger.errors:Untrue",
+        "decode_entry_bundle": "ledger.tlog.tiles:decode_entry_bundle",
+        "leaf_hash": "ledger.merkle:leaf_hash",
+        "tile_path": "ledger.tlog.tiles:tile_path",
+        "tile_width": "ledger.tlog.tiles:tile_width",
     },
     "ledger.archive.trust": {
         "verify_checkpoint": "ledger.tlog.policy:verify_checkpoint",

@@ -35,6 +35,7 @@ KEY_MARKERS = (b"comity.registry.", b"comity.governance.")
 SIGNATURE_VALID = 1
 SIGNATURE_BAD = 2
 KEY_UNKNOWN = 3
+_UNKNOWN_KEY = "no key with thumbprint"
 
 
 @dataclass(frozen=True, slots=True)
@@ -283,7 +284,7 @@ def _parse(chunk: CheckedBundle, index: int, raw: bytes, keys: KnownKeys) -> Par
         return entry
     key = keys.get(entry.kid)
     if key is None:
-        message = f"no key with thumbprint {entry.kid.hex()} was ever enrolled"
+        message = f"{_UNKNOWN_KEY} {entry.kid.hex()} was ever enrolled"
         chunk.faults.append(Fault(AuditCheck.SIGNATURES, message, entry=index))
         return entry, KEY_UNKNOWN
     try:

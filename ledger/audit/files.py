@@ -13,15 +13,15 @@ from collections.abc import Iterator, Mapping
 
 from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP, POLICY, TRUST, _tiles_above, archive_levels
 from comity.ledger.archive.files import read_file
-from comity.ledger.archive.proofs import tile_file_limit
+from comity.ledger.archive.proofs import ArchiveFolder, tile_file_limit
 from comity.ledger.audit.chunks import BundleTask, read_first_entry
 from comity.ledger.audit.report import MAX_FAULTS_PER_CHECK, AuditCheck, FaultList
 from comity.ledger.errors import LedgerError, Malformed
-from comity.ledger.merkle import MAX_TREE_SIZE, TILE_WIDTH
+from comity.ledger.merkle import HASH_BYTES, MAX_TREE_SIZE, TILE_WIDTH
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.entry import Genesis, parse_entry
-from comity.ledger.tlog.tiles import ENTRIES, parse_tile_path, tile_path, tile_width
+from comity.ledger.tlog.tiles import ENTRIES, decode_entry_bundle, parse_tile_path, tile_path, tile_width
 
 # Files that macOS and Windows create in a folder that was opened or copied to a memory stick.
 _is_file_manager_file = re.compile(r"\.DS_Store|\._.*|Thumbs\.db|desktop\.ini", re.IGNORECASE).fullmatch
@@ -49,6 +49,7 @@ class FileCheck:
         # The tiles found, as level -> index -> widths, and the paths of all other files.
         self._present: dict[int, dict[int, set[int]]] = {}
         self._unexpected: list[str] = []
+        self._outgrown: list[str] = []
         self._list()
 
     def bundles(self) -> list[int]:
@@ -93,7 +94,9 @@ class FileCheck:
         for level, indexes in self._present.items():
             for index, widths in indexes.items():
                 for width in widths:
-                    if width != tile_width(level, index, size):
+                    if self._is_outgrown(level, index, width, size):
+                        self._outgrown.append(tile_path(level, index, width))
+                    elif width != tile_width(level, index, size):
                         message = f"does not belong to a tree of {size} entries"
                         self._faults.add(AuditCheck.NOTHING_ELSE, message, file=tile_path(level, index, width))
         for level, count in archive_levels(size):
@@ -104,6 +107,25 @@ class FileCheck:
             )
             for first, last in _gaps(present, -(-count // TILE_WIDTH)):
                 self._report_missing(level, first, last, size)
+
+    def _is_outgrown(self, level: int, index: int, width: int, size: int) -> bool:
+        """Return whether a file is what an earlier tree had, as after copying a newer archive over an older one."""
+        present = tile_width(level, index, size)
+        if width >= present:
+            return False
+        folder = ArchiveFolder(self._directory)
+        try:
+            old, new = (folder.tile(tile_path(level, index, each)) for each in (width, present))
+            if level == ENTRIES:
+                return decode_entry_bundle(old, width) == decode_entry_bundle(new, present)[:width]
+        except Malformed:
+            return False
+        return old == new[: width * HASH_BYTES]
+
+    def _remarks(self) -> list[str]:
+        if not self._outgrown:
+            return []
+        return [f"outgrown partial tiles, which may be deleted: {len(self._outgrown)}, such as {min(self._outgrown)}"]
 
     def _list(self) -> None:
         for parent, directories, names in os.walk(self._directory, onerror=_raise_if_forbidden, followlinks=False):

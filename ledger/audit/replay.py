@@ -180,7 +180,7 @@ class ReplayCheck:
                 f"the log does not end in a block record: {self._pending_count} statements follow the last one",
                 entry=self._next - self._pending_count,
             )
-        if self.genesis is None and not self._lost and self._next:
+        if self.genesis is None and not self._lost and self._next and self.not_comparable_from != 0:
             self._faults.add(AuditCheck.GENESIS, "entry 0 is not a genesis record", entry=0)
 
     @property

@@ -16,6 +16,7 @@ from dataclasses import asdict, dataclass, field
 from enum import IntEnum
 
 from comity.ledger.audit._attention import Attention
+from comity.ledger.audit._review import Review
 from comity.ledger.audit._scope import JoinedPeriod, Period
 from comity.ledger.tlog.agreed_cosigners import AgreedCosigners
 from comity.ledger.tlog.key_periods import KeyPeriod
@@ -124,6 +125,8 @@ class AuditReport:
         invalid, because its entries then prove nothing.
         period: What was assumed and what was re-executed, if only one period was audited; otherwise None.
         joined: The saved periods that stand for the first `before` entries.
+        movements: The movements with adverse facts, and the balance of goods; None if the archive is invalid.
+        last_time_ms: The time of the last audited block.
     """
 
     origin: str | None
@@ -149,6 +152,8 @@ class AuditReport:
     attention: Attention | None = None
     period: Period | None = None
     joined: tuple[JoinedPeriod, ...] = ()
+    movements: Review | None = None
+    last_time_ms: int = 0
 
     @property
     def holds(self) -> bool:
@@ -173,6 +178,7 @@ class AuditReport:
         return {
             "holds": self.holds,
             "attention": None if self.attention is None else self.attention.as_dict(),
+            "movements": None if self.movements is None else asdict(self.movements),
             "period": None if self.period is None else self.period.as_dict(),
             "joined_periods": [asdict(each) for each in self.joined],
             "origin": self.origin,
@@ -241,6 +247,9 @@ class FaultList:
     def found(self, *checks: AuditCheck) -> bool:
         """Return whether any of these checks has a fault."""
         return any(self._counts.get(check) for check in checks)
+
+    def _lacks_entries(self) -> bool:
+        return any(each.entry is not None and each.message.startswith("is missing") for each in self.faults)
 
     def add(
         self,

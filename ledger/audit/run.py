@@ -21,6 +21,8 @@ Batch signature verification is not used, because it accepts signatures that sin
 - Check 11 finds the key anywhere in the log. Check 14 verifies that the issuer had it at that entry.
 - After the first untrustworthy entry or wrong state root, later state roots are not compared (`not_comparable_from`).
   Everything else still is.
+- Check 16 only remarks on a partial tile that the tree has outgrown, if the present tile begins with its bytes.
+- A cosigned archive that needs a later release gives exit status 3, unless another check fails.
 - A membership change without a proposal is valid, and is listed as `membership_undecided`.
 
 An audit cannot tell whether a newer checkpoint exists, or which statements never reached the ledger. The archive may
@@ -40,9 +42,10 @@ from comity.ledger.algorithms import eddsa
 from comity.ledger.archive.export import CHECKPOINT
 from comity.ledger.archive.files import read_file
 from comity.ledger.audit._attention import Attention
+from comity.ledger.audit._review import Review
 from comity.ledger.audit._scope import JoinedPeriod, Period
 from comity.ledger.audit.archive_tree import ArchiveTree
-from comity.ledger.audit.chunks import BundleTask, CheckedBundle, collect_keys
+from comity.ledger.audit.chunks import _UNKNOWN_KEY, BundleTask, CheckedBundle, collect_keys
 from comity.ledger.audit.files import FileCheck, PartialTiles, read_edge
 from comity.ledger.audit.merge import SegmentMerger, SegmentMismatch
 from comity.ledger.audit.partial_state import RecordingState
@@ -213,9 +216,9 @@ class _Checks:
         self.blocks = ReplayCheck(audit.replay, audit.faults, joined, self.state, block_done)
         self.unique = DuplicateCheck(audit.directory, size, audit.faults)
 
-    def start_with(self, state: AuditState, replay: Replay, faults: FaultList) -> None:
-        """Execute on a state that is already loaded."""
-        self.state, self.blocks = state, ReplayCheck(replay, faults, self._joined, state)
+    def start_with(self, state: AuditState, blocks: Callable[[tuple[str, ...]], ReplayCheck]) -> None:
+        """Execute on a state that is already loaded. `blocks` gets the names of the validators that joined."""
+        self.state, self.blocks = state, blocks(self._joined)
 
     def resume(self, genesis: Genesis, together: SegmentMerger, last: FinalStateLoader) -> None:
         """Resume after the segments that ran in parallel, from the full state saved at their end."""
@@ -285,8 +288,11 @@ class _Audit:
     ) -> int:
         """Hash these bundles, and check their entries from `first` to `end`. Return how many of those were readable."""
         entries = 0
+        lacks_bundles = self.faults._lacks_entries()
         for whole in self.spread(tasks, keys):
             for fault in whole.faults:
+                if lacks_bundles and fault.message.startswith(_UNKNOWN_KEY):
+                    continue  # the key may be enrolled in a missing bundle
                 if fault.entry is None or fault.check is AuditCheck.FILES or first <= fault.entry < end:
                     self.faults.add(fault.check, fault.message, entry=fault.entry, file=fault.file)
             altered = checks.tree.add(whole)
@@ -349,8 +355,16 @@ class _Audit:
             completed=frozenset(self.faults.completed),
             period=period,
             joined=self.joined,
+            last_time_ms=blocks.place[1],
         )
-        return replace(report, attention=blocks.attention) if report.holds else report
+        if not report.holds:
+            return report
+        return replace(report, attention=blocks.attention, movements=self._review(checks.state))
+
+    def _review(self, state: AuditState) -> Review | None:
+        # A `Replay` written for an earlier release lacks this method.
+        review = getattr(self.replay, "_review_all", None)
+        return None if review is None else review(state)
 
     def _unless_modified(self, view: _ArchiveView, report: AuditReport) -> AuditReport:
         if report.faults and view.listed.issuperset(report.faults) and not self._listing_still_faulty(report):
@@ -394,6 +408,7 @@ class _Audit:
             size = files.size(signers.checkpoint, signers.vouched)
             earlier_faults = len(self.faults.faults)
             files.check(size)
+            signers.remarks += files._remarks()
             listed = frozenset(self.faults.faults[earlier_faults:])
             self.edge = read_edge(self.directory, size)
             last = BundleTask(self.directory, size // TILE_WIDTH, size % TILE_WIDTH)

@@ -287,6 +287,8 @@ class SignerCheck:
         for note, line in self._unknown_lines:
             who = f"{line.name} ({line.key_id.hex()})"
             candidates = [key for key in log_keys.known if (key.name, key.key_id) == (line.name, line.key_id)]
+            if not candidates and self._faults._lacks_entries():
+                continue  # the key may be named in a missing bundle
             if not candidates:
                 self._faults.add(
                     AuditCheck.SIGNATURE_LINES, f"{who} is not known to policy, genesis or log", file=CHECKPOINT

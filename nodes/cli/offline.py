@@ -124,8 +124,7 @@ def read_archive(
 ) -> Checkpoint:
     """Call `take` with an archive's entries and the number of them to use, and return the archive's checkpoint.
 
-    Exit with an error if the entries do not match a checkpoint that both authorities cosigned. The entries are verified
-    only once this function has returned.
+    Exit with an error if the entries do not match a checkpoint that both authorities cosigned.
     """
     from comity.ledger.archive.entries import read_checkpoint, read_entries
     from comity.ledger.errors import LedgerError

@@ -29,6 +29,7 @@ from comity.api.gateway.config import GatewayConfig, ValidatorEndpoint
 from comity.api.gateway.core import Gateway
 from comity.api.runtime.logs import configure_logs
 from comity.api.tokens import sign_token
+from comity.contracts._movement_review import MovementReviewer
 from comity.contracts.queries.dwell import DAY_MS, date_text, day_of
 from comity.contracts.replay import ContractReplay
 from comity.ledger.algorithms import PrivateKey
@@ -122,7 +123,7 @@ class Post:
         day = date_text(day_of(self.now_ms) - 1)
         options = ("--policy", self.trust, "--index", self.folder / "index", "--json")
         run_command("find", "26KZBKT/00000001", "--archive", self.archive, *options, status=0)
-        run_command("dwell", self.archive, "--from", day, "--to", day, *options, status=0)
+        run_command("dwell", self.archive, "--from", day, "--to", day, "--allow-partial", *options, status=0)
 
 
 @asynccontextmanager
@@ -191,7 +192,9 @@ def measure_archives(posts, hours):
                     post.ask_archive()
     for post in (*posts, *reversed(posts)):
         with post.timed("loading the state"):
-            start = load_start(post.archive, KeptStates(post.folder / "states"), starts[post], enrolled_keys)
+            start = load_start(
+                post.archive, KeptStates(post.folder / "states"), starts[post], enrolled_keys, MovementReviewer()
+            )
         with post.timed("re-executing the last period"):
             report = audit_period(post.archive, post.trust.read_bytes(), ContractReplay(), start)
         if not report.holds:

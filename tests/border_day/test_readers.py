@@ -1,5 +1,6 @@
 """For every truck of an eventful day, each reader says what the model knows to be true."""
 
+import json
 from collections import Counter
 
 import pytest
@@ -19,6 +20,7 @@ from tests.border_day.verdict import WEIGHING_ERROR_KG
 from tests.browser.cases import Case
 from tests.browser.conftest import node  # noqa: F401 (a fixture)
 from tests.browser.modules_support import assert_same_answers, run
+from tests.commands import run_command
 from tests.contracts.crossings import POLICY
 
 
@@ -81,3 +83,17 @@ def test_every_reader_agrees_with_the_model(tmp_path, node):  # noqa: F811
         check_epcis(truth, movement_events(truck.mrn, read_archive(archive, POLICY, truck.mrn)))
         cases.append(Case(truth.fate, raw))
     assert_same_answers(cases, run(node, cases, tmp_path))
+
+
+@pytest.mark.parametrize("period", [(), ("--from", 0)])
+def test_the_audit_lists_exactly_the_trucks_that_had_trouble(tmp_path, period):
+    day = eventful_day()
+    day.ledger.book.export_for_audit(tmp_path / "archive")
+    (tmp_path / "trust").write_bytes(POLICY)
+    options = "--policy", tmp_path / "trust", "--jobs", 1, "--json", *period
+    listed = json.loads(run_command("audit", tmp_path / "archive", *options, status=0).stdout)["movements"]["worst"]
+    truths = {each.mrn: day.truths[each.number] for each in day.trucks if day.had_trouble(each)}
+    assert {each["mrn"]: each["masses_g"] for each in listed} == {
+        mrn: in_grams(truths[mrn].masses_kg) for mrn in truths
+    }
+    assert [truths[listed[at]["mrn"]].fate for at in (0, -1)] == ["ruled_lost", "held"]

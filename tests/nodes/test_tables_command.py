@@ -52,7 +52,17 @@ def test_an_audit_takes_nothing_from_an_edited_database(archives, tmp_path):
 
 def test_a_period_is_exported_as_workbooks_under_a_trust_file(archives, tmp_path):
     archive, policy = archives[0]
-    options = ("--format", "xlsx", "--out", tmp_path / "january", "--from", "2027-01-01", "--to", "2027-01-31")
+    options = (
+        "--format",
+        "xlsx",
+        "--out",
+        tmp_path / "january",
+        "--from",
+        "2027-01-01",
+        "--to",
+        "2027-01-31",
+        "--allow-partial",
+    )
     assert run_command("export", archive, "--policy", policy.with_name("kz-kgd.trust"), *options).exit_code == 0
     assert (tmp_path / "january/goods.xlsx").exists()
 
@@ -110,6 +120,8 @@ def test_every_text_of_the_page_is_in_the_catalogue():
     names |= {f"attention.{name}" for name in re.findall(r"""_say\(\S+ ["'](\w+)["']""", words)}
     words = (ROOT / "nodes/cli/archives/_periods.py").read_text()
     names |= {f"period.{name}" for name in re.findall(r'say\("(\w+)"', words)}
+    words = (ROOT / "nodes/cli/archives/_coverage.py").read_text()
+    names |= {f"coverage.{name}" for name in re.findall(r"""say\(["'](\w+)""", words)}
     names |= {f"attention.count.{category}" for category in Category}
     names |= {f"attention.what.{name}" for name in (*RESULTS, *NOTICED_KINDS, *AUTHORITY_KEYS, "confirmed", "vehicle")}
     assert {f"audit_report.{name}" for name in names} == set(catalogue("audit"))

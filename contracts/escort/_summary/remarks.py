@@ -78,10 +78,14 @@ def of_movement(record: Movement) -> list[Remark]:
     return found
 
 
-def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
+def of_breaches(timeline: Timeline) -> Iterator[Remark]:
     for breach in timeline.breaches:
         # A later ruling that the goods never crossed keeps the entry, and clears the flag.
         yield from classified("breach", breach.kind, breach.subject, resolved=BREACH not in timeline.flags)
+
+
+def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
+    yield from of_breaches(timeline)
     for each in timeline.findings:
         yield from classified(
             "finding",

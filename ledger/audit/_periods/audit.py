@@ -28,17 +28,18 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from comity.ledger.algorithms import PublicKey, eddsa
+from comity.ledger.archive._reader import VerifiedLog
 from comity.ledger.archive.proofs import ArchiveFolder
 from comity.ledger.audit._attention import Attention
-from comity.ledger.audit._periods.boundaries import Boundaries
 from comity.ledger.audit._periods.results import PeriodHeader, SavedPeriod, consecutive, write_period
 from comity.ledger.audit._periods.states import KeptStates
+from comity.ledger.audit._review import Review, ReviewedState, Reviewer
 from comity.ledger.audit._scope import AssumedState, JoinedPeriod, Period
 from comity.ledger.audit.archive_tree import ArchiveTree
 from comity.ledger.audit.chunks import KnownKeys, check_bundle
 from comity.ledger.audit.files import FileCheck, _PeriodFiles
 from comity.ledger.audit.processes import ProcessRunner
-from comity.ledger.audit.replay import Replay
+from comity.ledger.audit.replay import Replay, ReplayCheck
 from comity.ledger.audit.report import AuditCheck, AuditReport
 from comity.ledger.audit.run import (
     AuditNotSaved,
@@ -71,22 +72,27 @@ class Start:
     record: BlockRecord | None = None
     state: AuditState = field(default_factory=AuditState)
     keys: dict[bytes, bytes] = field(default_factory=dict)
+    reviewer: Reviewer | None = None
 
 
-def load_start(directory: Path, kept: KeptStates, size: int, keys_of: KeysOf) -> Start:
-    """Load the state after `size` entries. Raises WrongState, Malformed for the archive, Misuse and OSError."""
+def load_start(
+    directory: Path, kept: KeptStates, size: int, keys_of: KeysOf, reviewer: Reviewer | None = None
+) -> Start:
+    """Load the state after `size` entries. Raises LedgerError and OSError."""
     if not size:
-        return Start()
-    log = Boundaries(ArchiveFolder(directory), ArchiveTree(directory).checkpoint.size)
+        return Start(reviewer=reviewer)
+    log = VerifiedLog(ArchiveFolder(directory), ArchiveTree(directory).checkpoint)
     kept.require_within(size, log.size)
     record = log.record_before(size)
-    state, participants = kept.load(size, record)
+    state, participants = kept.load(size, record, reviewer)
     try:
+        if reviewer is not None:
+            reviewer.verified()
         keys = {PublicKey.from_cose_key(key).kid: key for each in participants for key in keys_of(each)}
     except Exception as error:  # the record that vouches for this state is itself verified only by the audit
         state.close()
-        raise Malformed("bad_archive", f"the state after {size} entries has an invalid participant") from error
-    return Start(size, record, state, keys)
+        raise Malformed("bad_archive", f"the state after {size} entries has an invalid record") from error
+    return Start(size, record, state, keys, reviewer)
 
 
 def audit_period(
@@ -100,11 +106,15 @@ def audit_period(
     progress: Progress | None = None,
     observe: Observer | None = None,
     save: SaveTarget | None = None,
+    asked_from: int = 0,
 ) -> AuditReport:
-    """Audit the entries from `start` up to `end`, by default the archive's end. Raises what `audit_archive` does."""
+    """Audit the entries from `start` up to `end`, by default the archive's end. Raises what `audit_archive` does.
+
+    What needs attention is reported from the entry `asked_from` on, if the state is earlier than that.
+    """
     eddsa.check_libsodium()
     arguments = os.fspath(directory), policy, replay, spread or ProcessRunner(1), progress, observe, None, save, None
-    return _PeriodAudit(*arguments, start=start, end=end).run()
+    return _PeriodAudit(*arguments, start=start, end=end, asked_from=asked_from).run()
 
 
 def joined_size(periods: Iterable[SavedPeriod], kept: KeptStates) -> int:
@@ -145,13 +155,17 @@ class _AuditFromState(_Audit):
         """Prove that the state's block record is in the checkpoint, and continue after it."""
         size, record, tree = self.start.size, self.start.record, ArchiveTree(self.directory)
         if record is None:
+            checks.start_with(self.start.state, self._blocks)
             return
         for index, entry in ((0, genesis), (size - 1, record)):
             proof = tree.inclusion_proof(index, checkpoint.size)
             verify_inclusion(index, checkpoint.size, leaf_hash(entry.encode()), proof, checkpoint.root)
         self._resume_tree(tree, checks)
-        checks.start_with(self.start.state, self.replay, self.faults)
+        checks.start_with(self.start.state, self._blocks)
         checks.blocks.resume(genesis, size, record, size - record.height - 1, record.height)
+
+    def _blocks(self, joined: tuple[str, ...]) -> ReplayCheck:
+        return ReplayCheck(self.replay, self.faults, joined, self.start.state)
 
     def _resume_tree(self, tree: ArchiveTree, checks: _Checks) -> None:
         # These hashes need no proof of their own: the root that the audit computes at its end is built on them.
@@ -162,6 +176,20 @@ class _AuditFromState(_Audit):
 @dataclass(slots=True)
 class _PeriodAudit(_AuditFromState):
     end: int | None = None
+    asked_from: int = 0
+    earlier: Attention = field(default_factory=Attention)  # of the entries before `asked_from`
+
+    def _blocks(self, joined: tuple[str, ...]) -> ReplayCheck:
+        def block_done(size: int) -> None:
+            if size == self.asked_from:
+                state.has_begun, self.earlier, blocks.attention = True, blocks.attention, Attention()
+
+        state = ReviewedState(self.start.state, self.start.reviewer, self.asked_from <= self.start.size)
+        blocks = ReplayCheck(self.replay, self.faults, joined, state, block_done)
+        return blocks
+
+    def _review(self, state: AuditState) -> Review | None:
+        return None if self.start.reviewer is None else self.start.reviewer.of_period(state)
 
     def run(self) -> AuditReport:
         view = self._begin()
@@ -218,7 +246,8 @@ class _PeriodAudit(_AuditFromState):
         )
         report = self._report(view, checks, root, 0, entries, period)
         if self.save is not None and report.holds:
-            attention = checks.blocks.attention.encode()
+            self.earlier.extend(checks.blocks.attention)
+            attention = self.earlier.encode()
             header = PeriodHeader(self.save.program, first, end, roots[end], period.statements, attention)
             try:
                 write_period(self.save.path, header, checks.unique.numbers())

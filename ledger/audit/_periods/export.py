@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
+from comity.ledger.archive._reader import VerifiedLog
 from comity.ledger.archive._verified_blocks import Block, LogPosition, verified_blocks
 from comity.ledger.archive.entries import read_checkpoint
 from comity.ledger.archive.export import TileSource
 from comity.ledger.archive.proofs import ArchiveFolder
-from comity.ledger.audit._periods.boundaries import Boundaries
 from comity.ledger.audit._periods.states import KeptStates, with_paths
 from comity.ledger.audit.archive_tree import ServedTree
 from comity.ledger.audit.replay import MACHINE_ERRORS, Replay
 from comity.ledger.audit.state import AuditState
 from comity.ledger.errors import Untrue
-from comity.ledger.merkle import Frontier, inclusion_proof, leaf_hash, verify_inclusion
+from comity.ledger.merkle import Frontier
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.entry import BlockRecord, Genesis
 from comity.ledger.tlog.policy import Policy
@@ -23,7 +23,7 @@ from comity.ledger.tlog.policy import Policy
 _BUNDLES_PER_BATCH = 16
 
 
-def month_ends(log: Boundaries, after: int) -> Iterator[int]:
+def month_ends(log: VerifiedLog, after: int) -> Iterator[int]:
     """Yield the number of entries at the end of each finished month (UTC) that has a block after `after` entries."""
     while (end := log.month_end_after(after)) is not None:
         yield (after := end)
@@ -31,10 +31,7 @@ def month_ends(log: Boundaries, after: int) -> Iterator[int]:
 
 def proven_record(source: TileSource, checkpoint: Checkpoint, size: int) -> BlockRecord:
     """Return the block record that ends `size` entries of a verified checkpoint. Raises Malformed, Misuse, Untrue."""
-    record = Boundaries(source, checkpoint.size).record_before(size)
-    proof = inclusion_proof(size - 1, checkpoint.size, ServedTree(source, checkpoint.size)._tile)
-    verify_inclusion(size - 1, checkpoint.size, leaf_hash(record.encode()), proof, checkpoint.root)
-    return record
+    return VerifiedLog(source, checkpoint).record_before(size)
 
 
 def export_states(

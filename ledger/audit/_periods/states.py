@@ -21,6 +21,7 @@ from typing import BinaryIO
 
 from comity.ledger.archive._recheck import beside
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, sync
+from comity.ledger.audit._review import Reviewer
 from comity.ledger.audit.hashed_file import HashedFile, new_file
 from comity.ledger.audit.saved_audit import RECORDS_AT_ONCE
 from comity.ledger.audit.saved_states import _is_increment
@@ -69,13 +70,15 @@ class KeptStates:
     def path(self, size: int) -> Path:
         return self.folder / f"{size:012}.increment"
 
-    def load(self, size: int, record: BlockRecord) -> tuple[AuditState, list[bytes]]:
+    def load(self, size: int, record: BlockRecord, reviewer: Reviewer | None = None) -> tuple[AuditState, list[bytes]]:
         """Return the verified state after a block, and its participants' records."""
         state, participants = AuditState(), []
         try:
             records = self._records(size)
             while batch := {key: value for _, key, value in islice(records, RECORDS_AT_ONCE)}:
                 state.apply(batch)
+                if reviewer is not None:
+                    reviewer.before_period(batch)
                 participants += [key for key in batch if key.startswith(_REGISTRY)]
             self._require_root(size, state.root, record)
         except BaseException:

@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from itertools import islice
 
+from comity.api._assessment_text import remark_text
 from comity.api._messages import catalogue, render
+from comity.api._messages.formatting import word
 from comity.contracts.escort._summary.table import TOPICS
 from comity.ledger.audit._attention import Attention, Category, Notice
+from comity.ledger.audit._review import Review
 from comity.ledger.safe_text import escape_controls
 from comity.ledger.time_format import SHORT, time_text
+from comity.nodes.cli.archives._figure_options import tonnes
 
 MAX_SHOWN_IN_TEXT = 10
 MAX_SHOWN_IN_HTML = 100
@@ -50,11 +54,39 @@ def describe(language: str, notice: Notice, lifted_by_entry: int | None) -> str:
     return "; ".join(parts)
 
 
-def text_lines(attention: Attention, audited_before: int) -> Iterator[str]:
-    if not any(attention.counts.values()):
-        yield "  needs attention: no breach, ruling, withdrawal or replaced key"
+def signed_tonnes(mass_g: int) -> str:
+    return f"{'-' if mass_g < 0 else ''}{tonnes(abs(mass_g))}".replace(",", "")  # a decimal sign in Russian
+
+
+def place_name(language: str, place: str) -> str:
+    return word(language, TOPICS["goods"].words, place)
+
+
+def masses(language: str, masses_g: Mapping[str, int]) -> str:
+    return ", ".join(
+        _say(language, "tonnes", place=place_name(language, place), tonnes=signed_tonnes(mass_g))
+        for place, mass_g in masses_g.items()
+    )
+
+
+def _movement_lines(review: Review) -> Iterator[str]:
+    yield f"    {_say('en', 'movements', count=review.count)}"
+    for each in review.worst[:MAX_SHOWN_IN_TEXT]:
+        yield f"      {each.mrn}, {each.vehicle}: {masses('en', each.masses_g) or 'no goods'}"
+        yield from (f"        - {remark_text(remark)}".replace("\u00a0", " ") for remark in each.remarks)
+    if review.count > MAX_SHOWN_IN_TEXT:
+        yield f"      {_say('en', 'more_movements', count=review.count - MAX_SHOWN_IN_TEXT)}"
+
+
+def text_lines(attention: Attention, audited_before: int, review: Review | None = None) -> Iterator[str]:
+    if review and review.balance_g:
+        yield f"  balance of goods: {masses('en', review.balance_g)}"
+    if not any(attention.counts.values()) and not (review and review.count):
+        yield "  needs attention: no breach, ruling, withdrawal or replaced key, and no adverse fact or correction"
         return
     yield "  needs attention:"
+    if review and review.count:
+        yield from map(escape_controls, _movement_lines(review))
     if audited_before:
         yield f"    {_say('en', 'since', entry=audited_before)}"
     for category in filter(attention.counts.get, Category):

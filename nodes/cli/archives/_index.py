@@ -8,8 +8,11 @@ other rows.
 ### The index
 
 The first `comity find`, `dwell`, `trade` or `traffic` executes the archive into an index in `~/.cache/comity`, and
-later ones read only new entries. The index is built anew if it is damaged, of another history, or from another user or
-release. It contains ledger data, so delete it with the archive, or pass `--no-index`.
+later ones read only new entries. The index is built anew if it is damaged, or from another user or release. It contains
+ledger data, so delete it with the archive.
+
+An archive that is shorter than its index, or has another history, is refused with exit status 1. To read an older copy
+on purpose, pass `--no-index`.
 """
 
 from __future__ import annotations
@@ -27,10 +30,11 @@ from typing import TypeVar
 import click
 
 from comity.contracts.queries._archive_index.index import ArchiveIndex
+from comity.contracts.releases import ReleaseNeeded
 from comity.ledger.archive._checked_store import CheckedStore, StoreBusy, StoreDamaged
 from comity.ledger.archive.proofs import ArchiveFolder
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, write_new_file
-from comity.ledger.errors import LedgerError, Malformed
+from comity.ledger.errors import LedgerError, Malformed, Untrue
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity.nodes.cli.archives.audit import program_id
@@ -84,6 +88,7 @@ class IndexedArchive:
         try:
             # An index that is built anew between two questions must not end at a later block.
             self.size = self._size = self.ask(lambda index: index.size)
+            self.reach_ms = self.ask(lambda index: index.last_time_ms)
         except BaseException:
             self.close()
             raise
@@ -129,7 +134,7 @@ class IndexedArchive:
             if index.size > self.checkpoint.size:  # the command that had the index before may have read a newer one
                 self._read_checkpoint()
             if not index.is_part_of(self.source, self.checkpoint):
-                raise StoreDamaged(f"{self._path} has other entries than {self._directory}")
+                raise self._other_history(index.size)
         except BaseException:
             store.close()
             raise
@@ -139,6 +144,12 @@ class IndexedArchive:
             return self._open()
         self._index = index
         return index
+
+    def _other_history(self, seen: int) -> Untrue:
+        size = self.checkpoint.size
+        found = f"has only {size} of the" if size < seen else "is damaged, or has another history than the"
+        advice = f"To read this copy on purpose, pass --no-index. To forget the earlier one, delete {self._path}"
+        return Untrue("history_differs", f"it {found} {seen} entries that were read here before. {advice}")
 
     def _open_store(self) -> CheckedStore:
         is_told = False
@@ -172,4 +183,6 @@ class IndexedArchive:
         except (StoreUnavailable, OSError) as error:
             stop(str(error), EXIT_UNAVAILABLE)
         except LedgerError as error:
+            if isinstance(error.__cause__, ReleaseNeeded):
+                stop(f"Not verified: it claims a later format: {error.__cause__}", EXIT_UNAVAILABLE)
             stop(f"{self._directory}: {str(error).replace(f'{self._directory}: ', '')}", EXIT_FAILED)

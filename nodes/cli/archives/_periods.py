@@ -12,11 +12,12 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import click
 
 from comity.ledger.errors import LedgerError, Malformed, Misuse
+from comity.nodes.cli.archives._coverage import Coverage
 from comity.nodes.cli.offline import DAY, MONTH, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
-    from comity.ledger.audit._periods.boundaries import Boundaries
+    from comity.ledger.archive._reader import VerifiedLog
     from comity.ledger.audit._periods.states import KeptStates
     from comity.ledger.audit.report import AuditReport
 
@@ -35,7 +36,7 @@ class _PlaceType(click.ParamType[Span | int]):
     name = "MONTH|DAY|ENTRIES"
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Span | int:
-        from comity.ledger.audit._periods.boundaries import next_month_ms
+        from comity.ledger.archive._reader import next_month_ms
 
         text = str(value).strip()
         if text.isascii() and text.isdigit() and len(text) <= _MAX_ENTRY_DIGITS:
@@ -53,7 +54,7 @@ class _PlaceType(click.ParamType[Span | int]):
 PLACE = _PlaceType()
 
 
-def size_at(log: Boundaries, place: Span | int, *, is_end: bool) -> int:
+def size_at(log: VerifiedLog, place: Span | int, *, is_end: bool) -> int:
     """Return the number of entries before the beginning or the end of a month or day. Raises Malformed, Misuse."""
     if isinstance(place, Span):
         return log.size_before(place.until_ms if is_end else place.from_ms)
@@ -100,19 +101,27 @@ def exit_on_error(directory: Path | str, wrong_state_status: int = EXIT_USAGE) -
 
 def prepare_period(
     directory: Path, folder: Path | None, first: Span | int | None, last: Span | int | None
-) -> Callable[..., AuditReport]:
-    """Load the state with which a period begins, and return `audit_period` for it."""
+) -> tuple[Callable[..., AuditReport], Coverage]:
+    """Load the state with which a period begins, and return `audit_period` for it and what it will cover."""
+    from comity.contracts._movement_review import MovementReviewer
+    from comity.ledger.archive._reader import VerifiedLog
     from comity.ledger.archive.proofs import ArchiveFolder
     from comity.ledger.audit._periods.audit import audit_period, load_start
-    from comity.ledger.audit._periods.boundaries import Boundaries
     from comity.ledger.audit.archive_tree import ArchiveTree
 
     kept = states_of(directory, folder)
     with exit_on_error(directory):
-        log = Boundaries(ArchiveFolder(directory), ArchiveTree(directory).checkpoint.size)
+        log = VerifiedLog(ArchiveFolder(directory), ArchiveTree(directory).checkpoint)  # the audit checks its signers
         wanted = 0 if first is None else size_at(log, first, is_end=False)
         end = None if last is None else size_at(log, last, is_end=True)
+        coverage = Coverage(
+            first.from_ms if isinstance(first, Span) else log.record_before(first).time_ms if first else None,
+            last.until_ms if isinstance(last, Span) else log.record_before(last).time_ms if last else None,
+            log.reach_ms,
+        )
         if wanted >= (log.size if end is None else end):
+            if coverage.is_failure:
+                stop(f"{coverage.sentence()} Update {directory}", EXIT_UNAVAILABLE)
             raise Misuse(f"{directory} has no block in that period")
         size = kept.latest(wanted)
         if size < wanted:
@@ -121,7 +130,8 @@ def prepare_period(
                 "Copy the states from your authority, or make them with `comity state export`",
                 err=True,
             )
-        return partial(audit_period, start=load_start(directory, kept, size, enrolled_keys), end=end)
+        start = load_start(directory, kept, size, enrolled_keys, MovementReviewer())
+        return partial(audit_period, start=start, end=end, asked_from=wanted), coverage
 
 
 def prepare_join(directory: Path, folder: Path | None, paths: Sequence[Path]) -> Callable[..., AuditReport]:

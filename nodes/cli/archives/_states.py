@@ -12,6 +12,7 @@ import click
 
 from comity.ledger.errors import LedgerError, Misuse
 from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.cli.archives._coverage import Coverage
 from comity.nodes.cli.archives._periods import PLACE, Span, exit_on_error, size_at, states_of
 from comity.nodes.cli.connection import checkpoint_for, gateway_option, open_client, signer_options
 from comity.nodes.cli.offline import policy_option, progress_bar, read_policy, stop
@@ -19,7 +20,7 @@ from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity.api.client.http import Client
-    from comity.ledger.audit._periods.boundaries import Boundaries
+    from comity.ledger.archive._reader import VerifiedLog
     from comity.ledger.audit._periods.states import KeptStates
     from comity.ledger.tlog.checkpoint import Checkpoint
     from comity.ledger.tlog.entry import BlockRecord
@@ -88,6 +89,8 @@ def export_command(
     with exit_on_error(directory, EXIT_FAILED), progress_bar("entries") as progress:
         log, _ = _log_of(directory, policy)
         sizes = list(month_ends(log, 0)) if place is None else [size_at(log, place, is_end=True)]
+        if isinstance(place, Span) and (coverage := Coverage(*place, log.reach_ms)).is_failure:
+            stop(f"{coverage.sentence()} To export the last state, pass --at {log.size}", EXIT_UNAVAILABLE)
         if not all(sizes):
             raise Misuse(f"--at: {directory} has no block by then")
         records = {size: log.record_before(size) for size in sizes}
@@ -184,15 +187,15 @@ def _download(client: Client, gateway: str, policy: bytes, kept: KeptStates) -> 
         return _row(kept, *download_state(client, checkpoint, kept, progress))
 
 
-def _log_of(directory: Path, policy: Policy) -> tuple[Boundaries, Checkpoint]:
+def _log_of(directory: Path, policy: Policy) -> tuple[VerifiedLog, Checkpoint]:
+    from comity.ledger.archive._reader import VerifiedLog
     from comity.ledger.archive.entries import read_checkpoint
     from comity.ledger.archive.proofs import ArchiveFolder
-    from comity.ledger.audit._periods.boundaries import Boundaries
 
     if not directory.is_dir():
         stop(f"{directory}: there is no such directory", EXIT_UNAVAILABLE)
     checkpoint = read_checkpoint(directory, policy)
-    return Boundaries(ArchiveFolder(directory), checkpoint.size), checkpoint
+    return VerifiedLog(ArchiveFolder(directory), checkpoint), checkpoint
 
 
 def _row(kept: KeptStates, size: int, record: BlockRecord) -> dict[str, Any]:

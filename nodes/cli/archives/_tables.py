@@ -20,11 +20,13 @@ from comity.api.tables._builder import update_tables
 from comity.api.tables._contents import FileSource, GivenFiles, complete_contents
 from comity.api.tables._database import TablesDatabase
 from comity.api.tables._files import write_files
-from comity.ledger.archive.export import MEMBERSHIP
+from comity.ledger.archive._reader import VerifiedLog
+from comity.ledger.archive.export import MEMBERSHIP, TileSource
 from comity.ledger.archive.proofs import ArchiveFolder
 from comity.ledger.errors import LedgerError, Misuse
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
+from comity.nodes.cli.archives._coverage import Coverage
 from comity.nodes.cli.offline import follow_membership, progress_bar, read_policy, read_small_file, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
@@ -38,6 +40,7 @@ class TableRequest:
     days: tuple[datetime.date | None, datetime.date | None] = (None, None)
     files: FileSource = field(default_factory=lambda: GivenFiles({}))
     keys: Sequence[EnvelopePrivateKey] = ()
+    allow_partial: bool = False
 
     @property
     def database(self) -> Path:
@@ -55,13 +58,19 @@ class TableResult:
     incomplete_versions: int
 
 
-def write_tables(archive: Path, checkpoint: Checkpoint, request: TableRequest, *, anew: bool = False) -> TableResult:
-    """Write the tables as of a verified checkpoint. Raises LedgerError or OSError.
+def write_tables(
+    archive: Path, checkpoint: Checkpoint, request: TableRequest, *, anew: bool = False, size: int | None = None
+) -> TableResult:
+    """Write the tables as of a verified checkpoint, or of its first `size` entries. Raises LedgerError or OSError.
 
     With `anew`, nothing that an earlier run left in the database is used: anybody may have edited it since.
     """
     if request.folder.resolve().is_relative_to(archive.resolve()):
         raise Misuse(f"{request.folder}: expected a folder outside the archive, whose audit allows no other files")
+    source: TileSource = ArchiveFolder(archive)
+    if size is not None:
+        source = log = VerifiedLog(source, checkpoint)
+        checkpoint = log.checkpoint_at(size)
     request.database.parent.mkdir(parents=True, exist_ok=True)
     with rare_collections(), closing(TablesDatabase(request.database)) as database:
         if anew:
@@ -69,7 +78,7 @@ def write_tables(archive: Path, checkpoint: Checkpoint, request: TableRequest, *
         if database.position.size > checkpoint.size:
             raise Misuse(f"{request.database}: was built from more entries than {archive} has: name another folder")
         with progress_bar("entries") as progress:
-            read = update_tables(database, ArchiveFolder(archive), checkpoint, progress)
+            read = update_tables(database, source, checkpoint, progress)
         incomplete = complete_contents(database, request.files, request.keys)
         with progress_bar("tables") as progress:
             files = write_files(database, request.folder, request.file_format, request.days, progress)
@@ -106,6 +115,7 @@ def export_tables(
         note = ArchiveFolder(archive).checkpoint()
         changes = read_small_file(archive / MEMBERSHIP) if (archive / MEMBERSHIP).exists() else b""
         checkpoint = verify_checkpoint(note, parse_policy(follow_membership(policy, note, genesis_path, changes)))
+        coverage = Coverage.of_days(first, last, VerifiedLog(ArchiveFolder(archive), checkpoint).reach_ms)
         result = write_tables(archive, checkpoint, request)
     except Misuse as error:
         stop(str(error), EXIT_USAGE)
@@ -114,7 +124,8 @@ def export_tables(
         stop(f"{archive}: {error}{advice if 'log_differs' in str(error) else ''}", EXIT_FAILED)
     except OSError as error:
         stop(f"{error.filename or request.folder}: {error.strerror or error}", EXIT_UNAVAILABLE)
-    _print(request, result, as_json)
+    with coverage.stated(as_json, request.allow_partial):
+        _print(request, result, as_json)
 
 
 def _print(request: TableRequest, result: TableResult, as_json: bool) -> None:

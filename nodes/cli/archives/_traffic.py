@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity.nodes.cli.archives._coverage import Coverage, partial_option
 from comity.nodes.cli.archives._figure_options import (
     check_indexed_post,
     days_of,
@@ -34,6 +35,7 @@ _LONGEST_PERIOD_DAYS = 366
 @click.option("--to", "last", type=DAY, help="Last day.")
 @utc_offset_option
 @index_options
+@partial_option
 @click.option("--size", type=click.IntRange(1), help="Read only this many entries, to compare with a smaller archive.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON, with the figures as a gateway has them.")
 def traffic_command(
@@ -47,6 +49,7 @@ def traffic_command(
     as_json: bool,
     index_folder: Path | None = None,
     no_index: bool = False,
+    allow_partial: bool = False,
 ) -> None:
     """Show the trucks admitted and the tonnes that crossed, by day and post, from an archive alone.
 
@@ -55,7 +58,8 @@ def traffic_command(
     Every entry that the index lacks is compared with the checkpoint that both authorities cosigned, and re-executed.
     `comity audit` checks the rest. docs/reference/figures.md defines the figures.
 
-    Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read.
+    Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read, or the archive ends
+    before a past period does.
     """
     from comity.contracts.queries import dwell
     from comity.contracts.queries._figures.crossings import traffic_report
@@ -73,10 +77,12 @@ def traffic_command(
 
     with closing(IndexedArchive(directory, policy_path, size, index_folder, not no_index)) as archive:
         shown = archive.ask(question)
-    if as_json:
-        click.echo(dwell.encode_report(shown))
-    else:
-        _print(shown)
+    coverage = Coverage.of_days(first, last, archive.reach_ms, utc_offset_min)
+    with coverage.stated(as_json, allow_partial or size is not None):
+        if as_json:
+            click.echo(dwell.encode_report(shown))
+        elif not coverage.is_empty:
+            _print(shown)
 
 
 def _print(shown: dict[str, Any]) -> None:

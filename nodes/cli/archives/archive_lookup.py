@@ -59,6 +59,7 @@ class ArchiveLookup:
         if isinstance(state, ArchivedState):
             state = IndexedArchive(directory, policy_path, state.size, keep=False)
         self._archive = state
+        self._reach_ms = state.reach_ms
 
     def find(self, identifier: str, *, kind: str = "", page_items: int = 100) -> Iterator[dict[str, Any]]:
         """Yield every record that an identifier belongs to, newest first. Without `kind`, the kind is detected."""

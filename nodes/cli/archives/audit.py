@@ -9,6 +9,7 @@ import json
 import os
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from datetime import UTC, datetime
 from functools import partial
 from hashlib import sha256
 from pathlib import Path
@@ -17,6 +18,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity.ledger.safe_text import escape_controls
+from comity.nodes.cli.archives._coverage import Coverage, partial_option
 from comity.nodes.cli.archives._periods import PLACE, Span, prepare_join, prepare_period, scope_sentences
 from comity.nodes.cli.offline import genesis_option, progress_bar, read_policy, read_small_file, stale_policy_hint, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -51,6 +53,7 @@ _folder = click.Path(path_type=Path, file_okay=False)
     "before it (see comity state).",
 )
 @click.option("--to", "last", type=PLACE, help="End the period with this month or day (UTC), or after so many entries.")
+@partial_option
 @click.option(
     "--join",
     "join_paths",
@@ -116,10 +119,12 @@ def audit(
     first: Span | int | None = None,
     last: Span | int | None = None,
     join_paths: Sequence[Path] = (),
+    allow_partial: bool = False,
 ) -> None:
     """Audit an archive offline: check every hash, signature and block record, and re-execute every block.
 
-    The report of a valid archive opens with what needs attention: breaches, rulings, withdrawals and replaced keys.
+    The report of a valid archive opens with the balance of goods and what needs attention: movements with adverse
+    facts, breaches, rulings, corrections, withdrawals and replaced keys.
     That of an invalid one lists all faults, each with its entry or file. Protect the file that --save writes as you
     protect the policy file: an audit with --since or --join trusts it, and does not read the earlier entries again.
 
@@ -128,7 +133,7 @@ def audit(
     If it ends before the archive does, it also leaves checks 3, 5 and 9, which need the state at the checkpoint.
 
     Exit status: 0 the archive is valid, 1 it is invalid, 2 usage error or a wrong state, 3 a file cannot be read or
-    written.
+    written, the archive ends before a past period does, or it needs a later release.
     """
     from comity.contracts.queries.audit_figures import AuditStatistics
     from comity.contracts.replay import ContractReplay
@@ -137,6 +142,7 @@ def audit(
     from comity.ledger.audit.run import AuditNotSaved, SaveTarget, audit_archive
     from comity.ledger.errors import Misuse
     from comity.ledger.store.interface import StoreUnavailable
+    from comity.nodes.cli.archives._later_release import later_release_needed
 
     policy = read_policy(policy_path)
     if not directory.is_dir():
@@ -151,8 +157,6 @@ def audit(
     is_period = first is not None or last is not None
     if is_period + bool(join_paths) + (since_path is not None) > 1:
         stop("give only one of --from or --to, --join and --since", EXIT_USAGE)
-    if is_period and tables_path is not None:
-        stop("--tables needs the whole archive: for a period, use comity export --format csv --from --to", EXIT_USAGE)
     for path in (save_path, html_path):
         if path is not None and not path.parent.is_dir():  # fail now, not after hours of auditing
             stop(f"{path}: there is no folder {path.parent}", EXIT_UNAVAILABLE)
@@ -162,9 +166,9 @@ def audit(
         # The page and the tables are made from the old entries too, so the verdict must cover those.
         click.echo(f"{directory}: its entries do not match its checkpoint, so all of them are audited", err=True)
         since = None
-    kept = None
+    kept = coverage = None
     if is_period:
-        run = prepare_period(directory, states_path, first, last)
+        run, coverage = prepare_period(directory, states_path, first, last)
     elif join_paths:
         run = prepare_join(directory, states_path, join_paths)
     else:
@@ -196,11 +200,13 @@ def audit(
     if kept is not None and kept.written:
         # Printed on standard error, so that the report is the same with and without --states.
         click.echo(f"{states_path}: saved the states for the next audit", err=True)
-    _exit_if_release_needed(report)
+    if reason := later_release_needed(directory, report):
+        stop(f"Not verified: it claims a later format; this archive needs a newer release: {reason}", EXIT_UNAVAILABLE)
+    coverage = (coverage or Coverage(None, None, report.last_time_ms)) if report.holds else None
     bundles = []
     if evidence_path is not None:
         bundles = _write_evidence(evidence_path, directory, policy, report, since, unwritten)
-    tables = _write_tables(directory, report, tables_path, unwritten)
+    tables = _write_tables(directory, report, coverage, tables_path, unwritten)
     if html_path is not None and figures is not None:
         from comity.nodes.cli.archives.audit_html import AuditPageHeader, audit_page
 
@@ -208,15 +214,15 @@ def audit(
             _measure_again(figures, directory, policy, report.holds)
         links = tuple((Path(os.path.relpath(path, html_path.parent)).as_posix(), rows) for path, rows in tables.items())
         digest = sha256(policy).hexdigest()
-        heading = AuditPageHeader(str(directory), str(policy_path), digest, program, language, links)
+        heading = AuditPageHeader(str(directory), str(policy_path), digest, program, language, links, coverage)
         _write(html_path, audit_page(report, figures, heading), unwritten)
     if as_json:
-        shown = report.as_dict()
+        shown = report.as_dict() | {"coverage": coverage and coverage.as_dict()}
         if evidence_path is not None:
             shown["evidence"] = bundles
         click.echo(json.dumps(shown, indent=2))
     else:
-        _print(directory, report)
+        _print(directory, report, coverage)
         for line in bundles:
             click.echo(f"evidence: {line}")
         if save_path is not None and saved:
@@ -226,17 +232,10 @@ def audit(
             click.echo(f"{save_path}: {outcome}")
     for line in unwritten:
         click.echo(f"error: {line}", err=True)
+    if coverage is not None:
+        coverage.require(allow_partial)
     held = EXIT_UNAVAILABLE if unwritten else EXIT_OK
     raise SystemExit(held if report.holds else EXIT_FAILED)
-
-
-def _exit_if_release_needed(report: AuditReport) -> None:
-    """Give no verdict if all that is wrong is this program's age. With any other fault, the archive fails."""
-    from comity.contracts.releases import ReleaseNeeded
-
-    prefix = f"execution failed: {ReleaseNeeded.__name__}: "
-    if report.faults and all(each.message.startswith(prefix) for each in report.faults):
-        stop(f"this archive needs a newer release: {report.faults[0].message.removeprefix(prefix)}", EXIT_UNAVAILABLE)
 
 
 def _has_its_entries(directory: Path, policy: bytes) -> bool:
@@ -253,17 +252,21 @@ def _has_its_entries(directory: Path, policy: bytes) -> bool:
     return True
 
 
-def _write_tables(directory: Path, report: AuditReport, folder: Path | None, unwritten: list[str]) -> dict[Path, int]:
+def _write_tables(
+    directory: Path, report: AuditReport, coverage: Coverage | None, folder: Path | None, unwritten: list[str]
+) -> dict[Path, int]:
     """Write the tables of exactly the audited entries, and return the number of rows in each file."""
     from comity.ledger.errors import LedgerError
     from comity.ledger.tlog.checkpoint import Checkpoint
     from comity.nodes.cli.archives._tables import TableRequest, write_tables
 
-    if folder is None or not report.holds or report.origin is None or report.root is None:
+    if folder is None or coverage is None or report.origin is None or report.root is None:
         return {}
     checkpoint = Checkpoint(report.origin, report.size, report.root)
+    first = None if coverage.from_ms is None else datetime.fromtimestamp(coverage.from_ms // 1000, UTC).date()
+    size = report.period.end if report.period else None
     try:
-        result = write_tables(directory, checkpoint, TableRequest(folder), anew=True)
+        result = write_tables(directory, checkpoint, TableRequest(folder, days=(first, None)), anew=True, size=size)
     except (LedgerError, OSError) as error:
         unwritten.append(f"{folder}: no tables were written: {error}")
         return {}
@@ -399,20 +402,25 @@ def _write_evidence(
     return written
 
 
-def _print(directory: Path, report: Any) -> None:
+def _print(directory: Path, report: Any, coverage: Coverage | None) -> None:
     from comity.ledger.audit.report import AuditCheck
     from comity.ledger.time_format import signed_text
     from comity.nodes.cli.archives._attention import text_lines
 
     origin = report.origin or "no readable checkpoint"
     subject = "" if report.period is None else "the period "
+    if coverage is not None and not coverage.is_complete:
+        click.echo(coverage.sentence())
+        subject = "the covered part "
     click.echo(f"{directory}: {subject}{'holds' if report.holds else 'DOES NOT HOLD'}")
     counts = "" if report.period else f", {report.statements} statements, {report.blocks} blocks"
     click.echo(f"  {origin}: {report.size} entries{counts}")
+    if coverage is not None and coverage.is_complete:
+        click.echo(f"  {coverage.sentence()}")
     for sentence in scope_sentences(report, "en"):
         click.echo(f"  {escape_controls(sentence)}")
     if report.attention is not None:
-        click.echo("\n".join(text_lines(report.attention, report.before)))
+        click.echo("\n".join(text_lines(report.attention, report.before, report.movements)))
     if report.before:
         again = "only hashed again" if report.joined else "not read again"
         click.echo(f"  the first {report.before} entries were audited before, and {again}")

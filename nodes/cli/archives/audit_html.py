@@ -15,15 +15,18 @@ from itertools import islice
 from urllib.parse import quote
 from xml.etree.ElementTree import Element, SubElement, tostring
 
+from comity.api._assessment_text import remark_text
 from comity.api._messages import render
 from comity.contracts.queries.audit_figures import AuditStatistics
 from comity.contracts.queries.dwell import EPOCH, INTERVALS
 from comity.ledger.audit._attention import Category
+from comity.ledger.audit._review import Review
 from comity.ledger.audit.report import AuditCheck, AuditReport
 from comity.ledger.safe_text import escape_controls
 from comity.ledger.time_format import SHORT, time_text
 from comity.ledger.tlog.proof_check import Verdict
 from comity.nodes.cli.archives import _attention
+from comity.nodes.cli.archives._coverage import Coverage
 from comity.nodes.cli.archives._periods import scope_sentences
 
 MAX_SHOWN_FAULTS = 1000
@@ -42,6 +45,7 @@ h1 { font-size: 1.7rem; margin: 0 0 .3rem; } h2 { font-size: 1.15rem; margin: 2.
   border-bottom: 1px solid var(--line); padding-bottom: .2rem; break-after: avoid; }
 h3 { font-size: 1rem; margin: 1.2rem 0 0; break-after: avoid; }
 h3 + table td:first-child { width: 4.5rem; } td.time { width: 7rem; } td.subject { width: 11rem; }
+#movements td:first-child { width: 10rem; }
 p.soft, td.soft, figcaption { color: var(--soft); } code, td.code { font: 12.5px/1.45 ui-monospace, Consolas, monospace;
   overflow-wrap: anywhere; }
 .verdict p { overflow-wrap: anywhere; }
@@ -73,6 +77,7 @@ class AuditPageHeader:
     language: str = "en"
     # The tables that were built from the archive: each file's path relative to the page, and its number of rows.
     tables: tuple[tuple[str, int], ...] = ()
+    coverage: Coverage | None = None
 
 
 class _Texts:
@@ -103,6 +108,7 @@ def audit_page(report: AuditReport, figures: AuditStatistics, heading: AuditPage
     _text(head, "style", _STYLE)
     body = SubElement(page, "body")
     _verdict(body, say, report, heading)
+    _balance(body, say, report.movements, heading.language)
     _needs_attention(body, say, report, heading.language)
     _checks(body, say, report, heading)
     _signers(body, say, report)
@@ -167,7 +173,11 @@ def _count_of_faults(report: AuditReport) -> int:
 def _verdict(body: Element, say: _Texts, report: AuditReport, heading: AuditPageHeader) -> None:
     _text(body, "h1", say("heading"))
     _text(body, "p", f"{report.origin or say('origin_unknown')} · {heading.archive}", kind="soft")
-    box = SubElement(body, "div", {"class": "verdict" if report.holds else "verdict bad"})
+    coverage = heading.coverage
+    is_whole = report.holds and (coverage is None or coverage.is_complete)
+    box = SubElement(body, "div", {"class": "verdict" if is_whole else "verdict bad"})
+    if coverage is not None:
+        _text(SubElement(box, "p"), "span" if is_whole else "strong", coverage.sentence(heading.language))
     valid = say("period.valid") if report.period else say("valid")
     _text(box, "strong", valid if report.holds else say("invalid"))
     faults = _count_of_faults(report)
@@ -191,14 +201,43 @@ def _verdict(body: Element, say: _Texts, report: AuditReport, heading: AuditPage
         )
 
 
+def _balance(body: Element, say: _Texts, review: Review | None, language: str) -> None:
+    if review is None or not review.balance_g:
+        return
+    section = SubElement(body, "section", id="balance")
+    _text(section, "h2", say("balance"))
+    rows = [
+        [(_attention.place_name(language, place), ""), (_attention.signed_tonnes(mass_g), "number")]
+        for place, mass_g in review.balance_g.items()
+    ]
+    _table(section, (say("attention.goods"), say("balance.change")), rows)
+
+
+def _movements(section: Element, say: _Texts, review: Review, language: str) -> None:
+    _text(section, "h3", say("attention.movements", count=_number(review.count)))
+    rows = [
+        [
+            (f"{each.mrn} {each.vehicle}", "code"),
+            (_attention.masses(language, each.masses_g), "subject"),
+            ("; ".join(remark_text(remark, language) for remark in each.remarks).replace("\u00a0", " "), ""),
+        ]
+        for each in review.worst[: _attention.MAX_SHOWN_IN_HTML]
+    ]
+    _table(section, (say("attention.subject"), say("attention.goods"), say("attention.event")), rows)
+    if more := review.count - len(rows):
+        _text(section, "p", say("attention.more_movements", count=_number(more)), kind="soft")
+
+
 def _needs_attention(body: Element, say: _Texts, report: AuditReport, language: str) -> None:
     attention = report.attention
     if attention is None:
         return
     _text(body, "h2", say("attention"))
-    if not any(attention.counts.values()):
+    if report.movements is not None and report.movements.count:
+        _movements(SubElement(body, "section", id="movements"), say, report.movements, language)
+    elif not any(attention.counts.values()):
         _text(body, "p", say("attention.nothing"))
-    elif report.before:
+    if report.before and any(attention.counts.values()):
         _text(body, "p", say("attention.since", entry=_number(report.before)), kind="soft")
     for category in filter(attention.counts.get, Category):
         _text(body, "h3", _attention.heading(language, attention, category))
@@ -287,7 +326,7 @@ def _tables(body: Element, say: _Texts, report: AuditReport, tables: Sequence[tu
     if not tables:
         return
     _text(body, "h2", say("tables"))
-    size = _number(report.size)
+    size = _number(report.period.end if report.period else report.size)
     _text(body, "p", say("tables_built", size=size))
     _table(body, (say("file"), say("rows")), [[("", ""), (_number(rows), "number")] for _, rows in tables])
     for cell, (path, _) in zip(body[-1].findall("tbody/tr/td[1]"), tables, strict=True):

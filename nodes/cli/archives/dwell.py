@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity.nodes.cli.archives._coverage import Coverage, partial_option
 from comity.nodes.cli.archives._figure_options import (
     check_indexed_post,
     days_of,
@@ -31,6 +32,7 @@ if TYPE_CHECKING:
 @click.option("--to", "last", type=DAY, help="Last day.")
 @utc_offset_option
 @index_options
+@partial_option
 @click.option("--size", type=click.IntRange(1), help="Read only this many entries, to compare with a smaller archive.")
 @click.option(
     "--json", "as_json", is_flag=True, help="Print the JSON that a gateway returns for the same size and days."
@@ -46,13 +48,15 @@ def dwell_command(
     as_json: bool,
     index_folder: Path | None = None,
     no_index: bool = False,
+    allow_partial: bool = False,
 ) -> None:
     """Show how long passages took at each post and side, from an archive alone.
 
     Every entry that the index lacks is compared with the checkpoint that both authorities cosigned, and re-executed.
     `comity audit` checks the rest. docs/reference/figures.md defines the intervals.
 
-    Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read.
+    Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read, or the archive ends
+    before a past period does.
     """
     from comity.contracts.queries import dwell
     from comity.nodes.cli.archives._index import IndexedArchive
@@ -72,14 +76,18 @@ def dwell_command(
         first_day, last_day, within = archive.ask(question)
     found = dwell.figures(within, utc_offset_min)
     shown = dwell.document(archive.checkpoint.origin, archive.size, first_day, last_day, post, found, utc_offset_min)
-    if as_json:
-        click.echo(dwell.encode_report(shown))
-    else:
-        _print(shown)
-        side = dwell._border_side(post)
-        if took_ms := sorted(each.took_ms for each in within if each.interval == "border" and side in ("", each.side)):
-            median = _format_duration(dwell.nearest_rank(took_ms, 50))
-            click.echo(f"time at the border, both directions: median {median} of {len(took_ms)}")
+    coverage = Coverage.of_days(first, last, archive.reach_ms, utc_offset_min)
+    with coverage.stated(as_json, allow_partial or size is not None):
+        if as_json:
+            click.echo(dwell.encode_report(shown))
+        elif not coverage.is_empty:
+            _print(shown)
+            side = dwell._border_side(post)
+            if took_ms := sorted(
+                each.took_ms for each in within if each.interval == "border" and side in ("", each.side)
+            ):
+                median = _format_duration(dwell.nearest_rank(took_ms, 50))
+                click.echo(f"time at the border, both directions: median {median} of {len(took_ms)}")
 
 
 def _print(shown: dict[str, Any]) -> None:

@@ -8,10 +8,10 @@ from __future__ import annotations
 import datetime
 import json
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from itertools import chain, islice
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 import click
 
@@ -20,6 +20,7 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.time_format import SHORT, time_text
+from comity.nodes.cli.archives._coverage import Coverage, partial_option
 from comity.nodes.cli.archives._figure_options import index_options
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
@@ -52,6 +53,7 @@ _DAY_MS = 86_400_000
     help="With --archive: the policy file with the keys that you trust.",
 )
 @index_options
+@partial_option
 @click.option("--kind", type=click.Choice(KINDS), help="The kind of IDENTIFIER. Detected if not given.")
 @click.option(
     "--limit", type=click.IntRange(1, MAX_RESULTS), default=100, show_default=True, help="Maximum number of results."
@@ -79,6 +81,7 @@ def find(
     as_json: bool,
     index_folder: Path | None = None,
     no_index: bool = False,
+    allow_partial: bool = False,
 ) -> None:
     """Find the declarations and movements that IDENTIFIER belongs to, newest first.
 
@@ -93,7 +96,7 @@ def find(
     in a period. A national number is found once customs have recorded it, not from the imported file alone.
 
     Exit status: 0 found; 1 nothing that you may see was found, the gateway refused, or the archive is invalid; 2 usage
-    error; 3 the gateway or a file is unavailable.
+    error; 3 the gateway or a file is unavailable, or the archive ends before a past period does.
     """
     if first and last and first > last:
         stop("--from is after --to", EXIT_USAGE)
@@ -103,18 +106,20 @@ def find(
         more = len(found) > limit
         del found[limit:]
         written = {} if out is None else _write_certificates(found, source, out)
-    if as_json:
-        files = {} if out is None else {"written": [str(path) for path in written.values()]}
-        click.echo(json.dumps({"found": found, "more": more, **files}, indent=2, ensure_ascii=False))
-    else:
-        for each in found:
-            _print(each, written.get(each["key"]))
-        if more:
-            click.echo(f"there are more than {limit} results: raise --limit to see them")
-        if not found:
-            where = f"that {participant_id} may see" if archive is None else f"in {archive}"
-            when = " in that period" if first or last else ""
-            click.echo(f"nothing {where} mentions {identifier}{when}", err=True)
+        coverage = Coverage.of_days(first, last, cast("ArchiveLookup", source)._reach_ms) if archive else None
+    with coverage.stated(as_json, allow_partial) if coverage else nullcontext():
+        if as_json:
+            files = {} if out is None else {"written": [str(path) for path in written.values()]}
+            click.echo(json.dumps({"found": found, "more": more, **files}, indent=2, ensure_ascii=False))
+        else:
+            for each in found:
+                _print(each, written.get(each["key"]))
+            if more:
+                click.echo(f"there are more than {limit} results: raise --limit to see them")
+            if not found:
+                where = f"that {participant_id} may see" if archive is None else f"in {archive}"
+                when = " in that period" if first or last else ""
+                click.echo(f"nothing {where} mentions {identifier}{when}", err=True)
     if out is not None and not written:
         click.echo(f"{out}: no certificate was written, because the results have no movement", err=True)
     raise SystemExit(EXIT_OK if found else EXIT_FAILED)

@@ -198,6 +198,7 @@ class _Mirror:
         self._keeps_states = keeps_states
         self._next_upkeep_s = time.monotonic()
         self._silent = False
+        self.is_behind = False
 
     def run(self, stop_request: _StopRequest, every_s: float, once: bool) -> None:
         from comity.api.client import http
@@ -238,7 +239,10 @@ class _Mirror:
         try:
             changes = "".join(client.membership()["changes"]).encode()
             self._follow(note, changes)
-            if self._is_behind(note):
+            was_behind, self.is_behind = self.is_behind, self._is_behind(note)
+            if self.is_behind:
+                if not was_behind:
+                    click.echo(f"{self._gateway} is behind {self._directory}: nothing was copied or checked", err=True)
                 return
             done = self._export(client, note, changes, stop_request, self._recheck if is_upkeep_due else 0)
         except Untrue as error:

@@ -6,6 +6,7 @@ audit`, not here.
 
 from __future__ import annotations
 
+import calendar
 import datetime
 from collections.abc import Callable
 from contextlib import closing
@@ -14,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity.nodes.cli.archives._coverage import Coverage, partial_option
 from comity.nodes.cli.archives._figure_options import check_indexed_post, index_options, post_option, tonnes
 from comity.nodes.cli.offline import MONTH, policy_option, stop
 from comity.nodes.exit_status import EXIT_USAGE
@@ -32,6 +34,7 @@ if TYPE_CHECKING:
 @post_option
 @click.option("--transit", is_flag=True, help="Show goods in transit, instead of trade between the two countries.")
 @index_options
+@partial_option
 @click.option("--size", type=click.IntRange(1), help="Read only this many entries, to compare with a smaller archive.")
 @click.option(
     "--goods",
@@ -58,13 +61,15 @@ def trade_command(
     transit: bool = False,
     index_folder: Path | None = None,
     no_index: bool = False,
+    allow_partial: bool = False,
 ) -> None:
     """Show what was declared and recognised by month, HS heading and direction, from an archive alone.
 
     Every entry that the index lacks is compared with the checkpoint that both authorities cosigned, and re-executed.
     `comity audit` checks the rest, such as signatures. docs/reference/figures.md defines the figures.
 
-    Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read.
+    Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read, or the archive ends
+    before a past period does.
     """
     from comity.contracts.queries import trade
     from comity.contracts.queries._figures.trade import BILATERAL, TRANSIT
@@ -83,10 +88,13 @@ def trade_command(
 
     with closing(IndexedArchive(directory, policy_path, size, index_folder, not no_index)) as archive:
         shown = archive.ask(question)
-    if as_json:
-        click.echo(encode_report(shown))
-    else:
-        _print(shown, _print_goods if by_goods else _print_trade)
+    last_day = last and last.replace(day=calendar.monthrange(last.year, last.month)[1])
+    coverage = Coverage.of_days(first, last_day, archive.reach_ms)
+    with coverage.stated(as_json, allow_partial or size is not None):
+        if as_json:
+            click.echo(encode_report(shown))
+        elif not coverage.is_empty:
+            _print(shown, _print_goods if by_goods else _print_trade)
 
 
 def _months(first: datetime.datetime | None, last: datetime.datetime | None) -> tuple[str, str] | None:

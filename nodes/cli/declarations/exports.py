@@ -20,6 +20,7 @@ from comity.contracts.kernel.identifiers import parse_mrn, parse_ucr
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.cli.archives._coverage import partial_option
 from comity.nodes.cli.connection import checkpoint_for, gateway_option, open_client, signer_options
 from comity.nodes.cli.declarations._code_tables import code_tables, tables_option
 from comity.nodes.cli.keys import read_pem, write_new
@@ -78,6 +79,7 @@ class _DraftOptions:
 )
 @click.option("--from", "first_day", type=DAY, help="Tables: the first day, in UTC.")
 @click.option("--to", "last_day", type=DAY, help="Tables: the last day, in UTC.")
+@partial_option
 @click.option("--format-version", "version", default="", metavar="VERSION", help="eaeu-r055: 1.2.0 (default) or 1.0.0.")
 @click.option(
     "--envelope-key",
@@ -118,6 +120,7 @@ def export(
     as_json: bool,
     first_day: datetime.datetime | None = None,
     last_day: datetime.datetime | None = None,
+    allow_partial: bool = False,
     **draft_values: Any,
 ) -> None:
     """Export the ledger from a gateway to the archive DIRECTORY, or write its tables, or a document about one subject.
@@ -147,7 +150,7 @@ def export(
             )
         source = _Source(directory, gateway, policy_path, participant_id, key)
         days = first_day and first_day.date(), last_day and last_day.date()
-        _export_tables(document_format, source, genesis_path, draft, out, days, as_json)
+        _export_tables(document_format, source, genesis_path, draft, out, days, as_json, allow_partial)
         return
     if first_day is not None or last_day is not None:
         stop("--from and --to apply only to tables", EXIT_USAGE)
@@ -203,6 +206,7 @@ def _export_tables(
     out: Path | None,
     days: tuple[datetime.date | None, datetime.date | None],
     as_json: bool,
+    allow_partial: bool,
 ) -> None:
     from comity.api.attachments.envelope import EnvelopePrivateKey
     from comity.api.tables._contents import GatewayFiles
@@ -218,7 +222,7 @@ def _export_tables(
     with ExitStack() as stack:
         client = source.gateway and stack.enter_context(open_client(source.gateway, source.participant_id, source.key))
         files = GatewayFiles(client) if client else given_files(options.attachments)
-        request = TableRequest(out, file_format, days, files, keys)
+        request = TableRequest(out, file_format, days, files, keys, allow_partial)
         export_tables(source.directory, source.policy_path, genesis_path, request, as_json)
 
 

@@ -215,6 +215,8 @@ def backup_archive(
             mirror.run(stop_request, every_s=0, once=True)
         if stop_request.stop:
             stop("interrupted: the archive is consistent, but not up to date", EXIT_UNAVAILABLE)
+        if mirror.is_behind:
+            stop("no backup was made: let the gateway catch up, or name another with --gateway", EXIT_UNAVAILABLE)
         _record_success(place, "archive", began_s)
 
 

@@ -7,13 +7,14 @@ from types import SimpleNamespace
 
 import pytest
 
+from comity.ledger.archive._reader import VerifiedLog, next_month_ms
 from comity.ledger.archive.export import export_archive
 from comity.ledger.archive.proofs import ArchiveFolder
 from comity.ledger.audit._periods.audit import audit_period, join_periods, joined_size, load_start
-from comity.ledger.audit._periods.boundaries import Boundaries, next_month_ms
 from comity.ledger.audit._periods.export import export_states, month_ends
 from comity.ledger.audit._periods.results import SavedPeriod
 from comity.ledger.audit._periods.states import MAGIC, KeptStates, WrongState, with_paths
+from comity.ledger.audit.archive_tree import ArchiveTree
 from comity.ledger.audit.hashed_file import new_file
 from comity.ledger.audit.run import AuditCheck, SaveTarget, audit_archive
 from comity.ledger.errors import Misuse, Untrue
@@ -92,7 +93,7 @@ def test_the_periods_of_an_honest_log_add_up_to_its_full_audit(ledger):
 
 def test_exported_states_are_the_validators_and_hold_only_what_changed(ledger, tmp_path):
     world, made = ledger.world, KeptStates(tmp_path / "made")
-    ends = list(month_ends(Boundaries(ArchiveFolder(ledger.archive), world.chain.size), 0))
+    ends = list(month_ends(VerifiedLog(ArchiveFolder(ledger.archive), ArchiveTree(ledger.archive).checkpoint), 0))
     assert ends == ledger.ends
     for sizes, new in ((ends[:1], ends[:1]), (ends, ends[1:]), (ends, [])):
         assert list(export_states(ledger.archive, parse_policy(world.policy()), world.replay, made, sizes)) == new
@@ -198,11 +199,14 @@ def test_entries_and_tiles_that_are_not_those_of_the_checkpoint_fail_the_period(
     entries, other = entries_of(ledger.world), tmp_path / "other"
     entries[600], entries[601] = entries[601], entries[600]
     write_archive(other, entries, ledger.world)
+    starts = [ledger.start(first) for _ in range(3)]
     for paths in (["entries/002"], ["entries/002", "0/002"], ["entries/002", "0/002", "1/000.p/6"]):
         for path in paths:
             shutil.copy(other / "tile" / path, ledger.archive / "tile" / path)
-        report = ledger.period(first, end)
+        report = audit_period(ledger.archive, ledger.world.policy(), ledger.world.replay, starts.pop(), end)
         assert {fault.check for fault in report.faults} & {AuditCheck.TILES, AuditCheck.ROOT}, paths
+    with pytest.raises(Untrue, match="does not match the checkpoint"):
+        ledger.start(first)
 
 
 def test_a_missing_file_or_quorum_fails_a_period_and_a_stray_file_fails_the_join(tmp_path):

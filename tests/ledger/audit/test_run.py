@@ -262,7 +262,7 @@ def test_unexpected_files_are_reported_and_never_waited_for(world: World, archiv
     (archive / "loop").symlink_to(archive)
     report = audit(archive, world)
     told = {fault.file for fault in report.faults if fault.check is AuditCheck.NOTHING_ELSE}
-    assert told == {"extra", "tile/0/009", "tile/0/000.p/7", "tile/x/000", "pipe", "loop"}
+    assert told == {"extra", "tile/0/009", "tile/x/000", "pipe", "loop"}
     assert checks(report) == {AuditCheck.NOTHING_ELSE}
     for name in ("tile/entries/000", "tile/0/000", "checkpoint", "policy", "tile/1/000.p/1"):
         (archive / name).unlink()

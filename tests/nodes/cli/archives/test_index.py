@@ -159,8 +159,6 @@ def edited(change):
 
 
 MISHAPS = {
-    "another history": other_history,
-    "an older archive": longer_history,
     "another user": lambda folder, post: edit(folder / "cache/comity/index.key", flip(3)),
     "no database": edited(lambda data, post: b"nonsense" * 100),
     "truncated": edited(lambda data, post: data[: len(data) // 2]),
@@ -176,6 +174,16 @@ def test_an_index_that_does_not_fit_is_built_anew(folder, post, name):
     MISHAPS[name](folder, post)
     assert "building the index anew" in ask("find", post.mrn).stderr
     assert answers(post.mrn) == expected
+
+
+@pytest.mark.parametrize("mishap", [other_history, longer_history])
+def test_a_forked_or_shorter_archive_is_refused_until_it_is_read_on_purpose(folder, post, mishap):
+    expected = answers(post.mrn, "--no-index")
+    mishap(folder, post)
+    for _ in range(2):
+        refused = run_command("trade", "archive", "--policy", "a.policy", status=1)
+        assert (refused.stdout, "pass --no-index" in refused.stderr) == ("", True)
+    assert answers(post.mrn, "--no-index") == expected
 
 
 def test_another_release_builds_its_own_index(post, monkeypatch):

@@ -7,6 +7,7 @@ import json
 import os
 import signal
 from collections.abc import Iterator
+from contextlib import nullcontext
 from hashlib import sha256
 from http.server import SimpleHTTPRequestHandler
 from pathlib import Path
@@ -473,3 +474,15 @@ def test_each_run_repairs_one_slice_and_adds_a_finished_month(
         result = run_command("mirror", mine, *options, "--once", "--recheck", 1, "--json")
         assert json.loads(result.stdout)["files_written"] == 1
     assert files(mine) == files(gateway.folder)
+
+
+def test_a_backup_from_a_gateway_that_is_behind_records_no_success(world, gateway, options, tmp_path, monkeypatch):
+    successes = []
+    monkeypatch.setattr("comity.nodes.cli.servers._backup._opened", lambda _: nullcontext((None, None)))
+    monkeypatch.setattr("comity.nodes.cli.servers._backup._record_success", lambda *each: successes.append(each))
+    (tmp_path / "gateway.toml").touch()
+    backup = "backup", "archive", tmp_path / "mine", "--config", tmp_path / "gateway.toml", *options
+    run_command(*backup, status=0)
+    gateway.folder = archive_at(world, tmp_path / "behind", 30)
+    assert "nothing was copied or checked" in run_command(*backup, status=3).stderr
+    assert len(successes) == 1

@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from comity.api.client._state_export import download_state
-from comity.ledger.audit._periods.boundaries import next_month_ms
+from comity.ledger.archive._reader import next_month_ms
 from comity.ledger.audit._periods.states import KeptStates
 from comity.ledger.chain.store_keys import STATE
 from comity.ledger.errors import Malformed, Untrue
@@ -64,7 +64,7 @@ def test_months_audited_by_different_releases_join_into_the_full_report(quarter,
     Path("periods").mkdir()
     for month, first, end in zip(quarter.months, (0, *quarter.ends), quarter.ends, strict=False):
         monkeypatch.setattr("comity.nodes.cli.archives.audit.program_id", lambda month=month: f"comity {month}")
-        result = audit("--from", month, "--to", month, "--save", f"periods/{month}", "--json")
+        result = audit("--from", month, "--to", month, "--allow-partial", "--save", f"periods/{month}", "--json")
         report = json.loads(result.stdout)
         assert (report["period"]["first"], report["period"]["end"], report["entries"]) == (first, end, end - first)
         assert (report["attention"]["rulings"]["count"], "begins earlier" in result.stderr) == (1, False)
@@ -128,7 +128,6 @@ def test_a_backup_warns_of_a_state_that_is_damaged_or_has_lost_its_base(quarter,
         (("--from", "3"), "no block ends after 3 entries"),
         (("--to", "99999"), "within the log's"),
         (("--from", "0", "--join", "my.trust"), "only one"),
-        (("--from", "0", "--tables", "tables"), "needs the whole archive"),
         (("--join", "my.trust"), "not the saved audit of a period"),
     ],
 )

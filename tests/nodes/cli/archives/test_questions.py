@@ -62,7 +62,7 @@ def _in_a_copy(month, tmp_path, monkeypatch):
 
 
 def test_an_exporters_crossings_in_a_month(month):
-    period = ("--from", month.days[0], "--to", month.days[1])
+    period = ("--from", month.days[0], "--to", month.days[1], "--allow-partial")
     result = run_command("find", AGRO, "--archive", "archive", "--policy", "my.trust", *period, "--out", "crossings")
     files = sorted(f"crossings/{mrn}.crossing" for mrn in month.crossings)
     assert (result.exit_code, sorted(map(str, Path("crossings").iterdir()))) == (0, files)

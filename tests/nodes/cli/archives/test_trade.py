@@ -41,7 +41,7 @@ def test_an_archive_gives_the_figures_of_a_validator_at_every_size(
     sizes = [size for size, before in zip(list(said)[1:], said.values(), strict=False) if said[size] != before]
     assert len(sizes) >= 2, "accepted, and recognised"
     month = next(iter(said[sizes[0]])).month
-    options = ("--policy", folder / "a.policy", "--from", month, "--to", month, "--json")
+    options = ("--policy", folder / "a.policy", "--from", month, "--to", month, "--allow-partial", "--json")
     for size in (sizes[0] - 1, *sizes, max(said)):
         whole = max(each for each in said if each <= size)
         found = run_command("trade", folder / "archive", *options, "--size", size)
