@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from comity.contracts.proofs._journey.file import MAX_JOURNEY_BYTES
 from comity.ledger.cbor import decode, encode
 from comity.ledger.errors import Malformed
 
@@ -16,7 +17,6 @@ from comity.ledger.errors import Malformed
 _VERSIONS = {"crossing": {6: 1, 7: 2, 8: 5}, "status": {7: 1}, "journey": {2: 1}}
 _TAG = re.compile(r"comity\.(crossing|status|journey)\.v([1-9][0-9]{0,3})")
 _LATER_PROOF = re.compile(rb"c2sp\.org/tlog-proof@v(?!1\n)[1-9][0-9]{0,3}\n")
-_MAX_BYTES = 16 * 1024 * 1024
 
 
 def known_part(data: bytes, *, is_leg: bool = False) -> bytes | None:
@@ -26,7 +26,7 @@ def known_part(data: bytes, *, is_leg: bool = False) -> bytes | None:
     if data[2:9] != b"comity." or not 0x80 < data[0] < 0x98:
         return None
     try:
-        members: Any = decode(data, max_bytes=_MAX_BYTES)
+        members: Any = decode(data, max_bytes=MAX_JOURNEY_BYTES)
     except Malformed:
         return None
     if not isinstance(members[0], str) or not (tag := _TAG.fullmatch(members[0])):

@@ -92,7 +92,7 @@ def compare_with_ledger(found: Verification, data: bytes, context: Context) -> V
         found.summary, found.assessment = "", NOT_AUTHENTIC
     else:
         limit_s = getattr(source, "default_max_age_s", None) if context.max_age_s is None else context.max_age_s
-        stale = limit_s is not None and comparison.as_of_ms < 1000 * (context.at_s - limit_s)
+        stale = comparison.is_whole and limit_s is not None and comparison.as_of_ms < 1000 * (context.at_s - limit_s)
         found.assessment = replace(found.assessment, comparisons=(comparison,), stale=stale)
     return found
 

@@ -69,7 +69,7 @@ def test_an_exporters_crossings_in_a_month(month):
     assert sorted(re.findall("certificate written to (.*)", result.stdout)) == files
     assert month.earlier not in result.stdout
     none = run_command("find", AGRO, "--archive", "archive", "--policy", "my.trust", "--to", "2001-01-01")
-    assert none.stderr == f"nothing in archive mentions {AGRO} in that period\n"
+    assert none.stderr.startswith(f"nothing in archive mentions {AGRO} in that period\nAsked for: ")
     reversed_days = ("--from", month.days[1], "--to", month.days[0])
     assert run_command("find", AGRO, "--archive", "archive", "--policy", "my.trust", *reversed_days).exit_code == 2
 

@@ -42,7 +42,7 @@ def test_a_later_change_is_named_and_stops_a_program_that_requires_a_current_fil
     assert f"Changed since: escort/{later_day().mrns['ruled']}" in compare("ruled")
     compare("ruled", "--require", "current", status=1)
     assert "lacks records" in compare("withdrawn, cut", "--require", "current", status=1)
-    assert json.loads(compare(later_day().absence, "--json"))["proofs"][0]["assessment"]["current"] == "yes"
+    assert json.loads(compare(later_day().absence, "--json", *ANY_AGE))["proofs"][0]["assessment"]["current"] == "yes"
     assert "its tree is not part of the ledger" in compare(fork()[1], status=1)
 
 
