@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.connect._config import ConnectorConfig, Output
 from comity.api.connect._content import ContentOpener
+from comity.api.connect._followers.agenda import Agenda
 from comity.api.connect._followers.events import RecordEvent, is_wanted
 from comity.api.connect._followers.follower import EventSink
 from comity.api.connect._followers.log_follower import LogFollower
@@ -23,7 +24,6 @@ from comity.api.connect._ledger import Ledger, reads_whole_log
 from comity.api.connect._links import Links
 from comity.api.connect._outputs.outbox import Outbox
 from comity.api.connect._outputs.rendering import Renderer
-from comity.api.connect._routine.agenda import Agenda
 from comity.api.connect._store import DataMismatchError, Store
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.ucr import _secret_of

@@ -29,8 +29,8 @@ from prometheus_client.registry import Collector
 from comity.api.connect._config import ConnectorConfig
 from comity.api.connect._data_mark import recorded_loss
 from comity.api.connect._dead_letters import DeadLetters
+from comity.api.connect._followers.agenda import Agenda
 from comity.api.connect._inputs.inbox import DONE, WAITING, Inbox
-from comity.api.connect._routine.agenda import Agenda
 from comity.api.connect._store import Store
 
 _SHOWN_REASONS = 10

@@ -12,9 +12,9 @@ from comity.api.client._sender.commands import send_in_order
 from comity.api.client.errors import RejectedStatement
 from comity.api.connect._config import Routine
 from comity.api.connect._errors import BadMessageError, NotRoutineError
+from comity.api.connect._followers.agenda import Agenda
 from comity.api.connect._followers.records import Records
 from comity.api.connect._inputs.signing import Signer
-from comity.api.connect._routine.agenda import Agenda
 from comity.api.connect._routine.decision import RoutineJudge
 from comity.api.connect._routine.sampling import is_selected_and_unstarted
 from comity.api.connect._session import Session
