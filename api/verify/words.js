@@ -1417,7 +1417,7 @@ export const WORDS = {
   "remark.request.amendment": ["the declarant has asked to amend it", "декларант запросил изменение", "декларант өзгертуді сұрады", "申报人已申请修改"],
   "remark.use": ["Document", "Документ", "Құжат", "单证"],
   "remark.use.overdrawn": ["used for more than it covers", "использован сверх разрешённого количества", "рұқсат етілген мөлшерден артық пайдаланылды", "核销数量超出许可"],
-  "answer.closed": ["Customs have closed the movement at its destination.", "Таможня завершила перевозку в месте назначения.", "Кеден тасымалдауды межелі жерде аяқтады.", "海关已在目的地办结此次运输。"],
+  "answer.closed": ["Customs have closed the movement in the country of destination.", "Таможня завершила перевозку в стране назначения.", "Кеден тасымалдауды межелі елде аяқтады.", "海关已在目的国办结此次运输。"],
   "remark.mass": ["Mass", "Масса", "Масса", "重量"],
   "remark.mass.not_weighed": ["no scale has weighed the goods", "товары не взвешивались", "тауарлар өлшенбеген", "货物未经称重"],
   "remark.mass.assumed_tare": ["no tare was stated, so the mass of the goods rests on an assumed tare", "тара не указана, поэтому масса товаров основана на предполагаемой таре", "ыдыс салмағы көрсетілмеген, сондықтан тауар массасы болжамды ыдыс салмағына негізделген", "未申明皮重，货物重量按推定皮重计算"],

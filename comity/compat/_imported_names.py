@@ -337,6 +337,7 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "contracts.proofs.certificate_check": {
         "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",
+        "account_of": "contracts.escort._account:account_of",
     },
     "contracts.proofs.certificate_facts": {
         "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",

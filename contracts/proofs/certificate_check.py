@@ -27,12 +27,11 @@ The statements' own signatures are not checked either. Both authorities checked 
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from decimal import Decimal
 
-from comity.contracts.escort._account import account_of
+from comity.contracts.escort._summary.movement import summarise
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
 from comity.contracts.escort.timeline import BREACH, BY_RULE
 from comity.contracts.kernel.working_set import UnreadableRecord
@@ -177,6 +176,8 @@ class CertificateReport:
         vehicle, authority, liable, since_ms = story.vehicle, last.authority, last.liable, last.since.time_ms
         if record is not None and until is not None:
             vehicle, (authority, liable, since_ms, _) = record.vehicle, record.custody.fields()
+        if record is not None and (crossed_on := summarise(record).vehicle) != record.vehicle:
+            vehicle += f" (crossed with {crossed_on})"
         said = (
             f"movement {story.mrn} with {vehicle} is {self.state.replace('_', ' ')}; custody has been with "
             f"{authority}, and {liable} liable, since {time_text_ms(since_ms)}"
@@ -203,10 +204,8 @@ class CertificateReport:
 
 
 def _goods_text(record: Movement) -> str:
-    """Return the account's total of each status, such as `25000 kg crossed, 5000 kg destroyed`."""
-    totals_g: Counter[str] = Counter()
-    for each in account_of(record):
-        totals_g[each.status] += each.mass_g
+    """Return where the goods are now, such as `25000 kg crossed, 5000 kg destroyed`."""
+    totals_g = summarise(record).masses_g
     return ", ".join(f"{Decimal(mass_g) / 1000} kg {status.replace('_', ' ')}" for status, mass_g in totals_g.items())
 
 

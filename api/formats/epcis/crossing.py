@@ -17,6 +17,8 @@ from comity.contracts.escort.timeline import CONFIRMED
 HANDED_OVER, RETURNED = "handed_over", "returned"
 # Reports, which are not decisions and cannot be undone.
 _REPORTS = ("position", "control", "seen")
+# These states are about the guarantee, and do not say where the goods are.
+_SETTLING = ("discrepancy", "recovery", "discharged")
 
 
 def new_seals(payload: Mapping[str, Any]) -> dict[str, str]:
@@ -45,6 +47,7 @@ class MovementTracker:
         self.containers: tuple[str, ...] = ()
         self.seals: dict[str, str] = {}  # in force: seal number to container, empty for the load compartment
         self.state = ""  # as the timeline has it; empty without one
+        self.early_end = ""  # `aborted` or `returned`, also while the guarantee is settled and afterwards
         self.custody = ""
         self.liable = ""
         self.declarations: tuple[str, ...] = ()  # the declarations whose goods are on the movement
@@ -65,6 +68,10 @@ class MovementTracker:
         own = [each for each in timeline.steps if each.statement == recorded.statement.id]
         earlier = [each for each in timeline.steps if each.recorded_ms < recorded.block_time_ms]
         self.state = next((each.state for each in reversed(own or earlier)), "")
+        if self.state in ("aborted", RETURNED):
+            self.early_end = self.state
+        elif self.state not in _SETTLING or (own and event == "rule" and payload["result"] == "delivered"):
+            self.early_end = ""
         confirmed = (
             each
             for each in timeline.findings

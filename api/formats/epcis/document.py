@@ -20,8 +20,10 @@ is no entry, and gives none. An adverse inspection gives an event without an ent
 | `comity:issuer`, `comity:authority` | the signer and its side |
 | `comity:voids` | the earlier statements that this one has undone or replaced |
 | `comity:custody`, `comity:liable` | custody and liability after the event |
+| `comity:removed` | goods that left the vehicle early, each as UCR, fate and mass: `KZ-1 seized 5000000 g` |
+| `comity:account` | the account that a joint ruling states, in the same form, once both sides have signed |
 
-Other fields of the statement also have the prefix `comity`, which is `urn:comity:epcis:`. No GS1 keys are used.
+Some other fields of the statement also have the prefix `comity`, which is `urn:comity:epcis:`. No GS1 keys are used.
 
 Event ids match the examples that the algorithm's authors publish. Their Python program, version 1.9.3, sorts some lists
 differently, and agrees only on events without them.
@@ -65,6 +67,8 @@ GRAM = "GRM"
 
 Event = dict[str, Any]
 _DISPOSITION_OF_STATE = {"held": "non_conformant", "disputed": "non_conformant", "sent_back": "returned"}
+_DISPOSITION_OF_EARLY_END = {"aborted": "unavailable", "returned": "returned"}
+_GONE = ("seized", "destroyed", "lost")
 # The business step and disposition for each result of a joint ruling.
 _RULED = {
     "departing": ("inspecting", "in_transit"),
@@ -170,7 +174,14 @@ class _EventBuilder:
         step, disposition = self._step(name, row)
         if disposition == "in_transit":  # the kind of event suggests it, and the record may know better
             disposition = _DISPOSITION_OF_STATE.get(self._crossing.state, disposition)
+        if disposition in ("in_progress", "available"):
+            disposition = _DISPOSITION_OF_EARLY_END.get(self._crossing.early_end, disposition)
+        goods = self._goods(name)
+        if disposition in ("in_progress", "available", "in_transit") and any(fate in _GONE for _, _, fate, _ in goods):
+            disposition = "non_conformant"
         event = self._common(row, step, disposition)
+        for field, ucr, fate, mass_g in goods:
+            event.setdefault(f"{names.PREFIX}:{field}", []).append(f"{ucr} {fate} {mass_g} g")
         if row.event_type == TRANSACTION:
             yield {**event, "epcList": _epc_list(self._crossing)}
         elif name == "unload" and self._is_partial_unloading():  # the containers stay on the vehicle
@@ -190,6 +201,19 @@ class _EventBuilder:
             yield from self._sealed(self._common(row, "installing", "container_closed"), self._new_seals(), _ON.action)
         if name in ("resume", "amend"):
             yield from self._changed(row, vehicle, containers)
+
+    def _goods(self, name: str) -> list[tuple[str, str, str, int]]:
+        """Return the field, UCR, fate and mass of the goods that this entry removes or accounts for."""
+        if name == "rule" and not self._steps:  # only proposed
+            return []
+        own = self._payload
+        if self._recorded.statement.sub != self._mrn:  # a ruling on a list of movements
+            own = next((each for each in own.get("also", ()) if each["mrn"] == self._mrn), {})
+        return [
+            (field, each["ucr"], each[fate], each["mass_g"])
+            for field, fate in (("removed", "fate"), ("account", "status"))
+            for each in own.get(field, ())
+        ]
 
     def _is_partial_unloading(self) -> bool:
         """Return whether only some of the movement's declarations were unloaded."""

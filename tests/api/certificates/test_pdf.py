@@ -395,7 +395,7 @@ def test_a_crossing_of_version_3_is_certified_with_its_import_and_without_a_net_
     [
         ("outvoted", "misread; closed by rule, without an officer: Faulty scale", "findings closed by rule: 1"),
         ("sent back", "18,000 kg; returned", "goods: 22000 kg crossed, 18000 kg returned"),
-        ("destroyed", "5,000 kg; destroyed", "goods: 5000 kg destroyed, 25000 kg under way"),
+        ("destroyed", "5,000 kg; destroyed", "goods: 25000 kg under way, 5000 kg destroyed"),
         ("listed", "its statements are withheld", "goods: 30000 kg crossed"),
         ("lifted", "earlier breaches lifted", "BREACH recorded"),
     ],

@@ -69,7 +69,7 @@ def test_the_lead_names_the_truck_its_goods_its_way_and_the_signers():
     assert (overview.vehicle, overview.goods[0].mass_g) == (f"fleet/T-{x.mrn}", 30 * T)
     assert overview.crossed_ms == x.post.movement(x.mrn).custody.since_ms
     truck, goods, way, closed, signers = lead(assessment)
-    assert closed == "Customs have closed the movement at its destination."
+    assert closed == "Customs have closed the movement in the country of destination."
     assert f"fleet/T-{x.mrn}" in truck
     assert goods.endswith("30,000\u00a0kg, goods (HS 843351).")
     assert way.startswith("Crossed from Bakhty (KZ) to Baketu (CN) on ")
