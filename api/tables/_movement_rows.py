@@ -8,7 +8,10 @@
   movements have ended. `missing_g` was declared but never loaded; what was lost on the way is in `balances`.
 - In `balances`, `loaded_g` and `gained_g` add up to the six other masses. `basis` is `weighed`, `assumed_tare` or
   `not_weighed`.
-- In `movements`, `exit_code` and `entry_code` are the posts without their positions.
+- In `movements`, `exit_code` and `entry_code` are the posts without their positions. `vehicle` is the present one,
+  which may not be the one that crossed.
+- Goods that were seized, destroyed or lost abroad stay in `crossed_g` of `movements` and `loads`, but leave that of
+  `balances`. Goods on their way back are in all three until they are taken back.
 - `causes` has [the causes by lane](docs/reference/figures.md#crossings-that-needed-no-person), with `none` for no lane.
 - In `findings`, `authority` is the side that must answer.
 - In `rulings`, `happened_at` and `goods_g` are what the ruling states. `breach_kinds` are the movement's breaches just

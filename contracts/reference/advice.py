@@ -502,9 +502,11 @@ ADVICE: dict[Outcome, Advice] = {
         "Unload with `as_declared` false. Then explain the differences, and discharge the movement.",
     ),
     O.DECISION_STANDS: Advice(
-        "You can revert only the last decision on a movement, and only if custody has not passed with it.",
+        "You can revert only the last decision on a movement, and only if custody has not passed with it. "
+        "Amendments, seizures, answers to findings and joint rulings cannot be undone.",
         "Read the record: `since.statement` is the last decision. If custody has passed, the other side can "
-        "send the goods back (`escort.send_back`). Otherwise make a new decision.",
+        "send the goods back (`escort.send_back`). A joint ruling with `account` corrects a wrong seizure or loss. "
+        "Otherwise make a new decision.",
     ),
     O.DECISION_STILL_AWAITED: Advice(
         "The side that must take the next step still has time for it.",
