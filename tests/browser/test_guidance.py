@@ -139,7 +139,7 @@ def test_an_officer_has_few_menu_entries_and_reaches_every_report_as_a_tab(compu
         expect(page.locator(".section-tabs [aria-current]")).to_have_attribute("href", old)
     go(page, address("movement", disputed.mrn))
     expect(page.locator("#next-step .primary")).to_have_attribute("data-action", "escort.rule")
-    expect(page.locator("#next-step .menu-items > :first-child")).to_have_class("menu-title")
+    expect(page.locator("#next-step .menu-items > :not([data-task])").first).to_have_class("menu-title")
 
 
 def test_a_visitor_is_led_to_the_verifier_and_its_trust_file(computers, corridor):

@@ -206,7 +206,12 @@ def test_the_main_button_is_accepted_and_answers_what_the_record_waits_for(offli
         if event is None:
             faults |= {f"{where}: no button"} if awaited else set()
             continue
-        if awaited and event not in next((each for text, each in ANSWERS.items() if said.startswith(text)), {event}):
+        is_theirs = event == "discharge" and "answer" not in awaited  # the row shows the other side's finding
+        if (
+            awaited
+            and not is_theirs
+            and event not in next((each for text, each in ANSWERS.items() if said.startswith(text)), {event})
+        ):
             faults.add(f"{where} does not answer that")
         if contract == "declaration" and event not in awaited[0] and "amendment" not in awaited[0]:
             faults.add(f"{where} is not what is awaited first")

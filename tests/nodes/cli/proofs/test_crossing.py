@@ -93,7 +93,7 @@ def test_an_altered_archive_or_one_of_another_log_gives_no_certificate(archive: 
     bundle.write_bytes(whole.replace(b"kz/truck/t-001", b"kz/truck/t-009"))
     altered = run_command("crossing", "make", archive, *policy_of(archive), *arguments)
     assert altered.exit_code == EXIT_FAILED
-    assert "not those of its checkpoint" in altered.output
+    assert "archive_differs" in altered.output
     bundle.write_bytes(whole)
     stranger = tmp_path / "stranger.policy"
     stranger.write_bytes(corridor.policy_text("kz").replace(b"group both all", b"group both any"))
