@@ -11,7 +11,7 @@ from typing import Any, Literal
 
 from comity.api._activation import activation_obstacles, announced_releases, versions_in
 from comity.contracts._release_history import PAST_RELEASES, current_release, release_number
-from comity.contracts.catalogue import EXAMPLES, newest_versions
+from comity.contracts.catalogue import CONTRACTS, EXAMPLES, newest_versions
 from comity.nodes.shell_commands import command
 
 
@@ -59,7 +59,29 @@ class UpgradePlan:
         ]
 
     def next_step(self) -> Step:
-        return next(self._installing(), None) or next(self._activating())
+        return next(self._outgrown(), None) or next(self._installing(), None) or next(self._activating())
+
+    def _outgrown(self) -> Iterator[Step]:
+        """Yield a step if the network has decided on a version that this release lacks, so that its plan is no use."""
+        for each in self._governance["contracts"]:
+            if (each["name"], each["version"]) not in CONTRACTS:
+                what = f"{each['name']} {each['version']} is in force, and release {self.release} lacks it"
+                yield Step("wait", f"{what}. Get the next release, and ask it for the plan.")
+        for each in self._governance["approved"]:
+            for needs in _unknown_versions(each):
+                halt = f"It is approved: validators without it halt before height {each['effect_height']}"
+                yield Step("wait", f"{needs}. {halt}. Get that release now, and ask it for the plan.")
+
+    def _finishing(self) -> Iterator[Step]:
+        # An open proposal comes last, so that it cannot hold up the upgrade to this release.
+        for each in self._governance["open"]:
+            for needs in _unknown_versions(each):
+                yield Step(
+                    "wait", f"{needs}. Get that release, and ask it for the plan. Or reject or withdraw the proposal."
+                )
+        if self._status.get("ready") is False:
+            yield Step("wait", "Wait until the network is ready. comity status says why it is not.")
+        yield Step("none", "Nothing is left to do.")
 
     def _installing(self) -> Iterator[Step]:
         target = release_number(self.release)
@@ -102,7 +124,7 @@ class UpgradePlan:
     def _activating(self) -> Iterator[Step]:
         governance, height = self._governance, self._status["height"]
         if not self.contracts:
-            yield Step("none", "Nothing is left to do.")
+            yield from self._finishing()
         if not governance["authorities"]:
             yield Step("none", "This network has no governance, so its contracts cannot change.")
         for each in governance["approved"]:
@@ -127,6 +149,12 @@ class UpgradePlan:
         proposal, title = f"{self._own}/upgrade-{height}", f"The contracts of release {self.release}"
         line = command("governance", "propose", proposal, *self._signing, "--title", title, *options)
         yield Step("propose", f"Have your registrar propose the new versions. {warning}", command=line)
+
+
+def _unknown_versions(proposal: Mapping[str, Any]) -> Iterator[str]:
+    for change in proposal["changes"]:
+        if (fields := change.get("contract")) and (fields["name"], fields["to"]) not in CONTRACTS:
+            yield f"{proposal['id']} needs {fields['name']} {fields['to']}, from release {fields['release']}"
 
 
 def _version_change(change: Mapping[str, Any]) -> tuple[str, int, int] | None:

@@ -13,6 +13,7 @@ from tests.releases import RELEASES
 
 NEW, OLD = current_release(), max(PAST_RELEASES)
 UPGRADE = {"contract": {"name": "trip", "from": 1, "to": default_versions()["trip"]}}
+UNKNOWN = {"contract": {"name": "trip", "from": 1, "to": 99, "release": "9.0.0"}}
 
 
 def status_of(releases, needed=1, down=()):
@@ -80,6 +81,7 @@ def test_a_version_waits_for_as_many_validators_as_the_policy_needs(reported, ne
         ({"b1": OLD, "proposed": [UPGRADE]}, "wait"),
         ({"b1": "99.0.0"}, "wait"),
         ({}, "propose"),
+        ({"proposed": [UNKNOWN]}, "propose"),
         ({"proposed": [UPGRADE]}, "approve"),
         ({"proposed": [UPGRADE], "by": "a"}, "wait"),
         ({"proposed": [UPGRADE, {"parameter": {"name": "bound_roles"}}]}, "propose"),
@@ -87,3 +89,20 @@ def test_a_version_waits_for_as_many_validators_as_the_policy_needs(reported, ne
 )
 def test_the_next_step(network, expected):
     assert step(**network) == expected
+
+
+@pytest.mark.parametrize(
+    ("change", "is_ready", "words"),
+    [
+        ({}, True, "Nothing is left"),
+        ({}, False, "comity status"),
+        ({"open": [{"id": "b/1", "changes": [UNKNOWN]}]}, True, "b/1 needs trip 99, from release 9.0.0"),
+        ({"approved": [{"id": "b/1", "changes": [UNKNOWN], "effect_height": 6}]}, False, "9.0.0. It is approved"),
+        ({"contracts": [{"name": "trip", "version": 99}]}, True, "trip 99 is in force"),
+    ],
+)
+def test_the_plan_ends_only_if_the_network_works_with_this_release(change, is_ready, words):
+    contracts = [{"name": name, "version": to} for name, to in default_versions().items()]
+    governance = {"authorities": ["a", "b"], "contracts": contracts, "approved": [], "open": []} | change
+    status = status_of({"a1": NEW, "b1": NEW}) | {"ready": is_ready}
+    assert words in UpgradePlan(status, {"members": []}, governance, []).next_step().text
