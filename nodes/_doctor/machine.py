@@ -123,8 +123,11 @@ def check_port(setting: str, address: Address, *, running: bool) -> Finding:
     if error.errno == errno.EADDRINUSE:
         if running:
             return ok("port", setting, f"listening on {address}")
-        advice = f"Find it with ss -ltnp 'sport = :{address.port}', and stop it or change {setting}."
-        return failed("port", setting, f"another program listens on {address}", advice)
+        advice = (
+            f"Find it with ss -ltnp 'sport = :{address.port}'. If it is this node, it hangs: kill it, and start it "
+            f"again. Otherwise stop that program, or change {setting}."
+        )
+        return failed("port", setting, f"a program listens on {address}, and does not answer as this node", advice)
     advice = f"Set {setting} to an address of this machine, such as 0.0.0.0 behind NAT, and a port above 1023."
     return failed("port", setting, f"cannot listen on {address}: {error.strerror or error}", advice)
 

@@ -39,6 +39,9 @@ async def check_validator(path: Path, wait_s: float, report: Report) -> dict[str
             report(finding)
     elif not running and not (config.data / FIRST_START).exists():
         report(conditions.not_running(config.name))
+        if not (config.data / "order").exists():
+            advice = "Mount its disk. Never start an old copy. If the data is lost, see docs/guides/repair.md."
+            report(failed("files", "", f"{config.data} lacks the validator's data, so it cannot start", advice))
     if peers is not None:
         if listed is not None:
             peers.choose(_members(config))

@@ -3,6 +3,7 @@
 import datetime
 import json
 import re
+import shutil
 import socket
 import zipfile
 
@@ -65,7 +66,7 @@ def test_a_port_that_another_program_uses_is_named(network):
     config = network.validators[0].config
     address = load_validator_config(config).service_address
     with socket.create_server((address.host, address.port)):
-        assert faults(config) == {"port": f"another program listens on {address}"}
+        assert faults(config) == {"port": f"a program listens on {address}, and does not answer as this node"}
 
 
 def test_a_typing_error_is_a_finding_and_still_gives_a_support_archive(network, tmp_path):
@@ -148,4 +149,11 @@ def test_a_secret_pasted_into_the_configuration_is_not_quoted_in_the_support_arc
 def test_a_validator_that_has_run_and_is_stopped_fails(network):
     config = network.validators[0].config
     config.with_name("data").joinpath("first-start").unlink()
+    config.with_name("data").joinpath("order").mkdir()
     assert faults(config) == {"condition": "it has run before, and does not answer now"}
+
+
+def test_a_validator_without_its_data_is_named(network):
+    config = network.validators[0].config
+    shutil.rmtree(config.with_name("data"))
+    assert "lacks the validator's data" in faults(config)["files"]
