@@ -51,10 +51,14 @@ class GatewayHealth:
         self._metrics = metrics
         self._endings = endings
         self._tracker = ConditionTracker()
+        self._store_fault: str | None = None
 
     async def run(self) -> None:
         """Keep observing, so that the list does not depend on how often somebody asks."""
+        probe: asyncio.Task[None] | None = None
         while True:
+            if probe is None or probe.done():  # it is not awaited, because a failing disk may never answer
+                probe = asyncio.create_task(asyncio.to_thread(self._probe_store))
             await self._metrics._refresh()
             for _ in range(_CHECKS_PER_STORAGE_PROBE):
                 self.conditions()
@@ -75,6 +79,17 @@ class GatewayHealth:
     def without_validators(self) -> str:
         why = "; ".join(f"{name}: {reason}" for name, reason in sorted(self._pool.unreachable.reasons.items()))
         return f"no validator of {self._config.authority} answers this gateway{' (' + why + ')' if why else ''}"
+
+    def _probe_store(self) -> None:
+        """Notice a folder that has gone since the start. The cause is shown to anybody, so it has no path."""
+        limits = self._config.attachments
+        if self._record is None or limits is None or limits.shared is not None:
+            return
+        try:
+            is_missing = self._record.mismatch(limits.directory) is not None
+            self._store_fault = "its folder no longer contains the store that it started with" if is_missing else None
+        except OSError as error:
+            self._store_fault = f"its store cannot be read: {error.strerror}"
 
     def _validators(self) -> Iterator[Observation]:
         name, responding = self._config.name, self._pool._responding()
@@ -109,6 +124,8 @@ class GatewayHealth:
             )
         if self._config.metrics_port is None:
             yield Observation("metrics_off", name, "it serves no metrics, so no alert covers it")
+        if fault := self._store_fault:
+            yield Observation("store_missing", name, fault)
         if self._record is not None and self._record.trouble:
             yield Observation("store_unrecorded", name, self._record.trouble)
         for metric in self._metrics.registry.restricted_registry(_GAUGES).collect():

@@ -47,8 +47,9 @@ async def check_gateway(path: Path, report: Callable[[Finding], None]) -> dict[s
         if address is not None:
             report(machine.check_port(f"listen.{setting}", address, running=running))
     report(machine.check_open_files(node_http.open_files_limit(metrics)))
-    for finding in _check_record(config, StoreRecord.beside(path), running=running):
-        report(finding)
+    if all(each["code"] != "store_missing" for each in (status or {}).get("conditions", ())):
+        for finding in _check_record(config, StoreRecord.beside(path), running=running):
+            report(finding)
     if config.attachments is not None:
         for finding in _check_storage(config.attachments, config.authority):
             report(finding)

@@ -73,7 +73,7 @@ class CopyReport:
 def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
     """Bring `backup` up to date with a gateway's `folder`. Raises Misuse or OSError."""
     if not (folder / INDEX).is_file():
-        raise Misuse(f"{folder}: no gateway has used this folder yet")
+        raise Misuse(f"{folder}: no gateway has used this folder yet, or its disk is not mounted")
     if backup.resolve().is_relative_to(folder.resolve()):
         raise Misuse(f"{backup}: expected a folder outside {folder}, on another disk")
     if not (backup / BACKUP_LOCK).exists() and has_content(backup):
@@ -326,6 +326,8 @@ def _check_restore(backup: Path, folder: Path) -> None:
     if not (backup / COMPLETE).is_file():
         raise Misuse(f"{backup}: is not a complete backup of attachments")
     if folder.is_dir() and _databases(folder) and not _continues(folder, backup):
+        if _identity(folder) and not _identity(backup):
+            raise Misuse(f"{backup}: has no {IDENTITY}. If it is the backup of {folder}, copy that file from there")
         raise Misuse(f"{folder}: was started empty, and lacks the backup's holds and erasures: move it away first")
     _refuse_recreated(folder, backup)
 

@@ -12,7 +12,9 @@ from comity.api.gateway.config import AttachmentLimits
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.files.store import AttachmentStore
 from comity.api.gateway.upstream.pool import ValidatorPool
+from comity.api.runtime._store_record import StoreRecord
 from comity.nodes.cli._stores import claim_store
+from comity.nodes.config import load_gateway_config
 from tests.commands import run_command
 from tests.nodes.network import make_network
 
@@ -84,3 +86,35 @@ def test_bridges_and_connectors_need_their_folders(tmp_path, monkeypatch, words)
     assert (result.exit_code, config.data.exists()) == (3, False)
     Path(result.output.rpartition("remove ")[2].strip()).unlink()
     claim_store(config.path, config.data)
+
+
+async def test_a_running_gateway_notices_that_its_folder_has_gone(config, monkeypatch):
+    async def reported(expected):
+        for _ in range(3000):
+            if ("store_missing" in [each.code for each in gateway._health.conditions()]) == expected:
+                return
+            await asyncio.sleep(0.01)
+        pytest.fail(f"the conditions are still {gateway._health.conditions()}")
+
+    monkeypatch.setattr("comity.api.gateway._health.HEALTH_INTERVAL_S", 0.001)
+    gateway = Gateway(load_gateway_config(config), ValidatorPool((), None), _store_record=StoreRecord.beside(config))
+    observing = asyncio.create_task(gateway._health.run())
+    try:
+        disk = config.with_name("attachments").rename(config.with_name("disk"))
+        await reported(True)
+        assert str(config.parent) not in str(gateway._health.conditions())
+        disk.rename(config.with_name("attachments"))
+        await reported(False)
+    finally:
+        observing.cancel()
+        await gateway.close()
+
+
+def test_a_backup_without_its_identity_is_blamed_and_not_the_store(config, tmp_path):
+    backup = tmp_path / "backup"
+    comity(config, "gateway run")
+    comity(config, f"backup attachments {backup}")
+    (backup / "backup-identity").unlink()
+    assert "has no backup-identity" in comity(config, f"backup restore {backup} --drill", 2)
+    (backup / "backup-identity").write_bytes((config.with_name("attachments") / "backup-identity").read_bytes())
+    comity(config, f"backup restore {backup} --drill")
