@@ -14,7 +14,7 @@ OUT, IN = '[out.a]\nfolder = "out"\n', '[in.b]\nfolder = "in"\n'
 
 
 def load(folder, text):
-    for name in ("secret", "webhook.secret"):
+    for name in ("secret", "webhook.secret", "routine.secret"):
         (folder / name).write_text(SECRET)
     (folder / "short").write_text("whsec_YQ==")
     (folder / "amqp.password").write_text("x")
