@@ -176,7 +176,7 @@ class Office:
         source = Input("", self._watched, frozenset(SCHEMAS), CODES, PATHS, declarants={"*": today.DECLARANT})
         inputs = [replace(source, name=name, **{"amends": True} | settings) for name in TRANSPORTS]
         self.config = SimpleNamespace(
-            inputs=inputs, outputs=(), patience_s=3600, dead_letters=folder / "dead", code_tables=None
+            routine=None, inputs=inputs, outputs=(), patience_s=3600, dead_letters=folder / "dead", code_tables=None
         )
         genesis, me = c.genesis(), read_record("registry", ledger.start[f"registry/{who}"])[1]
         access = SimpleNamespace(client=ledger, genesis=genesis, genesis_sha256=genesis_sha256_of(genesis.encode()))

@@ -121,7 +121,7 @@ def test_a_malformed_file_counts_as_waiting_and_its_time_runs_through_restarts(w
     with closing(Store(tmp_path / "data", durable=False)) as store:
         Inbox(store).note_left_files("system", watched.left)
         inputs = [SimpleNamespace(name="system")]
-        config = SimpleNamespace(tables=None, outputs=(), inputs=inputs, dead_letters=watched.dead)
+        config = SimpleNamespace(tables=None, routine=None, outputs=(), inputs=inputs, dead_letters=watched.dead)
         (status,) = read_status(config, store)["channels"]
     assert (status["waiting"], status["held_up"][0]["what"]) == (1, "comma.json")
     monkeypatch.setattr(folder_reader, "time", SimpleNamespace(time=lambda: time.time() + 601))
