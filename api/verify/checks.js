@@ -224,6 +224,7 @@ export async function verify(data, context) {
   else if (data.length > MAX_BYTES[kind])
     checks.fails("size", `too large: expected at most ${MAX_BYTES[kind]} bytes, got ${data.length}`);
   else await check(checks, data, context, report);
+  if ("isLater" in report) return notVerified(report);
   report.holds = checks.made.length > 0 && checks.made.every(({ verdict }) => verdict === "holds");
   if (!report.holds) report.summary = "";
   return report;
@@ -618,24 +619,22 @@ const PASS_FIELDS = [
   "until_s",
   "vehicle",
 ];
-const PASS_HEADER = concat(Uint8Array.of(0xa1, 0x03), spellText("application/comity.pass.v1+cbor"));
+const PASS_TYPE = /application\/comity\.pass\.v([1-9]\d{0,3})\+cbor/;
+const OPTIONAL_PASS_FIELDS = ["dangerous", "trusted", "baseline"];
 const LONGEST_PASS_S = 24 * 60 * 60;
 
 function parsePass(data) {
   const parts = decode(data.subarray(2), MAX_BYTES.pass);
   if (!Array.isArray(parts) || parts.length !== 4) throw new Malformed("pass: expected a COSE_Sign array of 4 items");
   const [body, unprotected, payload, signed] = parts;
-  if (!(body instanceof Uint8Array) || !equal(body, PASS_HEADER) || !(unprotected instanceof Map) || unprotected.size)
-    throw new Malformed("pass has another header");
+  const type = body instanceof Uint8Array && PASS_TYPE.exec(new TextDecoder("latin1").decode(body));
+  const isHeader = type && equal(body, concat(Uint8Array.of(0xa1, 0x03), spellText(type[0])));
+  if (!isHeader || !(unprotected instanceof Map) || unprotected.size) throw new Malformed("pass has another header");
   if (!(payload instanceof Uint8Array) || !Array.isArray(signed) || signed.length < 1 || signed.length > 16)
     throw new Malformed("pass must have a payload and 1 to 16 signatures");
   const facts = decode(payload, MAX_BYTES.pass);
   const some = facts instanceof Map && facts.has("dangerous") ? 1 : 0; // optional field
-  if (
-    !(facts instanceof Map) ||
-    facts.size !== PASS_FIELDS.length + some + Number(facts.has("trusted")) + Number(facts.has("baseline")) ||
-    PASS_FIELDS.some((name) => !facts.has(name))
-  )
+  if (!(facts instanceof Map) || PASS_FIELDS.some((name) => !facts.has(name)))
     throw new Malformed("facts of a pass have other fields");
   const values = Object.fromEntries(facts);
   for (const name of ["as_of_s", "until_s"])
@@ -687,7 +686,8 @@ function parsePass(data) {
   });
   if (new Set(signatures.map(({ kid }) => hex(kid))).size !== signatures.length)
     throw new Malformed("one key has signed twice");
-  return { facts: values, payload, signatures };
+  const known = PASS_FIELDS.length + OPTIONAL_PASS_FIELDS.filter((name) => facts.has(name)).length;
+  return { facts: values, body, payload, signatures, isLater: type[1] !== "1" || facts.size > known };
 }
 
 async function pass(checks, data, context, report) {
@@ -724,6 +724,7 @@ async function pass(checks, data, context, report) {
     return;
   }
   const { facts } = parsed;
+  if (parsed.isLater) report.isLater = true;
   await checks.make("time", async () => {
     if (context.now > facts.until_s)
       throw new Untrue(said("expired", { seconds: context.now - facts.until_s, until: time(facts.until_s) }));
@@ -776,7 +777,7 @@ async function pass(checks, data, context, report) {
 // For a pass, the command line prints the ledger's raw state names.
 const stateSaid = (state) => new Said(`movement.state.${state}`, {}, state);
 
-async function passSignatures({ facts, payload, signatures }, policy) {
+async function passSignatures({ facts, body, payload, signatures }, policy) {
   if (!policy.logs.some(({ key }) => key.name === facts.origin))
     throw new Untrue(`made for another log: got ${facts.origin}`);
   const names = [];
@@ -786,7 +787,7 @@ async function passSignatures({ facts, payload, signatures }, policy) {
       const message = concat(
         Uint8Array.of(0x85),
         spellText("Signature"),
-        spellBytes(PASS_HEADER),
+        spellBytes(body),
         spellBytes(header),
         Uint8Array.of(0x40),
         spellBytes(payload),

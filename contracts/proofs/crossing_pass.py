@@ -31,9 +31,10 @@ Form 3 also has the mass, the trailer and the tolerances, which [a lane compares
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, NamedTuple
 
 from comity.contracts.kernel._plates import parse_any_vehicle
 from comity.contracts.kernel.identifiers import (
@@ -110,7 +111,19 @@ _DANGEROUS = "dangerous"
 # From form 2 on, which must be asked for: released gates refuse a pass with a key that they do not know.
 _TRUSTED = "trusted"
 _BASELINE = "baseline"  # only in form 3
+_OPTIONAL = (_DANGEROUS, _TRUSTED, _BASELINE)
+_ANY_TYPE = re.compile(rb"application/comity\.pass\.v[1-9][0-9]{0,3}\+cbor")
 NEWEST_FORM = 3
+
+
+class _Signed(NamedTuple):
+    """The bytes of a pass that its signatures cover."""
+
+    header: bytes
+    payload: bytes
+
+    def message(self, kid: bytes) -> bytes:
+        return cbor.encode(["Signature", self.header, _signer_header(kid), b"", self.payload])
 
 
 @dataclass(frozen=True, slots=True)
@@ -231,7 +244,7 @@ def goods_objections(facts: PassFacts) -> list[str]:
 
 def pass_message(payload: bytes, kid: bytes) -> bytes:
     """Return what a validator signs: the Sig_structure of one signer of a COSE_Sign."""
-    return cbor.encode(["Signature", _BODY_HEADER, _signer_header(kid), b"", payload])
+    return _Signed(_BODY_HEADER, payload).message(kid)
 
 
 def sign_pass(key: NoteSigner, facts: PassFacts) -> tuple[bytes, bytes]:
@@ -256,6 +269,20 @@ def _bad(message: str) -> Malformed:
 
 def parse_pass(data: bytes) -> CrossingPass:
     """Parse a crossing pass, without verifying it. Raises Malformed unless it is canonical."""
+    signed, signatures = _parse_envelope(data, allow_later=False)
+    return CrossingPass(parse_facts(signed.payload), signatures)
+
+
+def _parse_known_part(data: bytes) -> tuple[CrossingPass, _Signed | None]:
+    """Parse a pass without its unknown facts. If it is of a later format, also return what was signed."""
+    signed, signatures = _parse_envelope(data, allow_later=True)
+    known = signed.payload
+    if type(values := cbor.decode(known, max_bytes=MAX_PASS_BYTES)) is dict:
+        known = cbor.encode({name: values[name] for name in (*_NAMES, *_OPTIONAL) if name in values})
+    return CrossingPass(parse_facts(known), signatures), None if signed == (_BODY_HEADER, known) else signed
+
+
+def _parse_envelope(data: bytes, *, allow_later: bool) -> tuple[_Signed, tuple[tuple[bytes, bytes], ...]]:
     if len(data) > MAX_PASS_BYTES:
         raise Malformed("too_large", f"pass is too large: expected at most {MAX_PASS_BYTES} bytes, got {len(data)}")
     if data[:2] != PASS_START[:2]:
@@ -264,13 +291,16 @@ def parse_pass(data: bytes) -> CrossingPass:
     if type(items) is not list or len(items) != 4:
         raise _bad("pass: expected a COSE_Sign array of 4 items")
     body, unprotected, payload, signers = items
-    if body != _BODY_HEADER or unprotected != {}:
+    header = _BODY_HEADER
+    if allow_later and type(body) is bytes and (claimed := _ANY_TYPE.search(body)):
+        header = cbor.encode({CONTENT_TYPE: claimed[0].decode()})
+    if body != header or unprotected != {}:
         raise _bad(f"pass must have the content type {PASS_TYPE}, and nothing else, in its header")
     if type(payload) is not bytes or type(signers) is not list:
         raise _bad("pass must have a payload and an array of signatures")
     signatures = tuple(_parse_signer(each) for each in signers)
     check_kids("bad_pass", [kid for kid, _ in signatures])
-    return CrossingPass(parse_facts(payload), signatures)
+    return _Signed(header, payload), signatures
 
 
 def _parse_signer(value: cbor.Value) -> tuple[bytes, bytes]:
@@ -288,9 +318,8 @@ def _parse_signer(value: cbor.Value) -> tuple[bytes, bytes]:
 def parse_facts(payload: bytes) -> PassFacts:
     """Parse the payload of a pass. Raises Malformed unless it is canonical."""
     values = cbor.decode(payload, max_bytes=MAX_PASS_BYTES)
-    optional = (_DANGEROUS, _TRUSTED, _BASELINE)
-    if type(values) is not dict or values.keys() - set(optional) != set(_NAMES):
-        raise _bad(f"facts of a pass must be a map of {', '.join(_NAMES)}, and optionally {', '.join(optional)}")
+    if type(values) is not dict or values.keys() - set(_OPTIONAL) != set(_NAMES):
+        raise _bad(f"facts of a pass must be a map of {', '.join(_NAMES)}, and optionally {', '.join(_OPTIONAL)}")
     as_of_s = _number(values, "as_of_s", MAX_TIME_S)
     until_s = _number(values, "until_s", MAX_TIME_S)
     if not as_of_s < until_s <= as_of_s + 60 * MAX_PASS_MINUTES:
@@ -419,14 +448,18 @@ def verify_signatures(crossing: CrossingPass, policy: Policy) -> tuple[str, ...]
     """Return the policy's witnesses that signed. Raises Untrue if a known key's signature is invalid, or there are too
     few.
     """
+    return _verify_signatures(crossing, policy, None)
+
+
+def _verify_signatures(crossing: CrossingPass, policy: Policy, later: _Signed | None) -> tuple[str, ...]:
     policy, end = period_of(policy, [kid for kid, _ in crossing.signatures])
     check_log(policy, crossing.facts.origin)
-    payload = crossing.facts.encode()
+    signed = later or _Signed(_BODY_HEADER, crossing.facts.encode())
     names = []
     for kid, signature in crossing.signatures:
         witness = witness_of(policy, kid)
         if witness is not None:
-            witness.key.verify(pass_message(payload, kid), signature)
+            witness.key.verify(signed.message(kid), signature)
             names.append(witness.name)
     check_quorum(policy, names)
     if end is not None:

@@ -5,12 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from comity.contracts.proofs._assessment.proofs import assess_evidence
+from comity.contracts.proofs._later_formats import known_part, not_verified
 from comity.contracts.proofs.verifier_types import Verification
 from comity.ledger.evidence.check import NOT_CHECKED, check_evidence
 
 
 def evidence_verification(policies: Sequence[bytes], data: bytes) -> Verification:
     """Verify an evidence bundle under one or more policies. Each authority's policy names only its own log key."""
+    if (readable := known_part(data)) is not None:
+        return not_verified(evidence_verification(policies, readable))
     report = check_evidence(policies, data)
     evidence = report.evidence
     facts = {

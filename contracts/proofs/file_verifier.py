@@ -25,9 +25,12 @@ You can fetch proofs of whatever you may see. Only customs and auditors get proo
 which records exist. If your trust file requires [national signatures](docs/reference/keys.md#national-signatures),
 fetch with `--further`.
 
-A certificate, journey, status proof or tlog-proof whose tag names a later format is checked as far as this release can.
-Any failure gives exit status 1. Otherwise the answer is "Not verified: it claims a later format", the exit status is 3,
-and nothing of its content is shown.
+A file that claims a later format is checked as far as this release can. Any failure gives exit status 1. Otherwise the
+answer is "Not verified: it claims a later format", the exit status is 3, and only the checks are shown. This applies to
+every kind but `.cose` and `.receipt`, and also to evidence and disclosures. Evidence of an unknown claim fails.
+
+A pass is of a later format if it has a later content type or unknown facts. Both are signed, so a pass with an edited
+format fails. A true one opens no gate either, until the gate's software is updated.
 """
 
 from __future__ import annotations
@@ -39,9 +42,8 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from comity.contracts.proofs._assessment.proofs import assess_statement
-from comity.contracts.proofs._assessment.result import Assessment
 from comity.contracts.proofs._freshness.check import compare_with_ledger
-from comity.contracts.proofs._later_formats import known_part
+from comity.contracts.proofs._later_formats import known_part, not_verified
 from comity.contracts.proofs._retired_keys import check_against_pin as check_against_pin  # released under this name
 from comity.contracts.proofs.verifier_types import CheckList, Context, Verification
 
@@ -98,12 +100,7 @@ def verify_file(data: bytes, name: str, context: Context) -> Verification:
     """
     checks = CheckList()
     if (readable := known_part(data)) is not None:
-        # Only the checks are kept: the rest of the file may change what the known part means.
-        part = verify_file(readable, name, context)
-        checks.made += part.checks
-        checks.not_reached("format", "a later release")
-        assessment = Assessment(authentic=False, later_format=part.holds)
-        return Verification(part.kind, checks.made, part.not_checked, assessment=assessment)
+        return not_verified(verify_file(readable, name, context))
     kind = kind_of(data, name)
     if kind is None:
         known = ", ".join(f"{each.what} ({each.suffix})" for each in KINDS)

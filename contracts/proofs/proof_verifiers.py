@@ -17,18 +17,21 @@ from comity.contracts.official_documents.ids import parse_document_id
 from comity.contracts.official_documents.record import OfficialDocument
 from comity.contracts.proofs import crossing_pass
 from comity.contracts.proofs._assessment.proofs import assess_pass, assess_statement, assess_status
+from comity.contracts.proofs._freshness.check import compare_with_ledger
+from comity.contracts.proofs._later_formats import not_verified
 from comity.contracts.proofs._pass_baseline import baseline_view
 from comity.contracts.proofs.crossing_pass import (
     GOING_BACK,
     MAX_DANGERS,
     CrossingPass,
     PassFacts,
+    _parse_known_part,
+    _Signed,
+    _verify_signatures,
     check_seen,
     check_time,
     goods_objections,
     objections,
-    parse_pass,
-    verify_signatures,
 )
 from comity.contracts.proofs.pass_code import decode_pass_code
 from comity.contracts.proofs.verifier_types import CheckList, Context, Verification
@@ -415,14 +418,14 @@ def check_pass(data: bytes, context: Context) -> Verification:
     """Verify a crossing pass against the time, and the vehicle and load observed, in `context`."""
     checks = CheckList()
     policy = _policy(checks, context)
-    crossing = None
+    crossing = later = None
     try:
-        crossing = parse_pass(decode_pass_code(data))
+        crossing, later = _parse_known_part(decode_pass_code(data))
         facts = crossing.facts
         checks.holds("format", f"movement {facts.mrn} on {facts.vehicle}, {facts.exit_post} to {facts.entry_post}")
     except Malformed as error:
         checks.fails("format", error)
-    signers = _pass_signatures(checks, crossing, policy)
+    signers = _pass_signatures(checks, crossing, policy, later)
     if crossing is None:
         for name in ("time", "movement", "goods"):
             checks.not_reached(name, "a pass")
@@ -432,6 +435,9 @@ def check_pass(data: bytes, context: Context) -> Verification:
     if policy is not None:
         found.tree = Checkpoint(crossing.facts.origin, crossing.facts.size, crossing.facts.root)
         found.pin = period_of(policy, [kid for kid, _ in crossing.signatures])[1]
+    if later is not None:
+        # Compared first, or retired keys could avoid the comparison by signing a later format.
+        return not_verified(compare_with_ledger(found, data, context))
     if signers is not None:
         failed = {check.name for check in checks.made if check.verdict is not Verdict.HOLDS}
         found.assessment = assess_pass(
@@ -440,13 +446,15 @@ def check_pass(data: bytes, context: Context) -> Verification:
     return _with_summary(found, _pass_summary(crossing))
 
 
-def _pass_signatures(checks: CheckList, crossing: CrossingPass | None, policy: Policy | None) -> tuple[str, ...] | None:
+def _pass_signatures(
+    checks: CheckList, crossing: CrossingPass | None, policy: Policy | None, later: _Signed | None
+) -> tuple[str, ...] | None:
     """Return the names of the signers, or None if the signatures are not sufficient."""
     if crossing is None or policy is None:
         checks.not_reached("signatures", "a policy and a pass")
         return None
     try:
-        names = verify_signatures(crossing, policy)
+        names = _verify_signatures(crossing, policy, later)
     except VERIFICATION_ERRORS as error:
         checks.fails("signatures", error)
         return None

@@ -24,7 +24,7 @@ from comity.nodes.cli.connection import gateway_option, open_client, show_receip
 from comity.nodes.cli.keys import KEY, private_key, read_pem, write_all_or_none, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
 from comity.nodes.cli.payload_files import payload_of_file
-from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
@@ -443,11 +443,19 @@ def disclosure_new(
 def disclosure_verify(file: Path, policy_path: Path, as_json: bool) -> None:
     """Verify disclosed fields offline: the statement's proof, and that each field is the one that was signed.
 
-    Exit status: 0 every check passes, 1 a check fails, 2 usage error, 3 a file cannot be read.
+    Exit status: 0 every check passes, 1 a check fails, 2 usage error, 3 a file cannot be read or claims a later format.
     """
+    from comity.contracts.proofs._later_formats import known_part, not_verified
     from comity.contracts.proofs.disclosure import NOT_CHECKED, check_disclosure
+    from comity.contracts.proofs.verifier_types import Verification
 
-    report = check_disclosure(read_policy(policy_path), read_small_file(file))
+    policy, data = read_policy(policy_path), read_small_file(file)
+    readable = known_part(data)
+    report = check_disclosure(policy, readable or data)
+    verdict, status = ("holds", EXIT_OK) if report.holds else ("DOES NOT HOLD", EXIT_FAILED)
+    if readable and report.holds:
+        verdict, status = "Not verified: it claims a later format", EXIT_UNAVAILABLE
+        report.checks = not_verified(Verification("disclosure", report.checks)).checks
     statement = report.proof.statement if report.proof else None
     if as_json:
         shown = {
@@ -463,7 +471,7 @@ def disclosure_verify(file: Path, policy_path: Path, as_json: bool) -> None:
         }
         click.echo(json.dumps(shown, indent=2, ensure_ascii=False))
     else:
-        click.echo(f"{file}: {'holds' if report.holds else 'DOES NOT HOLD'}")
+        click.echo(f"{file}: {verdict}")
         for check in report.checks:
             click.echo(f"  {check.number} {check.name:<10} {check.verdict.value:<11} {check.detail}")
         if report.holds:
@@ -471,4 +479,4 @@ def disclosure_verify(file: Path, policy_path: Path, as_json: bool) -> None:
         click.echo("not checked:")
         for line in NOT_CHECKED:
             click.echo(f"  {line}")
-    raise SystemExit(EXIT_OK if report.holds else EXIT_FAILED)
+    raise SystemExit(status)

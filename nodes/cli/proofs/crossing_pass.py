@@ -173,7 +173,8 @@ def verify(
     """Decide offline whether the truck at a gate may pass.
 
     Give everything that you see on the truck. The command compares only that, and lists what it did not check. Exit
-    status: 0 it may pass, 1 it may not (the reason is printed), 2 usage error, 3 a file cannot be read.
+    status: 0 it may pass, 1 it may not (the reason is printed), 2 usage error, 3 a file cannot be read, or the pass
+    is of a later format.
     """
     from comity.contracts.kernel._plates import parse_any_vehicle
     from comity.contracts.kernel.identifiers import parse_container, parse_seal

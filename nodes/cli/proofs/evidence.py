@@ -151,7 +151,7 @@ def verify_(files: tuple[Path, ...], policy_paths: tuple[Path, ...], as_json: bo
     """Verify bundles. You need only policy files: no ledger, archive or network.
 
     Exit status: 0 every bundle proves that somebody signed a contradiction or something impossible, 1 at least one does
-    not.
+    not, 3 one claims a later format.
     """
     from comity.contracts.proofs.evidence_verifier import evidence_verification
     from comity.nodes.cli.proofs.verify import report

@@ -19,10 +19,11 @@ from comity.contracts.proofs.disclosure import (
     parse_disclosure,
 )
 from comity.ledger.algorithms import EDDSA, PrivateKey
-from comity.ledger.cbor import encode
+from comity.ledger.cbor import decode, encode
 from comity.ledger.errors import LedgerError, Malformed, Misuse, Untrue
 from comity.ledger.statement import Statement, parse_statement, sign_statement
 from comity.verify import Context, verify_file
+from tests.commands import run_command
 from tests.contracts.corridor import content
 from tests.ledger.tlog.proof_check_support import POLICY, proof_of
 
@@ -171,3 +172,17 @@ def test_no_bytes_make_it_raise(raw: bytes) -> None:
     assert not check_disclosure(POLICY, raw).holds
     with pytest.raises(LedgerError):
         parse_disclosure(raw)
+
+
+@pytest.mark.parametrize("command", [("verify",), ("disclosure", "verify")])
+def test_a_later_format_shows_no_field_and_hides_no_forgery(tmp_path, command) -> None:
+    _, *members = decode(disclose(STATEMENT.raw, PROOF, OPENINGS, ["consignee"]).encode(), max_bytes=2**20)
+    later_proof = [1, STATEMENT.raw, PROOF.replace(b"@v1", b"@v2"), members[2]]
+    (tmp_path / "trust").write_bytes(POLICY)
+    arguments = (*command, tmp_path / "file", "--policy", tmp_path / "trust")
+    for true in map(encode, ([3, *members], [99, *members, None, "new"], later_proof)):
+        for raw, status in ((true, 3), (true.replace(b"Flour Mill", b"Flour Mall"), 1)):
+            (tmp_path / "file").write_bytes(raw)
+            shown = run_command(*arguments, status=status).stdout
+            assert ("Not verified: it claims a later format" in shown) == (status == 3)
+            assert "Tacheng" not in shown + run_command(*arguments, "--json", status=status).stdout
