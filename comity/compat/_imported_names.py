@@ -347,6 +347,8 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "contracts.proofs.proof_verifiers": {
         "Pin": "ledger.tlog.policy:Pin",
+        "parse_pass": "contracts.proofs.crossing_pass:parse_pass",
+        "verify_signatures": "contracts.proofs.crossing_pass:verify_signatures",
     },
     "contracts.queries.audit_figures": {
         "introduces_courses": "contracts.queries._timelines:introduces_timelines",

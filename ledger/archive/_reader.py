@@ -37,6 +37,16 @@ def next_month_ms(time_ms: int) -> int:
     return int(following.timestamp()) * 1000
 
 
+def read_bundle(source: TileSource, index: int, size: int) -> list[bytes]:
+    """Return the unproven entries of a bundle in a log of `size` entries. An error names the file."""
+    width = tile_width(ENTRIES, index, size)
+    data = source.tile(path := entries_path(index, width))
+    try:
+        return decode_entry_bundle(data, width)
+    except Malformed as error:
+        raise Malformed(error.code, f"{path}: {error.args[0]}") from error
+
+
 class VerifiedLog:
     """A log as of a checkpoint whose signatures the caller verifies.
 
@@ -169,8 +179,7 @@ class VerifiedLog:
         return data
 
     def _read_bundle(self, index: int) -> list[bytes]:
-        width = tile_width(ENTRIES, index, self.size)
-        return list(decode_entry_bundle(self._source.tile(entries_path(index, width)), width))
+        return read_bundle(self._source, index, self.size)
 
 
 def _extended(tree: Frontier, entries: list[bytes]) -> Frontier:

@@ -261,8 +261,13 @@ class Policy:
             groups_missing=tuple(group.name for group in self.groups if group.name not in witnessed),
             quorum=self.quorum,
             quorum_met=quorum_met,
-            remark="" if quorum_met and log is not None else self.advice,
+            remark="" if quorum_met and log is not None else self._advice_for(checkpoint.origin),
         )
+
+    def _advice_for(self, origin: str) -> str:
+        if self.advice and self.logs and all(log.key.name != origin for log in self.logs):
+            return f"this trust file is for another ledger, {self.logs[0].key.name}"
+        return self.advice
 
     def quorum_met_by(self, witnesses: Iterable[str]) -> bool:
         """Return whether cosignatures of these witnesses would satisfy the quorum."""

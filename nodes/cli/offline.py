@@ -191,6 +191,11 @@ def follow_membership(policy: bytes, note: bytes, genesis_path: Path | None, cha
     return policy_for_checkpoint(note, policy, Genesis.decode(read_small_file(genesis_path)), split_chain(changes))
 
 
+def _has_advice(message: str) -> bool:
+    """Return whether a message about missing signatures says already what is wrong with the trust file."""
+    return "comity trust" in message or "is for another ledger" in message
+
+
 def stale_policy_hint(policy: Path | str) -> str:
     """Return advice for a user whose policy file may name validators or log keys that have been replaced."""
     return (
@@ -264,7 +269,7 @@ def progress_count(what: str) -> Iterator[Callable[[int], None]]:
 
 def stop(message: str, status: int) -> NoReturn:
     """Print an error and exit with `status`. Add advice if the error suggests an outdated policy file."""
-    if any(code in message for code in ("quorum_not_met", "log_signature_missing")) and "comity trust" not in message:
+    if any(code in message for code in ("quorum_not_met", "log_signature_missing")) and not _has_advice(message):
         message = f"{message}. {stale_policy_hint('the policy file')}"
     click.echo(f"error: {message}", err=True)
     raise SystemExit(status)

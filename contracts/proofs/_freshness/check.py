@@ -27,7 +27,9 @@ source then proves the present hash of each record in the file.
   new entries make a new checkpoint, so allow for quiet nights.
 - A source that is older than the file, or signed with retired keys, gives exit status 3.
 - A proof of absence can be compared only with an archive, and so can records under a policy that requires national
-  signatures. An archive is executed from its first entry. `--against` takes no file of evidence.
+  signatures. `--against` takes no file of evidence.
+- An archive that is newer than the file is executed from its first entry. One with the file's own checkpoint gives
+  `yes` even if its entries are damaged, because that checkpoint is proof enough. `comity audit` finds such damage.
 - In Python, pass the result of `comity.verify.open_source` in `Context.sources`.
 """
 

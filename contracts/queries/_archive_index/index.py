@@ -17,6 +17,7 @@ from comity.contracts.queries._archive_index.terms import Match, add_terms, matc
 from comity.contracts.queries._timelines import introduces_timelines
 from comity.contracts.state_from_archive import ArchivedState
 from comity.ledger.archive._checked_store import CheckedStore
+from comity.ledger.archive._reader import read_bundle
 from comity.ledger.archive._verified_blocks import Block, LogPosition, verified_blocks
 from comity.ledger.archive.export import TileSource
 from comity.ledger.archive.trust import is_prefix
@@ -27,7 +28,6 @@ from comity.ledger.state.statemap import StateMap
 from comity.ledger.store.interface import Store
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.tiles import ENTRIES, decode_entry_bundle, entries_path, tile_width
 
 _BUNDLES_PER_BATCH = 8
 # Bounds both memory and the work that an interruption loses.
@@ -113,8 +113,7 @@ class ArchiveIndex(ArchivedState):
             for index in range(first, end):
                 if index // TILE_WIDTH != number:
                     number = index // TILE_WIDTH
-                    width = tile_width(ENTRIES, number, size)
-                    bundle = list(decode_entry_bundle(source.tile(entries_path(number, width)), width))
+                    bundle = read_bundle(source, number, size)
                 entries.append(bundle[index % TILE_WIDTH])
             if _digest(entries) != digest:
                 raise Untrue("archive_differs", f"entries {first} to {end - 1} are not those of the checkpoint")

@@ -86,7 +86,9 @@ def days_of(first: datetime.datetime | None, last: datetime.datetime | None, mos
     if first is None or last is None:
         stop("--from and --to must be given together", EXIT_USAGE)
     days = (last - first).days + 1
-    if not 1 <= days <= most:
+    if days < 1:
+        stop("--from is after --to", EXIT_USAGE)
+    if days > most:
         stop(f"days: expected 1 to {most}, got {days}", EXIT_USAGE)
     return day_number(first.date()), day_number(last.date())
 

@@ -109,6 +109,8 @@ def prepare_period(
     from comity.ledger.audit._periods.audit import audit_period, load_start
     from comity.ledger.audit.archive_tree import ArchiveTree
 
+    if isinstance(first, Span) and isinstance(last, Span) and first.from_ms >= last.until_ms:
+        stop("--from is after --to", EXIT_USAGE)
     kept = states_of(directory, folder)
     with exit_on_error(directory):
         log = VerifiedLog(ArchiveFolder(directory), ArchiveTree(directory).checkpoint)  # the audit checks its signers
@@ -122,7 +124,7 @@ def prepare_period(
         if wanted >= (log.size if end is None else end):
             if coverage.is_failure:
                 stop(f"{coverage.sentence()} Update {directory}", EXIT_UNAVAILABLE)
-            raise Misuse(f"{directory} has no block in that period")
+            raise Misuse(f"{directory} has no block in that period. {coverage.sentence()}")
         size = kept.latest(wanted)
         if size < wanted:
             click.echo(

@@ -179,6 +179,8 @@ def _verdict(body: Element, say: _Texts, report: AuditReport, heading: AuditPage
     if coverage is not None:
         _text(SubElement(box, "p"), "span" if is_whole else "strong", coverage.sentence(heading.language))
     valid = say("period.valid") if report.period else say("valid")
+    if not is_whole:
+        valid = say("period.part_valid")
     _text(box, "strong", valid if report.holds else say("invalid"))
     faults = _count_of_faults(report)
     found = say("faults_found", count=_number(faults)) if faults else say("no_fault")

@@ -23,6 +23,7 @@ from comity.ledger.time_format import time_text
 from comity.nodes.cli.offline import (
     MAX_SMALL_FILE_BYTES,
     STATEMENT_SUFFIX,
+    _has_advice,
     read_policy,
     read_scanned,
     read_small_file,
@@ -189,7 +190,7 @@ def report(
         else:
             click.echo("Add --verbose for every check, and for what such a file cannot prove.")
         failed = [check for _, each in found for check in each.checks if _lacks_signers(check)]
-        if failed and not any("comity trust update" in check.detail for check in failed):
+        if failed and not any(_has_advice(check.detail) for check in failed):
             click.echo(stale_policy_hint("the policy file"), err=True)
     unmet = [
         (file, name, each.assessment.stale and (name, answer) == ("current", "not_shown"))

@@ -229,7 +229,7 @@ def test_the_command_gives_the_bytes_that_a_validator_gives(archive: tuple[Ledge
         (["--post", "nowhere"], EXIT_USAGE, "--post: place: character 1"),
         (["--from", "2026-01-01"], EXIT_USAGE, "--from and --to must be given together"),
         (["--from", "2026-01-01", "--to", "2026-12-31"], EXIT_USAGE, "days: expected 1 to 92, got 365"),
-        (["--from", "2026-02-01", "--to", "2026-01-31"], EXIT_USAGE, "days: expected 1 to 92, got 0"),
+        (["--from", "2026-02-01", "--to", "2026-01-31"], EXIT_USAGE, "--from is after --to"),
         (["--from", "yesterday", "--to", "2026-01-31"], EXIT_USAGE, "expected a day such as"),
     ],
 )

@@ -122,7 +122,8 @@ def test_a_backup_warns_of_a_state_that_is_damaged_or_has_lost_its_base(quarter,
 @pytest.mark.parametrize(
     ("options", "message"),
     [
-        (("--from", "2099-01"), "no block in that period"),
+        (("--from", "2099-01"), "none of it, because the archive ends at"),
+        (("--from", "2001-02", "--to", "2001-01"), "--from is after --to"),
         (("--to", "2001-01"), "no block in that period"),
         (("--from", "01.02.2027"), "such as 2027-01"),
         (("--from", "3"), "no block ends after 3 entries"),
@@ -175,3 +176,23 @@ def test_a_gateways_state_is_kept_only_if_it_has_the_signed_root(quarter, name):
         with pytest.raises((Untrue, Malformed)):
             download_state(*arguments)
         assert list(kept.folder.iterdir()) == []
+
+
+def test_the_page_calls_a_period_valid_only_if_it_is_covered(quarter):
+    for month, verdict in ((0, "The period is valid."), (2, "The covered part is valid.")):
+        audit("--to", quarter.months[month], "--allow-partial", "--html", f"{month}.html")
+        assert verdict in Path(f"{month}.html").read_text()
+
+
+def test_a_bundle_that_was_cut_short_is_named(quarter):
+    bundle = min(each for each in Path("archive/tile/entries").rglob("*") if each.is_file())
+    bundle.write_bytes(bundle.read_bytes()[:-1])
+    for command in (("traffic", "--no-index"), ("audit", "--to", quarter.months[0])):
+        assert f"{bundle.relative_to('archive')}: bundle ends early" in run_command(*command, *ARCHIVE, status=1).stderr
+
+
+def test_the_trust_file_of_another_ledger_is_not_called_outdated():
+    run_command("examples", status=0)
+    error = run_command("traffic", "archive", "--policy", "examples/archive.trust", status=1).stderr
+    assert "this trust file is for another ledger, comity.example/border-day" in error
+    assert "trust update" not in error
