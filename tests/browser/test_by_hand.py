@@ -143,6 +143,33 @@ def test_a_joint_ruling_states_the_account_and_the_page_shows_its_equation(compu
     expect(cn.locator("#balance")).to_contain_text(re.compile(r"loaded = .* crossed \+ 2,000\skg seized"))
 
 
+def test_a_ruling_keeps_goods_that_were_seized_at_home_from_counting_as_exported(computers, corridor):
+    trip = corridor.offered()
+    kz, cn = computers.enter(corridor), computers.enter(corridor, authority=CN)
+    go(kz, address("sign", "escort.amend", trip.mrn, "seize"))
+    kz.fill("[name='removed.0.mass_g']", "2 t")
+    give_reason(kz, "legal_order")
+    sign(kz)
+
+    def rule(status):
+        go(kz, address("movement", trip.mrn))
+        go(kz, address("sign", "escort.rule", trip.mrn))
+        kz.check("[data-name=result][value=handed_over]")
+        kz.fill("[name=happened_ms]", local_time(time.time() + 59, 5))
+        kz.check("[name='#restates']")
+        expect(kz.locator("[data-name='account.1.abroad'][value=false]")).to_be_checked()
+        kz.select_option("[name='account.1.status']", status)
+        give_reason(kz, "checked")
+        sign(kz)
+        go(cn, address("movement", trip.mrn))
+        cn.click("main .primary[href*='escort.rule']")
+        countersign(cn, status.capitalize())
+        return {(each["status"], each["crossed"]) for each in corridor.record(trip)["account"]}
+
+    assert rule("seized") == {("crossed", True), ("seized", False)}
+    assert rule("crossed") == {("crossed", True)}
+
+
 def test_an_officer_ends_a_movement_with_one_form_that_offers_what_is_possible(computers, corridor):
     trip, kz = corridor.offered(), computers.enter(corridor)
     go(kz, address("movement", trip.mrn))

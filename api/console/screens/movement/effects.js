@@ -15,9 +15,12 @@ function massChange(label, old_g, new_g) {
 /** The account's masses by declaration and place. Goods that only travel on with their truck stay in one place. */
 function places({ account = [] }) {
   const masses = new Map();
-  for (const { ucr, status, undeclared, mass_g } of account) {
+  for (const { ucr, status, crossed, undeclared, mass_g } of account) {
     const place = !ORDINARY_PLACES.includes(status) && capitalised(word("timeline.account", status));
-    const label = [ucr, place, undeclared && t("timeline.undeclared", { hs: undeclared })].filter(Boolean).join(" · ");
+    const side = place && crossed && t("timeline.after_crossing");
+    const label = [ucr, place, side, undeclared && t("timeline.undeclared", { hs: undeclared })]
+      .filter(Boolean)
+      .join(" · ");
     masses.set(label, (masses.get(label) ?? 0) + (mass_g ?? 0));
   }
   return masses;

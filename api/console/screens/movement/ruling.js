@@ -23,6 +23,7 @@ import { SchemaField } from "../records/schema-fields.js";
 import { datedReports, openFindings, spelledTerms, termsOf } from "./describe.js";
 
 const ON_BOARD = ["planned", "loaded", "under_way"];
+const GONE = ["destroyed", "seized", "lost"];
 const STATUS_BY_RESULT = { departing: "under_way", returned: "returned", lost: "destroyed" };
 
 const theirRuling = ({ record, caller }) =>
@@ -93,7 +94,7 @@ export function recordedAccount({ form, record }) {
     mass_g,
     status: ON_BOARD.includes(status) ? onVehicle : status,
     ...(undeclared && { hs: undeclared }),
-    ...(crossed && status !== "crossed" && { abroad: true }),
+    ...(GONE.includes(status) && { abroad: Boolean(crossed) }),
   });
   const isAboard = ({ status }) => ON_BOARD.includes(status) || status === "crossed";
   const aboard = Map.groupBy(record.account.filter(isAboard).map(entryOf), ({ ucr, status }) => `${ucr} ${status}`);
@@ -148,6 +149,16 @@ async function withEmptyRemovals(payload, context) {
     ? theirTerms(context).removed?.length === 0
     : context.form.get("#none_removed");
   return isEmpty ? { removed: [], ...payload } : payload;
+}
+
+/** Every other status implies its side of the border, which an answer left over from the record could contradict. */
+function withoutImpliedSides(payload, context) {
+  if (!payload.account || isCountersigning(context)) return payload;
+  const withoutSide = ({ abroad: _, ...entry }) => entry;
+  return {
+    ...payload,
+    account: payload.account.map((each) => (GONE.includes(each.status) ? each : withoutSide(each))),
+  };
 }
 
 /** The verdict on findings, which an answer and a ruling both give. */
@@ -217,6 +228,6 @@ export const RULING = {
     return isDivided(context) ? { shares: sharesOf(context) } : {};
   },
   review: (payload, { record }) => spelledTerms(payload, record),
-  complete: withEmptyRemovals,
+  complete: (payload, context) => withEmptyRemovals(withoutImpliedSides(payload, context), context),
   isComplete: isCountersigning,
 };

@@ -140,9 +140,12 @@ export function SchemaField({ schema, where, ...given }) {
   if (schema.type === "array")
     return html`<${ArrayField} schema=${schema} field=${field} parent=${parent} ...${props} />`;
   if (schema.type === "integer") return html`<${IntegerField} schema=${schema} field=${field} ...${props} />`;
-  if (schema.type === "boolean" && props.optional) return html`<${CheckboxField} ...${props} />`;
-  if (schema.type === "boolean")
-    return choose([true, false].map((value) => ({ value, label: t(value ? "yes" : "no") })));
+  if (schema.type === "boolean") {
+    // An empty box leaves the field out, so it cannot say no where the ledger's default may be yes.
+    if (props.optional && !schema.description?.includes("by default")) return html`<${CheckboxField} ...${props} />`;
+    const options = [true, false].map((value) => ({ value, label: t(value ? "yes" : "no") }));
+    return html`<${RadioField} options=${options} ...${props} />`;
+  }
   if (schema.enum) return choose(schema.enum.map((value) => ({ value, label: valueName(field, value, parent) })));
   if (field === "home" || field === "partner") {
     return choose(authorities().map(({ name }) => ({ value: name, label: authorityName(name) })));
