@@ -170,6 +170,7 @@ def commands_of(border, folder):
     def command(name, *flags, as_json=True, **query):
         options = [each for key, value in query.items() if value for each in (f"--{key.replace('_', '-')}", value)]
         options += ["--json"] if as_json else []
+        options += ["--allow-partial"]  # the periods go on after the ledger's last block
         result = run_command(name, folder / "archive", "--policy", folder / "a.policy", *flags, *options)
         assert not as_json or result.exit_code == 0, result.output
         return json.loads(result.stdout) if as_json else result

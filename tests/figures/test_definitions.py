@@ -377,7 +377,7 @@ async def test_a_declaration_shows_what_was_written_off_and_not_the_forecast():
 async def test_write_offs_include_the_movements_that_the_declaration_has_forgotten(escort, monkeypatch):
     monkeypatch.setattr("comity.contracts.declaration.consignment.MAX_GONE_KEPT", 1)
     monkeypatch.setattr("comity.contracts.escort._rules.settlement.MAX_MOVEMENTS_FOLLOWED", 1)
-    monkeypatch.setattr("comity.api.gateway.routes._files.official_documents.RECORDS_PER_QUERY", 2)
+    monkeypatch.setattr("comity.api.gateway._records.trips.RECORDS_PER_QUERY", 2)
     p = ChainedBorder(escort, phytosanitary="10")
     p.certificate(100)
     ucr = p.wheat(90)

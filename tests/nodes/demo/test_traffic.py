@@ -82,8 +82,9 @@ async def test_a_movement_planned_by_a_visitor_does_not_prevent_a_restart() -> N
 
     class Gateway:
         async def movements(self, state: str) -> AsyncIterator[dict[str, Any]]:
-            for mrn in ("19GBCKKCQSXV2FGVA8", "26KZ000000000001J9") if state == "planned" else ():
-                yield {"mrn": mrn, "truck": truck}
+            planned = {"19GBCKKCQSXV2FGVA8": "VISITOR-1", "26KZ000000000001J9": "KZ26-WHEAT-7"}
+            for mrn, ucr in planned.items() if state == "planned" else ():
+                yield {"mrn": mrn, "truck": truck, "declarations": [{"ucr": ucr}]}
 
     traffic = TrafficGenerator(scenario, {}, {KZ: cast(AsyncClient, cast(Any, Gateway()))}, TrafficTiming())
     assert [trip.mrn for trip in await traffic._left_on_the_road()] == ["26KZ000000000001J9"]
