@@ -13,7 +13,7 @@ _PREFIX = "routine/"
 _ROWS = "FROM meta WHERE name > 'routine/' AND name < 'routine0'"
 _STATES = {
     "trip": ("requested",),
-    "escort": ("planned", "sealed", "refused", "arrived"),
+    "escort": ("planned", "loaded", "sealed", "refused", "arrived"),
     "declaration": ("released",),
 }
 

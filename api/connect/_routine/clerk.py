@@ -16,7 +16,7 @@ from comity.api.connect._followers.agenda import Agenda
 from comity.api.connect._followers.records import Records
 from comity.api.connect._inputs.signing import Signer
 from comity.api.connect._routine.decision import RoutineJudge
-from comity.api.connect._routine.sampling import is_selected_and_unstarted
+from comity.api.connect._routine.sampling import is_kept_back, is_selected_and_unstarted
 from comity.api.connect._session import Session
 from comity.api.connect._store import Store
 from comity.contracts.escort.record import Movement
@@ -48,7 +48,7 @@ class RoutineClerk:
         self._agenda = Agenda(store)
         self._records = Records(store, session.me, session.ledger.genesis_sha256, is_complete=True)
         self._signer = Signer(session.ledger, session.me.id, session.secrets.key)
-        self._selected: set[str] = set()
+        self._watched: set[str] = set()
         self._sent_s: dict[str, float] = {}
         self._to_review: set[str] = set()
         self._review_at_s = 0.0
@@ -74,16 +74,17 @@ class RoutineClerk:
 
     def _first_step(self, keys: list[str]) -> tuple[str, Statement] | None:
         now_ms = int(time.time() * 1000)
-        records = {key: self._records.get(key) for key in (*keys, *self._selected)}
+        records = {key: self._records.get(key) for key in (*keys, *self._watched)}
         movements = {key: each for key, each in records.items() if isinstance(each, Movement)}
         selected = {
             key: each for key, each in movements.items() if is_selected_and_unstarted(self._routine, each, now_ms)
         }
-        self._selected = set(selected)
+        kept_back = {key: each for key, each in movements.items() if is_kept_back(each, now_ms)}
+        self._watched = {*selected, *kept_back}
         countries = {each.name: each.country for each in self._session.ledger.genesis.authorities}
         authority = self._session.me.authority
         own = [each for each in selected.values() if each.plan.departure == authority]
-        judge = RoutineJudge(self._routine, authority, countries, self._store, now_ms, own)
+        judge = RoutineJudge(self._routine, authority, countries, self._store, now_ms, own, [*kept_back.values()])
         for key in sorted(keys, key=lambda each: records[each].since_ms):
             self._to_review.discard(key)
             try:

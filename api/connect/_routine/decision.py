@@ -37,6 +37,13 @@ A record stays in the officers' queue if it has an open finding, an obstacle, an
 a step that an officer has undone. `comity connect status` says why. If the cause ends, the step is taken within ten
 seconds. The connector never signs `discharge`, a release or a recognition as a routine step.
 
+An officer must also start these trucks:
+
+- one whose tare is above 22 t, plus 5 t for each container;
+- one with the plate of another unstarted movement that has an open finding or an undone step;
+- one with the plate of a plan that was cancelled in the last seven days, unless the reason was `trader_request`,
+  `data_error`, `equipment_fault`, `vehicle_fault` or `outage`.
+
 Several copies may run, each with its own `data` and the same sections. The ledger takes each step once.
 """
 
@@ -97,6 +104,7 @@ class RoutineJudge:
     state: StateView
     now_ms: int
     selected: Sequence[Movement] = ()
+    kept_back: Sequence[Movement] = ()  # by a finding or an officer, before their start
 
     @cached_property
     def _working(self) -> WorkingSet:
@@ -126,6 +134,9 @@ class RoutineJudge:
         self._check_obstacles(self._working, record)
         if other := replaced_by(record, self.selected):
             raise NotRoutineError(f"it may be going in place of {other}, which was in the officers' share")
+        for each in self.kept_back:
+            if each.vehicle == record.vehicle and each.plan.departure == self.authority:
+                raise NotRoutineError(f"its vehicle was kept back on {each.plan.mrn}")
         return Intent("escort.start", subject, seed, _NOTE)
 
     def check_result(self, statement: Statement, height: int) -> None:

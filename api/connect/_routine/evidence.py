@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from comity.api.connect._errors import NotRoutineError
+from comity.contracts.escort._lane_steps import could_be_empty
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import ARRIVED, INTACT, Movement
 from comity.contracts.escort.timeline import GRAMS
@@ -15,8 +16,12 @@ from comity.contracts.registry.record import load_participant
 
 def check_ready_to_start(record: Movement) -> None:
     """Raises NotRoutineError."""
+    tare_g = record.extension.tare_g
+    # Goods that are counted as tare would pass every later scale.
+    if tare_g is not None and not could_be_empty(tare_g, None, record.plan.containers):
+        raise NotRoutineError(f"its tare of {tare_g // 1000:,} kg is so high that it may include goods")
     if record.extension.empty:
-        if record.extension.tare_g is None:
+        if tare_g is None:
             raise NotRoutineError("the empty vehicle has not been weighed in")
     elif timeline_of(record).measure(GRAMS) is None:
         raise NotRoutineError("the load has not been weighed")

@@ -18,10 +18,11 @@ from collections.abc import Iterable
 
 from comity.api.connect._config import Routine
 from comity.contracts.escort.changeover import timeline_of
-from comity.contracts.escort.record import SEALED, STARTED, Movement
+from comity.contracts.escort.record import REFUSED, SEALED, STARTED, Movement
 from comity.contracts.escort.timeline import PLANNED
 
 _REMEMBERED_MS = 7 * 86_400_000
+_HARMLESS = ("trader_request", "data_error", "equipment_fault", "vehicle_fault", "outage")
 
 
 def is_selected(routine: Routine, step: str, subject: str) -> bool:
@@ -36,6 +37,15 @@ def is_selected_and_unstarted(routine: Routine, record: Movement, now_ms: int) -
     was_ready = record.extension.tare_g is not None if record.extension.empty else SEALED in steps
     is_recent = timeline.phase == PLANNED or now_ms - record.since_ms < _REMEMBERED_MS
     return was_ready and STARTED not in steps and is_recent and is_selected(routine, "start", record.plan.mrn)
+
+
+def is_kept_back(record: Movement, now_ms: int) -> bool:
+    """Return whether a finding or an officer has kept this truck from starting, which a new request must not evade."""
+    timeline = timeline_of(record)
+    if timeline.phase == PLANNED:
+        return bool(timeline.open_findings()) or any(each.void for each in timeline.steps)
+    is_cancelled = record.state == REFUSED and all(each.void or each.what != STARTED for each in timeline.steps)
+    return is_cancelled and timeline.reason_code not in _HARMLESS and now_ms - record.since_ms < _REMEMBERED_MS
 
 
 def replaced_by(record: Movement, selected: Iterable[Movement]) -> str | None:

@@ -5,7 +5,7 @@ import pytest
 from comity.api.connect._config import ROUTINE_STEPS, Routine, RoutineRule
 from comity.api.connect._errors import NotRoutineError
 from comity.api.connect._routine.decision import RoutineJudge
-from comity.api.connect._routine.sampling import is_selected, is_selected_and_unstarted
+from comity.api.connect._routine.sampling import is_kept_back, is_selected, is_selected_and_unstarted
 from comity.contracts._corridors.in_force import pilot_corridor
 from comity.contracts.catalogue import read_record
 from tests.border_day.post import Ledger
@@ -37,7 +37,8 @@ def taken(p, key, who=KZ_SYSTEM, rules=None, others=()):
     """Take the routine step. Return its kind, or why it is left to officers, or None if none is due."""
     rules = rules or routine()
     selected = [each for each in map(p.movement, others) if is_selected_and_unstarted(rules, each, p.now_ms)]
-    judge = RoutineJudge(rules, who.split("/")[0], {"kz-kgd": "KZ", "cn-gacc": "CN"}, p.state, p.now_ms, selected)
+    kept = [each for each in map(p.movement, others) if is_kept_back(each, p.now_ms)]
+    judge = RoutineJudge(rules, who.split("/")[0], {"kz-kgd": "KZ", "cn-gacc": "CN"}, p.state, p.now_ms, selected, kept)
     try:
         intent = judge.next_step(key, read_record(key.split("/")[0], p.state.get(key))[1])
         if intent is None:
@@ -165,3 +166,27 @@ def test_abandoning_a_selected_truck_gives_no_second_draw(p):
     p.do("end", KZ, first, {"result": "cancelled", "reason_code": "trader_request"})
     for again in (p.trip(ucr, "sealed"), p.trip(other_ucr, "sealed", vehicle=plate)):
         assert f"in place of {first}" in taken(p, f"escort/{again}", rules=rules, others=[first])
+
+
+@pytest.mark.parametrize("event", ["read", "undo", "refuse_start"])
+def test_a_truck_that_was_kept_back_is_not_started_under_another_mrn(p, event):
+    ucr, plate = p.declare(300), "KZ/778ABC18"
+    first = p.trip(ucr, "started" if event == "undo" else "sealed", vehicle=plate)
+    payloads = {"read": {"found": ["A false floor."]}, "undo": {"statement": p.last_statement.id, **WHY}}
+    p.do(event, KZ, first, payloads.get(event, {"reason_code": "inspection"}))
+    again, beside = p.trip(ucr, "sealed", vehicle=plate), p.trip(ucr, "sealed")
+    assert f"kept back on {first}" in taken(p, f"escort/{again}", others=[first])
+    assert taken(p, f"escort/{beside}", others=[first]) == "escort.start"
+
+
+@pytest.mark.parametrize(("tare", "result"), [(22, "escort.start"), (23, "may include goods")])
+def test_a_tare_that_may_hide_goods_is_left_to_an_officer(p, tare, result):
+    mrn = p.trip(p.declare(), "sealed", mass=tare + 30, tare=tare)
+    assert result in taken(p, f"escort/{mrn}")
+
+
+def test_a_cancelled_trip_does_not_keep_its_truck_back(p):
+    first = p.trip(ucr := p.declare(), "sealed", vehicle="KZ/778ABC18")
+    p.do("end", KZ, first, {"result": "cancelled", "reason_code": "trader_request"})
+    again = p.trip(ucr, "sealed", vehicle="KZ/778ABC18")
+    assert taken(p, f"escort/{again}", others=[first]) == "escort.start"
