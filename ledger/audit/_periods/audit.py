@@ -16,6 +16,10 @@ checks both, hashes all files again, executes whatever follows the saved periods
 It needs the state at the end of each period. Where that is missing, as for an unfinished month, it executes the period
 again to get it.
 
+`--join` names a period that ends after the archive (exit status 2), or a first period that has other entries (1), and
+then audits nothing. The latter is of another ledger, or else history was rewritten. HTML reports in a folder of periods
+are skipped. An audit that stops with `error:` before its verdict writes no report, so an earlier HTML page stays.
+
 A saved period vouches for its entries, so protect it like the trust file. It stays valid for any later release, and the
 joined report names the release that checked each period.
 """
@@ -120,6 +124,35 @@ def audit_period(
 def joined_size(periods: Iterable[SavedPeriod], kept: KeptStates) -> int:
     """Return where a joined audit resumes: after the last period that ends with a kept state. Raises Misuse."""
     return max({each.header.end for each in consecutive(periods)}.intersection(kept.sizes()), default=0)
+
+
+def require_matching_periods(directory: Path, periods: Sequence[SavedPeriod]) -> None:
+    """Raise Untrue if the periods begin with another history, and Misuse if they end after the archive.
+
+    A period does not name its ledger, so another ledger cannot be told from a rewritten one, and is no usage error.
+    """
+    try:
+        tree = ArchiveTree(directory)
+        size = tree.checkpoint.size
+        roots = {each: tree.root_at(each.header.end) for each in periods if each.header.end <= size}
+        for each, root in roots.items():
+            _require_prefix(tree, each.header.end, root, tree.checkpoint)
+    except (Malformed, Untrue):
+        return  # the archive is damaged, and the audit names its faults
+    differing = [each for each, root in roots.items() if root != each.header.root]
+    for each in differing:
+        if each.header.first == 0:
+            raise Untrue(
+                "other_history",
+                f"{each.path} was saved from another ledger or another history, so nothing was audited. If it is of "
+                "this ledger, history was rewritten: give both archives to `comity evidence compare`",
+            )
+    for each in periods:
+        if each.header.end > size and not differing:
+            raise Misuse(
+                f"{each.path} ends after {each.header.end} entries, but {directory} has only {size}: "
+                "update the archive, and check that the period is of this ledger"
+            )
 
 
 def join_periods(

@@ -138,18 +138,19 @@ def prepare_period(
 
 def prepare_join(directory: Path, folder: Path | None, paths: Sequence[Path]) -> Callable[..., AuditReport]:
     """Read saved periods, load the state after them, and return `join_periods` for them."""
-    from comity.ledger.audit._periods.audit import join_periods, joined_size, load_start
+    from comity.ledger.audit._periods.audit import join_periods, joined_size, load_start, require_matching_periods
     from comity.ledger.audit._periods.results import SavedPeriod
 
     kept = states_of(directory, folder)
     with exit_on_error(directory):
         files = [each for path in paths for each in (sorted(path.glob("[!.]*")) if path.is_dir() else [path])]
         try:
-            periods = [SavedPeriod(each) for each in files]
+            periods = [SavedPeriod(each) for each in files if each in paths or each.suffix != ".html"]
         except Malformed as error:
             raise Misuse(str(error)) from error
         if not periods:
             raise Misuse(f"--join: {paths[0]} has no files")
+        require_matching_periods(directory, periods)
         size = joined_size(periods, kept)
         if size < max(each.header.end for each in periods):
             click.echo(f"{kept.folder} has no state after the last period: executing from entry {size} on", err=True)

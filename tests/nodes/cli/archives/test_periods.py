@@ -9,6 +9,7 @@ import pytest
 
 from comity.api.client._state_export import download_state
 from comity.ledger.archive._reader import next_month_ms
+from comity.ledger.audit._periods.results import PeriodHeader, write_period
 from comity.ledger.audit._periods.states import KeptStates
 from comity.ledger.chain.store_keys import STATE
 from comity.ledger.errors import Malformed, Untrue
@@ -75,6 +76,21 @@ def test_months_audited_by_different_releases_join_into_the_full_report(quarter,
     audit("--since", "whole")
     Path("periods", quarter.months[1]).unlink()
     assert f"--from {quarter.ends[0]} --to {quarter.ends[1]}" in audit("--join", "periods", exit_code=2).stderr
+
+
+@pytest.mark.parametrize(("extra", "status", "cause"), [(0, 1, "another ledger"), (1, 2, "update the archive")])
+def test_a_period_that_does_not_fit_is_named_instead_of_blaming_the_archive(quarter, extra, status, cause):
+    write_period(Path("other.period"), PeriodHeader("comity", 0, quarter.ends[-1] + extra, bytes(32), 0, b""), ())
+    result = audit("--join", "other.period", exit_code=status)
+    assert "other.period" in result.stderr
+    assert cause in result.stderr
+    assert not result.stdout
+
+
+def test_reports_beside_the_periods_are_skipped(quarter):
+    Path("periods").mkdir()
+    audit("--to", quarter.months[0], "--save", "periods/first", "--html", "periods/first.html")
+    audit("--join", "periods")
 
 
 def test_the_light_install_reports_what_it_assumed_and_what_it_executed(quarter):
