@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 from comity.api._conditions import Condition, ConditionTracker, Observation, merged, of_earlier_release
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.expiry import ExpiryTime, _expiry_observations, _without_names
+from comity.api.gateway.files._signed_rows import HOLDS
 from comity.api.gateway.metrics import GatewayMetrics
 from comity.api.gateway.upstream.pool import HEALTH_INTERVAL_S, ValidatorPool
 from comity.api.runtime._store_record import StoreRecord
@@ -51,6 +52,7 @@ class GatewayHealth:
         self._metrics = metrics
         self._endings = endings
         self._tracker = ConditionTracker()
+        self._holds_inode: int | None = None
         self._store_fault: str | None = None
 
     async def run(self) -> None:
@@ -87,7 +89,14 @@ class GatewayHealth:
             return
         try:
             is_missing = self._record.mismatch(limits.directory) is not None
-            self._store_fault = "its folder no longer contains the store that it started with" if is_missing else None
+            fault = "its folder no longer contains the store that it started with" if is_missing else None
+            if not is_missing:
+                # After a restore the identity fits again, but the open database is still the lost one.
+                inode = (limits.directory / HOLDS).stat().st_ino
+                self._holds_inode = self._holds_inode or inode
+                if inode != self._holds_inode:
+                    fault = "its store was replaced while it ran: restart it"
+            self._store_fault = fault
         except OSError as error:
             self._store_fault = f"its store cannot be read: {error.strerror}"
 

@@ -37,6 +37,7 @@ from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.counts import StateCountCache
 from comity.api.gateway.enrolments import EnrolmentQueue
 from comity.api.gateway.expiry import ExpiryTime, file_expiries
+from comity.api.gateway.files._backup import pause_if_holds_are_lost
 from comity.api.gateway.files.copying import AttachmentCopier
 from comity.api.gateway.files.erasures import ErasureRequests
 from comity.api.gateway.files.legal_holds import LegalHolds
@@ -494,6 +495,8 @@ def _open_store(config: GatewayConfig, record: StoreRecord | None = None) -> Att
     if limits is None:
         return None
     if limits.shared is None:
+        if record is not None and record.read():
+            pause_if_holds_are_lost(limits.directory)
         store = AttachmentStore(limits, time.time)
         if record is not None:  # the command has checked it
             record.adopt(limits.directory)

@@ -8,7 +8,8 @@ the right identity, which a failed mount would then reveal.
 At its first start, a gateway, bridge or connector writes a random `store-id` into its data folder, and records it in
 `store-ids`, beside its configuration file. An existing folder is adopted as it is. From then on the program exits with
 status 3 if the folder is absent, empty or another one. You may move or copy a folder with its contents. A gateway
-that loses its folder while it runs reports `store_missing`. Stop it before you bring the folder back.
+that loses its folder while it runs reports `store_missing`. Stop it before you bring the folder back. If the folder
+has lost both `holds` and `journal`, the gateway starts with deletion paused.
 
 A gateway on shared storage records only that it has used it. If the database is then new, it treats the storage as
 unavailable. A validator needs no record, because it never starts without its data, except for the first time.

@@ -16,6 +16,7 @@ import os
 import re
 import secrets
 import sqlite3
+import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, field
@@ -111,7 +112,14 @@ def mark_complete(backup: Path) -> None:
         _write_list(backup, prefix, names := _names(backup, prefix))
         count += len(names)
     inventory = {"databases": [path.name for path in _databases(backup)], "files": count, "listed": True}
-    replace_file(backup / COMPLETE, json.dumps(inventory).encode(), PRIVATE_FILE_MODE)
+    replace_file(backup / COMPLETE, json.dumps({**inventory, "time_s": int(time.time())}).encode(), PRIVATE_FILE_MODE)
+
+
+def _completed_s(backup: Path) -> int:
+    """Return when the last complete run ended. Earlier releases left only file times, which copying may change."""
+    with suppress(ValueError, TypeError, KeyError):
+        return int(json.loads((backup / COMPLETE).read_bytes())["time_s"])
+    return int(min(path.stat().st_mtime for path in (backup / COMPLETE, backup / HOLDS) if path.exists()))
 
 
 def _read_list(backup: Path, prefix: str) -> set[str]:
@@ -324,7 +332,10 @@ def damaged_files(backup: Path, progress: Progress) -> list[str]:
 
 def _check_restore(backup: Path, folder: Path) -> None:
     if not (backup / COMPLETE).is_file():
-        raise Misuse(f"{backup}: is not a complete backup of attachments")
+        raise Misuse(
+            f"{backup}: is not a complete backup of attachments. If it was one, and has lost only its file "
+            f"{COMPLETE}, create that as an empty file"
+        )
     if folder.is_dir() and _databases(folder) and not _continues(folder, backup):
         if _identity(folder) and not _identity(backup):
             raise Misuse(f"{backup}: has no {IDENTITY}. If it is the backup of {folder}, copy that file from there")
@@ -365,7 +376,9 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
             AttachmentIndex(folder / INDEX).close()  # the gateway fills it from the files
         if (backup / HOLDS in lacking or HOLDS in report.damaged) and not (folder / JOURNAL / HOLDS).exists():
             # Without the backup's holds, every hold since the beginning must be placed again.
-            _await_confirmation(folder, 0 if HOLDS in report.damaged else int((backup / COMPLETE).stat().st_mtime))
+            _await_confirmation(folder, 0 if HOLDS in report.damaged else _completed_s(backup))
+        elif (folder / COMPLETE).exists() and not (folder / JOURNAL / HOLDS).exists():
+            _await_confirmation(folder, _completed_s(folder))  # somebody has copied a backup here
         if backup / HOLDS in lacking:
             report.databases += _copy_databases([backup / HOLDS], folder)
         _request_reconciliation(folder)
@@ -376,6 +389,13 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
                 _copy_file(backup, folder, name, report)
             progress(number + 1, len(_PREFIXES))
     return report
+
+
+def pause_if_holds_are_lost(folder: Path) -> None:
+    """Pause deletion in a used folder that has lost both records of its holds, so that no comparison would notice."""
+    if not _is_database(folder / HOLDS) and not any((folder / JOURNAL / HOLDS).glob("*/*")):
+        AttachmentIndex(folder / INDEX).close()  # it may be lost too
+        _await_confirmation(folder, 0)
 
 
 def _await_confirmation(folder: Path, backup_s: int) -> None:

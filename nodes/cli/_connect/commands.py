@@ -231,6 +231,7 @@ def check(file: Path, as_json: bool) -> None:
     from comity.nodes.cli._connect.check import check_connector
 
     config = _load_config(file)
+    check_store(config.path, config.data)
     results = check_connector(config, _load_secrets(config))
     if as_json:
         click.echo(

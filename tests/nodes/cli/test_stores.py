@@ -1,6 +1,8 @@
 """No program takes a missing store for an empty one."""
 
 import asyncio
+import os
+import shutil
 import time
 from pathlib import Path
 from types import SimpleNamespace
@@ -75,7 +77,9 @@ def test_a_gateway_that_cannot_write_its_record_runs_and_warns(config):
     assert "store_unrecorded" in comity(config, "gateway run")
 
 
-@pytest.mark.parametrize("words", ["bridge fleet", "bridge lane", "bridge check", "connect run", "connect status"])
+@pytest.mark.parametrize(
+    "words", ["bridge fleet", "bridge lane", "bridge check", "connect run", "connect check", "connect status"]
+)
 def test_bridges_and_connectors_need_their_folders(tmp_path, monkeypatch, words):
     config = SimpleNamespace(path=tmp_path / "a.toml", data=tmp_path / "disk/data", trucks=())
     for name in ("bridges.bridge._load_config", "_connect.commands._load_config", "_connect.commands._load_secrets"):
@@ -105,6 +109,9 @@ async def test_a_running_gateway_notices_that_its_folder_has_gone(config, monkey
         assert str(config.parent) not in str(gateway._health.conditions())
         disk.rename(config.with_name("attachments"))
         await reported(False)
+        holds = config.with_name("attachments") / "holds"
+        shutil.move(shutil.copy(holds, disk), holds)
+        await reported(True)
     finally:
         observing.cancel()
         await gateway.close()
@@ -118,3 +125,33 @@ def test_a_backup_without_its_identity_is_blamed_and_not_the_store(config, tmp_p
     assert "has no backup-identity" in comity(config, f"backup restore {backup} --drill", 2)
     (backup / "backup-identity").write_bytes((config.with_name("attachments") / "backup-identity").read_bytes())
     comity(config, f"backup restore {backup} --drill")
+
+
+@pytest.mark.parametrize("lost", [["holds"], ["holds", "index.sqlite"]])
+def test_a_folder_without_any_record_of_its_holds_deletes_nothing(config, lost):
+    folder = config.with_name("attachments")
+    comity(config, "gateway run")
+    for name in lost:
+        (folder / name).unlink()
+    shutil.rmtree(folder / "journal", ignore_errors=True)
+    assert "deletion_paused" in comity(config, "gateway run")
+    comity(config, "backup confirm")
+    assert "deletion_paused" not in comity(config, "gateway run")
+
+
+@pytest.mark.parametrize("mishap", ["copied into place", "new file times", "lost marker"])
+def test_a_restore_asks_for_the_holds_since_the_backup(config, tmp_path, mishap):
+    folder, backup = config.with_name("attachments"), tmp_path / "backup"
+    comity(config, "gateway run")
+    comity(config, f"backup attachments {backup}")
+    shutil.rmtree(folder)
+    if mishap == "copied into place":
+        shutil.copytree(backup, folder)
+    if mishap == "lost marker":
+        (backup / "backup-complete").unlink()
+        assert "as an empty file" in comity(config, f"backup restore {backup} --yes", 2)
+        (backup / "backup-complete").touch()
+    for path in backup.glob("*" if mishap == "new file times" else "backup-complete"):
+        os.utime(path, (5e9, 5e9))  # in the year 2128
+    assert "place the holds since 20" in comity(config, f"backup restore {backup} --yes")
+    assert "deletion_paused" in comity(config, "gateway run")
