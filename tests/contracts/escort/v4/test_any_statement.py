@@ -7,7 +7,7 @@ import random
 import pytest
 
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.escort._account import account_of
+from comity.contracts.escort._account import account, account_of
 from comity.contracts.escort._rules.claims import claims
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import decode_movement
@@ -161,7 +161,8 @@ def check_balances(post, mrns):
 
 
 def check_write_offs(post, mrns, certificate):
-    entries = [each for mrn in mrns for each in account_of(post.movement(mrn))]
+    # Documents follow the contract's own account, in which a load that was ruled lost counts as destroyed.
+    entries = [each for record in map(post.movement, mrns) for each in account(record.plan, timeline_of(record))]
     assert all(each.mass_g > 0 for each in entries)
     using = [each for each in entries if each.crossed or each.status in ("under_way", "destroyed", "seized")]
     # A crossing that is ruled to be older than the certificate does not use it.
