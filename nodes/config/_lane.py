@@ -95,6 +95,7 @@ def load_lane_config(path: str | Path) -> LaneConfig:
     readings, topics = _readings(table, broker, listen is not None)
     weighbridge = table.subtable("weighbridge") if "weighbridge" in table else None
     until_open = weighbridge is None or "until_open" not in weighbridge or weighbridge.flag("until_open")
+    barrier = _barrier(table.subtable("barrier"), broker)
     scale = None if weighbridge is None else _weighbridge(weighbridge)
     config = LaneConfig(
         file,
@@ -105,7 +106,7 @@ def load_lane_config(path: str | Path) -> LaneConfig:
         key,
         replace(_rules(table, scale, readings), weighed_until_open=until_open),
         readings,
-        _barrier(table.subtable("barrier"), broker),
+        barrier,
         None if listen is None else (listen.host, listen.port),
         broker,
         topics,

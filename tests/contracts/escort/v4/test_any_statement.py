@@ -205,8 +205,8 @@ def wander(seed, taken, escort):
             post.wait(dice.choice((HOUR, 3 * HOUR, 15 * DAY)))
     for mrn in mrns:
         assert post.view(mrn)["pending"] or post.view(mrn)["phase"] == "closed"
-        # Version 6 would leave findings about other equipment open, if they were confirmed.
-        verdict = "misread" if escort == 6 and post.open(mrn) else None
+        # Versions from 6 would leave findings about other equipment open, if they were confirmed.
+        verdict = "misread" if escort >= 6 and post.open(mrn) else None
         if post.rule(mrn, "returned", verdict=verdict) != "discharged" or escort == 4:
             assert (post.movement(mrn).state, post.say("discharge", KZ, mrn, WHY)) == ("returned", "discharged")
     check(post, mrns, ucrs)
