@@ -79,6 +79,7 @@ nav:
           - reference/outcomes.md
           - reference/limits.md
       - Interfaces:
+          - reference/command-line.md
           - reference/commands.md
           - reference/console.md
           - reference/http.md

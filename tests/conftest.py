@@ -47,9 +47,12 @@ def own_ports():
 
 
 @pytest.fixture(scope="session", autouse=True)
-def no_saved_settings():
-    """Keep a developer's own settings of `comity import` out of the tests."""
+def no_saved_settings(tmp_path_factory):
+    """Keep a developer's own contexts, and settings of `comity import`, out of the tests."""
     with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("COMITY_CONTEXTS", str(tmp_path_factory.mktemp("contexts")))
+        for name in ("CONTEXT", "GATEWAY", "AS", "KEY", "POLICY"):
+            patch.delenv(f"COMITY_{name}", raising=False)
         patch.setenv("COMITY_SETTINGS", "no-such-settings.toml")
         yield
 

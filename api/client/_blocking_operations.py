@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, TypeVar
 
 import httpx
@@ -230,6 +230,22 @@ class Operations:
     def status(self) -> dict[str, Any]:
         """Return the network's status, as the gateway reports it."""
         return self._run(self._driver.document("/v1/status", authenticated=False))
+
+    def _listed(self, name: str, query: Mapping[str, object]) -> Iterator[dict[str, Any]]:
+        """Iterate over the list `/v1/NAME`, with any of its filters."""
+        return self._pages(lambda cursor: self._driver._list_page(name, {**query, "cursor": cursor}))
+
+    def _fleet(self, query: Mapping[str, object]) -> dict[str, Any]:
+        return self._run(self._driver.queried("/v1/fleet", query))
+
+    def _view(self, contract: str, subject: str, history_from: int) -> dict[str, Any]:
+        """Return a record with its next steps, its obstacles and a page of its statements."""
+        path = f"/v1/view/{contract}/{exchange.segment(subject)}"
+        return self._run(self._driver.queried(path, {"history_from": history_from}))
+
+    def _trial(self, kind: str, subject: str, payload: Mapping[Any, Any]) -> dict[str, Any]:
+        """Return what the ledger would do if the caller signed this now."""
+        return self._run(self._driver._trial({"kind": kind, "subject": subject, "payload": dict(payload)}))
 
     def _enrolment_requests(self) -> list[dict[str, Any]]:
         """Return the keys that wait for a registrar of the gateway's authority."""

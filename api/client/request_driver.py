@@ -6,12 +6,14 @@ Each method returns a conversation of `api.client.exchange`. Nothing here waits 
 from __future__ import annotations
 
 import hashlib
+import json
 import random
 import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 from urllib.parse import urlencode
 
+from comity.api._payload_json import HEX_FIELD
 from comity.api.attachments.documents import Document
 from comity.api.client import _documents, exchange
 from comity.api.client import responses as client_answers
@@ -278,6 +280,15 @@ class RequestDriver:
     def records_page(self, contract: str, filters: dict[str, str], cursor: str | None) -> Conversation[Page]:
         query = {**{name: value or None for name, value in filters.items()}, "cursor": cursor}
         return exchange.page_of(f"/v1/records/{exchange.segment(contract)}", "records", query, self.retry, self._rng)
+
+    def _list_page(self, name: str, query: Mapping[str, object]) -> Conversation[Page]:
+        return exchange.page_of(f"/v1/{name}", name, query, self.retry, self._rng)
+
+    def _trial(self, statement: Mapping[str, Any]) -> Conversation[dict[str, Any]]:
+        body = json.dumps({"statements": [statement]}, default=lambda raw: {HEX_FIELD: raw.hex()}).encode()
+        request = Request("POST", "/v1/trials", {"content-type": "application/json"}, body, True)
+        reply = yield from exchange.exchange(request, self.retry, self._rng)
+        return dict(exchange.json_of(reply)["results"][0])
 
     def work_page(self, contract: str, cursor: str | None) -> Conversation[Page]:
         query = {"contract": contract or None, "cursor": cursor}

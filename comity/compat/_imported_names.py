@@ -403,6 +403,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "read_archive": "nodes.cli.offline:read_archive",
         "stop": "nodes.cli.offline:stop",
     },
+    "nodes.cli.archives.lookup": {
+        "CONTRACTS": "contracts.catalogue:CONTRACTS",
+    },
     "nodes.cli.archives.trade": {
         "check_post": "nodes.cli.archives._figure_options:check_post",
         "read_archive": "nodes.cli.offline:read_archive",
@@ -411,13 +414,35 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "InputFile": "api.formats.interface:InputFile",
         "LodgedDeclaration": "api.formats._already_lodged:Candidate",
     },
+    "nodes.cli.declarations.inbound": {
+        "KEY": "nodes.cli.keys:KEY",
+    },
+    "nodes.cli.files.envelope": {
+        "KEY": "nodes.cli.keys:KEY",
+    },
+    "nodes.cli.official_documents.deciding": {
+        "with_session": "nodes.cli._session:with_session",
+    },
+    "nodes.cli.official_documents.issuing": {
+        "with_session": "nodes.cli._session:with_session",
+    },
     "nodes.cli.official_documents.reading": {
         "printable": "nodes.cli.files.envelope:printable",
+    },
+    "nodes.cli.participant": {
+        "KEY": "nodes.cli.keys:KEY",
+    },
+    "nodes.cli.proofs.crossing_pass": {
+        "KEY": "nodes.cli.keys:KEY",
+        "ledger_option": "nodes.cli._ledger:ledger_option",
     },
     "nodes.cli.proofs.verify": {
         "Pin": "ledger.tlog.policy:Pin",
         "is_trust_file": "ledger.tlog.policy:is_trust_file",
         "policy_option": "nodes.cli.offline:policy_option",
+    },
+    "nodes.cli.registrar.governance": {
+        "KEY": "nodes.cli.keys:KEY",
     },
     "nodes.cli.registrar.proposal_review": {
         "SCHEMAS_4": "contracts.governance.payloads:SCHEMAS_4",

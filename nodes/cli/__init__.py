@@ -19,8 +19,11 @@ from typing import Any, Final, NoReturn
 
 import click
 
-from comity.nodes.cli._command_table import COMMAND_GROUPS, COMMANDS
+from comity.nodes.cli._command_table import COMMAND_GROUPS, COMMANDS, FIRST_COMMANDS
+from comity.nodes.cli._contexts.names import VARIABLES
+from comity.nodes.cli._contexts.option import ContextOption, add_context_option
 from comity.nodes.cli._garbage_collection import defer_first_collection, skip_final_collection
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli._repeated_options import refuse_repeated_options
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 
@@ -86,7 +89,7 @@ _SYSTEM_ERRNOS: Final = (errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EIO, err
 _PATH_ERRNOS: Final = (errno.EACCES, errno.EPERM, errno.ENAMETOOLONG, errno.ENOTDIR, errno.EISDIR)
 
 
-class _LazyGroup(click.Group):
+class _LazyGroup(OrderedGroup):
     """A group whose commands are imported when they are called."""
 
     def list_commands(self, ctx: click.Context) -> list[str]:
@@ -100,6 +103,7 @@ class _LazyGroup(click.Group):
         if not isinstance(command, click.Command):
             raise TypeError(f"{module}.{attribute} is not a command")
         refuse_repeated_options(command)
+        add_context_option(command, name)
         return command
 
     def invoke(self, ctx: click.Context) -> Any:
@@ -110,19 +114,39 @@ class _LazyGroup(click.Group):
                 return super().invoke(ctx)
             except ModuleNotFoundError as error:
                 _exit_for_missing_extra(str(ctx.invoked_subcommand), error)
+            except click.MissingParameter as error:
+                if error.ctx and error.param and error.param.opts[0] in VARIABLES and error.ctx.default_map is not None:
+                    advice = "A context can supply it: see `comity context --help`."
+                    raise click.MissingParameter(advice, error.ctx, error.param) from None
+                raise
             except KeyboardInterrupt:
                 # Click would exit with 1, which here means "invalid".
                 click.echo("error: interrupted; this says nothing about what was checked", err=True)
                 raise SystemExit(EXIT_UNAVAILABLE) from None
 
+    def shell_complete(self, ctx: click.Context, incomplete: str) -> list[Any]:
+        """Complete from the table, where Click would import every command."""
+        from click.shell_completion import CompletionItem
+
+        found = [
+            CompletionItem(name, help=each.summary) for name, each in COMMANDS.items() if name.startswith(incomplete)
+        ]
+        return found + click.Command.shell_complete(self, ctx, incomplete)
+
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         width = max(map(len, COMMANDS))  # the same in every group, so that the summaries line up
+        with formatter.section("Start here"):
+            formatter.write_dl([(role.ljust(width), ", ".join(names)) for role, names in FIRST_COMMANDS.items()])
         for heading, group in COMMAND_GROUPS.items():
             with formatter.section(heading):
                 formatter.write_dl([(name.ljust(width), entry.summary) for name, entry in group.items()])
 
 
-@click.group(cls=_LazyGroup, context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100})
+@click.group(
+    cls=_LazyGroup,
+    params=[ContextOption("", "The context to use instead of the current one.")],
+    context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100},
+)
 @click.version_option(package_name="comity")
 def comity() -> None:
     """A ledger by which two customs authorities recognise each other's decisions.

@@ -14,17 +14,32 @@ class CommandEntry(NamedTuple):
     summary: str
 
 
+# What `comity --help` begins with.
+FIRST_COMMANDS: Final = {
+    "everybody": ("context add", "context use", "queue", "find"),
+    "carrier": ("movement request", "movement list", "movement certificate"),
+    "declarant": ("import", "declaration list", "declaration show"),
+    "officer": ("declaration release", "movement plan", "movement hold"),
+    "registrar": ("enrol", "participant revoke", "governance propose"),
+    "auditor": ("export", "audit", "verify", "movement history"),
+    "operator": ("status", "doctor", "backup archive", "upgrade plan"),
+}
+
 # Heading -> command name -> entry. Both the help and docs/reference/commands.md list them in this order.
 COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
     "Participant commands": {
         "attachment": CommandEntry(
             "files.attachments:attachment", "Upload, fetch and copy files that statements name by hash."
         ),
+        "completion": CommandEntry("_help.completion:completion", "Print a completion script for your shell."),
         "connect": CommandEntry(
             "_connect.commands:connect", "Connect a customs system, a broker or a carrier to the ledger."
         ),
+        "context": CommandEntry("_contexts.commands:context", "Save and select your gateway, id, key and trust file."),
         "crossing": CommandEntry("proofs.crossing:crossing", "Create and print a crossing certificate."),
-        "declaration": CommandEntry("_statements.commands:declaration", "Accept, release or recognise a declaration."),
+        "declaration": CommandEntry(
+            "_statements.groups:declaration", "List, show, accept, release or recognise declarations."
+        ),
         "disclosure": CommandEntry("files.envelope:disclosure", "Disclose selected private fields to a third party."),
         "dismiss": CommandEntry("declarations._dismiss:dismiss", "Close all open work of a suspended declarant."),
         "document": CommandEntry(
@@ -35,7 +50,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "export": CommandEntry("declarations.exports:export", "Export the ledger, tables, a draft, EPCIS or WCO."),
         "find": CommandEntry("archives.lookup:find", "Find declarations and movements by any identifier."),
         "goods": CommandEntry("declarations.goods:goods", "Split and read the goods list of a large declaration."),
-        "hold": CommandEntry("files.hold:hold", "Place or lift a legal hold."),
+        "hold": CommandEntry("files.hold:hold", "Place or lift a legal hold on files."),
         "identify": CommandEntry(
             "declarations.identify:identify_command", "Detect and check the kind of an identifier."
         ),
@@ -47,12 +62,15 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         ),
         "journey": CommandEntry("proofs._journey:journey", "Join the certificates of several borders into one file."),
         "keys": CommandEntry("keys:keys", "Create, show and test keys."),
-        "movement": CommandEntry("_statements.commands:movement", "Plan a movement, and record each step of it."),
+        "movement": CommandEntry(
+            "_statements.groups:movement", "List, show, request, plan or hold the trips of trucks."
+        ),
         "pass": CommandEntry(
             "proofs.crossing_pass:crossing_pass", "Fetch, show and verify passes for the border gate."
         ),
         "profile": CommandEntry("declarations._profile:profile", "Make an importer's profile, which completes drafts."),
         "proof": CommandEntry("participant:proof", "Fetch the proof of a statement."),
+        "queue": CommandEntry("_questions.lists:queue", "Show what waits for you."),
         "sign": CommandEntry("participant:sign", "Sign a statement."),
         "status": CommandEntry("participant:status", "Show the state of the network."),
         "status-proof": CommandEntry(
@@ -95,6 +113,9 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
             "registrar.governance:governance", "Propose and approve joint decisions of the authorities."
         ),
         "membership": CommandEntry("registrar.membership:membership", "Add, replace or remove validators."),
+        "participant": CommandEntry(
+            "_statements.groups:participant", "List and show participants; add, suspend or revoke keys."
+        ),
     },
     "Demo commands": {
         "demo": CommandEntry("demo:demo", "Run a corridor once: two authorities, trucks, a proof."),

@@ -14,12 +14,15 @@ import click
 
 from comity.ledger.binding import parse_genesis_sha256
 from comity.ledger.errors import LedgerError
+from comity.nodes.cli._contexts.names import USED
+from comity.nodes.cli._text import printable_line
 from comity.nodes.cli.offline import stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 F = TypeVar("F", bound=Callable[..., Any])
 
 _HELD, _SERVED, _UNBOUND = "comity.ledger.held", "comity.ledger.served", "comity.ledger.unbound"
+_ORIGIN, _ANNOUNCED = "comity.ledger.origin", "comity.ledger.announced"
 _WARNING = "warning: bound to no ledger, so valid wherever this key is enrolled; name the ledger with --ledger FILE"
 
 
@@ -30,30 +33,37 @@ def ledger_option(command: F) -> F:
         envvar="COMITY_LEDGER",
         metavar="FILE",
         expose_value=False,
-        callback=_remember,
+        callback=hold_ledger,
         help="The ledger to sign for: its trust file, genesis.cbor or that file's SHA-256.",
     )(command)
 
 
-def _remember(context: click.Context, _option: click.Parameter, value: str | None) -> None:
+def hold_ledger(context: click.Context, _option: click.Parameter | None, value: str | None) -> None:
     if not value or context.resilient_parsing:
         return
+    is_saved = context.get_parameter_source("ledger") is click.core.ParameterSource.DEFAULT_MAP
+    what = f"{value} (the trust file of your context)" if is_saved else f"--ledger {value}"
     try:
         digest = parse_genesis_sha256(value) or _read(Path(value))
     except OSError as error:
-        stop(f"--ledger {value}: {error.strerror or error}; expected a file, or 64 hexadecimal digits", EXIT_USAGE)
+        stop(f"{what}: {error.strerror or error}; expected a file, or 64 hexadecimal digits", EXIT_USAGE)
     except LedgerError as error:
-        stop(f"--ledger {value}: {error}", EXIT_USAGE)
+        stop(f"{what}: {error}", EXIT_USAGE)
     if digest is None:
-        stop(f"--ledger {value}: expected a trust file or genesis.cbor; a plain policy names no ledger", EXIT_USAGE)
+        stop(f"{what}: expected a trust file or genesis.cbor; a plain policy names no ledger", EXIT_USAGE)
     context.meta[_HELD] = digest
 
 
 def _read(path: Path) -> bytes | None:
     from comity.ledger.ledger_file import MAX_LEDGER_FILE_BYTES, genesis_sha256_in_file
+    from comity.ledger.tlog.policy import is_trust_file, parse_policy
 
     with path.open("rb") as file:
-        return genesis_sha256_in_file(file.read(MAX_LEDGER_FILE_BYTES + 1))
+        content = file.read(MAX_LEDGER_FILE_BYTES + 1)
+    digest = genesis_sha256_in_file(content)
+    if is_trust_file(content) and (genesis := parse_policy(content).genesis):
+        _meta()[_ORIGIN] = genesis.origin
+    return digest
 
 
 def _meta() -> dict[str, Any]:
@@ -89,6 +99,7 @@ def ledger_at(url: str, status: Mapping[str, Any]) -> bytes | None:
         stop(f"{url}: serves another ledger: expected the genesis hash {held.hex()}, got {got}", EXIT_FAILED)
     if served is not None:
         _meta()[_SERVED] = served
+        _meta().setdefault(_ORIGIN, status.get("origin"))
     return held or served
 
 
@@ -106,8 +117,20 @@ def signing_ledger(ask_status: Callable[[], Mapping[str, Any] | None]) -> bytes 
         stop("the gateway cannot name its ledger, as it has not reached a validator yet; try again", EXIT_UNAVAILABLE)
     known = parse_genesis_sha256(status.get("genesis_sha256"))
     if known is not None:
-        meta[_SERVED] = known
+        meta[_SERVED], meta[_ORIGIN] = known, status.get("origin")
     elif click.get_current_context(silent=True) is not None:
         meta[_UNBOUND] = True
         click.echo(_WARNING, err=True)
     return known
+
+
+def announce_signer(ledger: bytes | None) -> None:
+    """Say once who signs for which ledger, on standard error. Programs that ask for JSON may read both streams."""
+    context = click.get_current_context(silent=True)
+    if context is None or ledger is None or _ANNOUNCED in context.meta or context.params.get("as_json"):
+        return
+    context.meta[_ANNOUNCED] = True
+    signer = next((context.params[str(each.name)] for each in context.command.params if "--as" in each.opts), None)
+    details = f"ledger {ledger.hex():.8}" + (f", context {context.meta[USED]}" if USED in context.meta else "")
+    origin = context.meta.get(_ORIGIN)
+    click.echo(printable_line(f"signing as {signer} on {f'{origin} ({details})' if origin else details}"), err=True)

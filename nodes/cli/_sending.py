@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
+from comity.nodes.cli._dry_run import is_dry_run
+
 if TYPE_CHECKING:
     from comity.api.client.http import Client, ProblemError, Receipt
 
@@ -16,7 +18,11 @@ def send_all(client: Client, raws: Sequence[bytes], **options: Any) -> list[Rece
 
 
 def send_one(client: Client, raw: bytes) -> Receipt:
-    """Send one statement, and wait until it is final. Raises ClientError."""
+    """Send one statement, and wait until it is final. Raises ClientError. A dry run ends the command here."""
+    if is_dry_run():
+        from comity.nodes.cli._trial import try_and_exit
+
+        try_and_exit(raw)
     (result,) = send_all(client, [raw])
     if isinstance(result, Exception):
         raise result

@@ -11,20 +11,20 @@ from comity.api.tokens import JOSE_NAMES, TOKEN_LIFETIME_MAX_S, sign_token
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import is_participant_id
 from comity.nodes.cli._ledger import ledger_at
-from comity.nodes.cli.connection import gateway_option, open_client
-from comity.nodes.cli.keys import KEY, private_key
+from comity.nodes.cli._units import Duration
+from comity.nodes.cli.connection import _signing_as, gateway_option, open_client
+from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.offline import stop
 from comity.nodes.exit_status import EXIT_USAGE
 
 
 @click.command()
 @gateway_option()
-@click.option("--as", "participant_id", required=True, metavar="ID", help="Your participant id.")
-@click.option("--key", required=True, type=KEY, help="Private key of the participant that --as names.")
+@_signing_as("participant_id")
 @click.option(
     "--lifetime",
     "lifetime_s",
-    type=click.IntRange(1, TOKEN_LIFETIME_MAX_S),
+    type=Duration(click.IntRange(1, TOKEN_LIFETIME_MAX_S)),
     default=TOKEN_LIFETIME_MAX_S,
     show_default=True,
     help="Seconds until the token expires.",

@@ -18,7 +18,15 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import CTI_BYTES, Statement, sign_statement
-from comity.nodes.cli._ledger import command_parameter, held_ledger, ledger_at, ledger_option, signing_ledger
+from comity.nodes.cli._dry_run import is_dry_run
+from comity.nodes.cli._ledger import (
+    announce_signer,
+    command_parameter,
+    held_ledger,
+    ledger_at,
+    ledger_option,
+    signing_ledger,
+)
 from comity.nodes.cli.gateway_errors import is_proxy_error, unknown_ca_hint
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import stop
@@ -43,19 +51,16 @@ def gateway_option(required: bool = True) -> Callable[[F], F]:
     return lambda command: gateway(ledger_option(command))
 
 
+def _signing_as(participant: str, key: str = "key", *, required: bool = True) -> Callable[[F], F]:
+    """Add `--as` and `--key`, as the arguments with these names."""
+    who = click.option("--as", participant, required=required, metavar="ID", help="Your participant id.")
+    private = click.option("--key", key, required=required, type=KEY, help="Your private key.")
+    return lambda command: who(private(command))
+
+
 def signer_options(command: F) -> F:
     """Add `--as` and `--key`, which identify the caller to a gateway."""
-    for option in (
-        click.option(
-            "--as",
-            "participant_id",
-            metavar="ID",
-            help="Your participant id. Needed for everything that is not public.",
-        ),
-        click.option("--key", type=KEY, help="Private key of the participant that --as names."),
-    ):
-        command = option(command)
-    return command
+    return _signing_as("participant_id", required=False)(command)
 
 
 @contextmanager
@@ -136,8 +141,14 @@ def open_client(url: str, participant_id: str | None = None, key: KeyLocation | 
 
 
 def command_ledger(client: Client | None = None) -> bytes | None:
-    """Return the ledger that the running command signs for: the user's, else that of `client` or of `--gateway`."""
-    return signing_ledger(_gateway_status if client is None else client.status)
+    """Return the ledger that the running command signs for: the user's, else that of `client` or of `--gateway`.
+
+    Every command calls this just before it signs, so this is also where the user is told who signs.
+    """
+    ledger = signing_ledger(_gateway_status if client is None else client.status)
+    if not is_dry_run():
+        announce_signer(ledger)
+    return ledger
 
 
 def _gateway_status() -> dict[str, Any] | None:
@@ -174,7 +185,7 @@ def signed_statement(
     try:
         validate_signable(kind, sub, {str(name): value for name, value in payload.items()})
         return sign_statement(
-            key,
+            PrivateKey.generate() if is_dry_run() else key,  # a dry run must not create a valid signature
             kind=kind,
             iss=iss,
             sub=sub,

@@ -28,6 +28,7 @@ from comity.ledger.keys.token_uri import SCHEME, TokenUri
 from comity.ledger.parsing.text import decode_pem
 from comity.ledger.tlog.checkpoint import log_verifier
 from comity.ledger.tlog.note import format_vkey, parse_vkey
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.cli.payload_files import is_cbor
 from comity.nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
@@ -162,7 +163,7 @@ def token_option(command: F) -> F:
     )(command)
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def keys() -> None:
     """Create, show and test keys, in files or in hardware."""
 

@@ -20,10 +20,13 @@ from comity.ledger.statement import parse_statement, parse_statement_sequence
 from comity.ledger.time_format import DAY, time_text
 from comity.nodes.cli import _enrol_list
 from comity.nodes.cli._corridor import corridor_in_force, place_of_post
+from comity.nodes.cli._dry_run import dry_run_option, is_dry_run
 from comity.nodes.cli._enrol_request import requested_key
 from comity.nodes.cli._ledger import ledger_option
 from comity.nodes.cli._sending import send_all, send_one
+from comity.nodes.cli._units import TIME_MS, Duration, either_spelling
 from comity.nodes.cli.connection import (
+    _signing_as,
     gateway_option,
     open_client,
     rejection_advice,
@@ -32,7 +35,7 @@ from comity.nodes.cli.connection import (
     signer_options,
 )
 from comity.nodes.cli.gateway_errors import is_proxy_error
-from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_all_or_none, write_new
+from comity.nodes.cli.keys import private_key, read_public_key, write_all_or_none, write_new
 from comity.nodes.cli.offline import STATEMENT_SUFFIX, likely_time_unit, progress_bar, read_policy, stop
 from comity.nodes.cli.payload_files import payload_of_file
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -45,8 +48,7 @@ MAX_SEQUENCE_FILE_BYTES = 512 * 1024 * 1024
 
 
 @click.command()
-@click.option("--key", required=True, type=KEY, help="Private key.")
-@click.option("--as", "iss", required=True, metavar="ID", help="Participant id of the signer.")
+@_signing_as("iss")
 @click.option("--kind", required=True, help="Kind of statement, such as declaration.lodge.")
 @click.option("--about", "sub", required=True, help="Subject of the statement: a UCR, an MRN or a participant id.")
 @click.option(
@@ -73,10 +75,8 @@ def sign(key: KeyLocation, iss: str, kind: str, sub: str, payload_path: Path | N
 
 @click.command()
 @gateway_option()
-@click.option("--key", required=True, type=KEY, help="The registrar's private key.")
-@click.option(
-    "--as", "registrar", required=True, metavar="ID", help="Participant id of the registrar, such as kz-kgd/registrar."
-)
+@_signing_as("registrar")
+@dry_run_option
 @click.option(
     "--list",
     "list_path",
@@ -91,8 +91,10 @@ def sign(key: KeyLocation, iss: str, kind: str, sub: str, payload_path: Path | N
 @click.option("--public-key", type=click.Path(path_type=Path, dir_okay=False), help="The participant's .pub file.")
 @click.option("--request", metavar="DIGITS", help="Instead of --public-key: the 25 digits that the console shows.")
 @click.option("--role", "roles", multiple=True, help="A role; repeat for each. For a list: truck, if not given.")
-@click.option("--valid-from-ms", type=int, help="Block time from which the key is valid; immediately if not given.")
-@click.option("--valid-until-ms", type=int, help="Block time at which the key expires; never if not given.")
+@click.option("--valid-from", type=TIME_MS, help="When the key becomes valid; immediately if not given.")
+@click.option("--valid-until", type=TIME_MS, help="When it expires, such as 2027-12-31T18:00+05:00; by default never.")
+@click.option("--valid-from-ms", type=int, hidden=True)
+@click.option("--valid-until-ms", type=int, hidden=True)
 @click.option("--description", help="The firm or the post. It can never be erased: do not name a person.")
 @click.option(
     "--post",
@@ -122,6 +124,8 @@ def enrol(
     list_path: Path | None = None,
     document_kinds: tuple[str, ...] = (),
     request: str | None = None,
+    valid_from: int | None = None,
+    valid_until: int | None = None,
 ) -> None:
     """Enrol a participant's key, or a list of participants, and wait until both authorities have made it final.
 
@@ -139,8 +143,8 @@ def enrol(
             post = place_of_post(corridor_in_force(client), post, "--post")
     optional: dict[str, Any] = {
         "document_kinds": list(document_kinds) or None,
-        "valid_from_ms": valid_from_ms,
-        "valid_until_ms": valid_until_ms,
+        "valid_from_ms": either_spelling("--valid-from", valid_from, valid_from_ms),
+        "valid_until_ms": either_spelling("--valid-until", valid_until, valid_until_ms),
         "description": description,
         "post": post,
     }
@@ -148,6 +152,8 @@ def enrol(
     if list_path is not None:
         if participant or public_key:
             stop("--list takes the ids and keys from the file: leave out --participant and --public-key", EXIT_USAGE)
+        if is_dry_run():
+            stop("--dry-run tries one enrolment; a list is always checked whole before anything is signed", EXIT_USAGE)
         _enrol_list.report(_enrol_list.enrol_list(gateway, key, registrar, list_path, roles, given), as_json)
         return
     public = None if public_key is None else read_public_key(public_key)
@@ -257,7 +263,7 @@ def _result(result: Any, raw: bytes) -> dict[str, Any]:
 @click.option(
     "--wait",
     "wait_s",
-    type=click.FloatRange(0, 600),
+    type=Duration(click.FloatRange(0, 600)),
     default=0.0,
     help="Seconds to wait until the statement is final; with --further, until the extra cosigners have signed.",
 )

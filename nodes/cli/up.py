@@ -7,6 +7,7 @@ from pathlib import Path
 import click
 
 from comity.nodes.cli import require_extras
+from comity.nodes.cli._units import Duration
 
 
 @click.command()
@@ -16,11 +17,11 @@ from comity.nodes.cli import require_extras
     help="Keep all files in this folder. The next run with the same folder resumes where this one stopped.",
 )
 @click.option(
-    "--trucks", type=click.IntRange(1, 10), default=8, show_default=True, help="How many trucks are on the road."
+    "--trucks", type=click.IntRange(0, 10), default=8, show_default=True, help="How many trucks are on the road."
 )
 @click.option(
     "--patience",
-    type=click.IntRange(5, 86_400),
+    type=Duration(click.IntRange(5, 86_400)),
     default=300,
     show_default=True,
     help="Seconds that you have for each decision, before the simulated officers make it.",
@@ -28,7 +29,7 @@ from comity.nodes.cli import require_extras
 @click.option(
     "--history",
     "history_days",
-    type=click.IntRange(0, 90),
+    type=Duration(click.IntRange(0, 90), "d"),
     default=14,
     show_default=True,
     help="Days of simulated traffic with which a new network begins.",

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import shlex
 import shutil
 import signal
 import tempfile
@@ -36,6 +37,7 @@ from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.keys.loader import private_key
 from comity.ledger.tlog.entry import Genesis, parse_entry
 from comity.nodes.demo._clerks import Clerks, is_left_to_routine
+from comity.nodes.demo._contexts import key_file, write_contexts
 from comity.nodes.demo._history import DAY_S, RecordedTraffic
 from comity.nodes.demo._routine import routine_steps
 from comity.nodes.demo.authoring.scenario import Scenario, shipped_scenario
@@ -241,7 +243,10 @@ async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.
                 say(f"\n{started.scenario.authority(name).title}")
                 for role, title in ROLES:
                     say(f"  {title:<13} {started.entrance(name, role)}")
-            say("\nOpen one in a browser and press the button. Two browsers show both sides. Ctrl-C ends all of it.")
+            contexts = shlex.quote(str(write_contexts(root, started.scenario, started.running)))
+            say("\nOpen one in a browser and press the button. Two browsers show both sides.")
+            say(f"For commands, take a role in another terminal:\n  export COMITY_CONTEXTS={contexts}")
+            say("  comity context list\nCtrl-C ends all of it.")
             traffic, stopped = asyncio.create_task(started.traffic.run()), asyncio.create_task(stop.wait())
             clerks = [asyncio.create_task(Clerks(started.traffic, started.clients).run())] if options.clerks else []
             done, _ = await asyncio.wait([stopped, traffic], return_when=asyncio.FIRST_COMPLETED)
@@ -310,7 +315,7 @@ def _keys(root: Path, network: Network, scenario: Scenario) -> dict[str, Private
     for participant in scenario.participants.values():
         if participant.id in keys:
             continue
-        file = folder / f"{participant.id.replace('/', '_')}.key"
+        file = key_file(root, participant.id)
         if not file.exists():
             write_new(file, PrivateKey.generate(COSE_ALGORITHMS[participant.algorithm]).to_pem())
         keys[participant.id] = private_key(file)

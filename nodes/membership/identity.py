@@ -27,9 +27,9 @@ replace the `log` line with the printed `policy_line`. Restart them. They report
 **3. Both registrars agree.** Entries become final again at the height that `approve` shows.
 
 ```sh
-comity governance propose kz-kgd/log-2 $KZ_REGISTRAR --title "the log key is lost" \
+comity governance propose kz-kgd/log-2 -c kz-registrar --title "the log key is lost" \
   --log-key kz-kgd=log-2.key.pub --overlap 0
-comity governance approve kz-kgd/log-2 $CN_REGISTRAR
+comity governance approve kz-kgd/log-2 -c cn-registrar
 ```
 
 **4. Verifiers run `comity trust update`.** Users of plain policy files need the new one, and the old one for older

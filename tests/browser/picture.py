@@ -98,7 +98,7 @@ def take_tutorial_pictures(folder: Path, computers: Computers) -> None:
                 page.screenshot(path=DECLARATION_PICTURE)
                 page.close()
             reader.run(step.commands)
-        reader.run("comity crossing pdf $CERTIFICATE --policy $TRUST --out certificate.pdf\n")
+        reader.run("comity crossing pdf practice/wheat.crossing --out certificate.pdf\n")
     first_page = pypdfium2.PdfDocument(folder / "certificate.pdf")[0]
     first_page.render(scale=1.4, crop=(0, 314, 0, 20)).to_pil().save(CERTIFICATE_PICTURE)
 

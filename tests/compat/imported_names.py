@@ -25,6 +25,7 @@ SUCCESSORS = {
     "introduces_courses": "contracts.queries._timelines:introduces_timelines",
     "keeps_courses": "contracts.queries._timelines:keeps_timelines",
     "may_introduce_courses": "contracts.queries._timelines:may_introduce_timelines",
+    "with_session": "nodes.cli._session:with_session",
 }
 HEADER = '''"""Names that a released module imported from another, and imports no longer. Written by `make generate`."""
 

@@ -33,6 +33,7 @@ class Operator:
         self.folder, self.processes, self.nodes = folder, processes, {}
         self.ports = {} if ports is None else ports
         self.variables = {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"}
+        self.variables["COMITY_CONTEXTS"] = str(folder / "contexts")
 
     def follow(self, steps):
         """Run each step, compare what it prints with the output that the page shows, and return all of it."""

@@ -64,6 +64,6 @@ def test_the_page_leads_to_a_final_statement_and_an_open_barrier(tmp_path: Path)
         reader.run("for bridge in $(jobs -p); do wait $bridge; done\n")  # fails unless each exits with 0
         reader.follow(DOCS / "guides" / "outage.md")
         assert devices.opened.is_set()
-        assert "\nstate: offered\n" in reader.run("comity movement show $MRN $OFFICER\n")
+        assert "\nstate: offered\n" in reader.run("comity movement show $MRN -c kz-officer\n")
     said = "".join((tmp_path / log).read_text() for log in ("fleet.log", "lane.log"))
     assert (" final" in said, "refused" in said) == (True, False)

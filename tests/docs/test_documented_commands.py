@@ -1,5 +1,6 @@
 """The operators' guides are followed command by command, and print what they show."""
 
+import json
 import re
 
 import pytest
@@ -12,7 +13,7 @@ from tests.waiting import PATIENCE_S, wait_until
 
 ARCHIVE = """\
 comity keys new auditor.key
-comity enrol $KZ_REGISTRAR --participant kz-kgd/auditor --public-key auditor.key.pub --role auditor
+comity enrol -c kz-registrar --participant kz-kgd/auditor --public-key auditor.key.pub --role auditor
 AUDITOR="--gateway $GATEWAY --policy $TRUST --as kz-kgd/auditor --key auditor.key"
 comity export archive $AUDITOR
 comity audit archive --policy $TRUST
@@ -73,7 +74,8 @@ def _replace_a_validator(operator):
     assert operator.nodes["kz-kgd-2"][1].wait(PATIENCE_S) == EXIT_REMOVED
     later = ("Update a trust file", "Renew a certificate", "Suspend a participant's key")
     operator.follow(section("guides/members.md", *later))
-    operator.run("comity proof suspend.cose $KZ_REGISTRAR --wait 10 --out suspend.tlog-proof")
+    latest = json.loads(operator.run("comity participant history kz/truck/t-001 --json"))["history"][-1]
+    operator.run(f"comity proof {latest['id']} -c kz-registrar --wait 10 --out suspend.tlog-proof")
     operator.run("comity membership policy $MEMBERSHIP --policy border/policy/kz-kgd.policy --out new.policy")
     for policy in ("$TRUST", "new.policy"):
         assert "Authentic: Yes" in operator.run(f"comity verify suspend.tlog-proof --policy {policy}")
@@ -84,9 +86,9 @@ def _replace_a_stolen_key(operator):
     operator.follow(replace)
     operator.wait_until_in_force()
     operator.follow([retire])
-    enrol = "comity enrol $KZ_REGISTRAR --participant kz/thief --role carrier --public-key firm.key.pub"
+    enrol = "comity enrol -c kz-registrar --participant kz/thief --role carrier --public-key firm.key.pub"
     operator.run("comity keys new firm.key")
     assert operator.attempt(enrol).exit_code == 1
     assert "final" in operator.run(
-        enrol.replace("$KZ_REGISTRAR", "--gateway $GATEWAY --as kz-kgd/registrar --key registrar-2.key")
+        enrol.replace("-c kz-registrar", "--gateway $GATEWAY --as kz-kgd/registrar --key registrar-2.key")
     )

@@ -70,7 +70,7 @@ class Administrators:
             assert "country RU: UTC+09:00, ru" in output
             self.read_out[side] = heard[1]
         if "movement plan" in commands:
-            self.mrn = output.partition(":")[0]
+            self.mrn = re.search(r"(\w+): planned", output)[1]
 
     def _receive_files(self, side):
         sentence = re.search(rf"{OTHER[side]} sends (.*?`)\. ", (DOCS / PAGE).read_text())[1]
@@ -93,15 +93,15 @@ def test_two_administrators_reach_a_verified_crossing_and_add_a_post(tmp_path, p
     for step in section(PAGE, "A network of two authorities", "Enrol", "The first crossing", "Verify"):
         both.follow(step)
     russia, china = both.sides.values()
-    assert "state: discharged" in china.run("comity movement show $MRN $OFFICER")
-    china.run("comity find RU/A123BC28 --out trips $OFFICER")
+    assert "state: discharged" in china.run("comity movement show $MRN -c cn-officer")
+    china.run("comity find RU/A123BC28 --out trips -c cn-officer")
     for policy in (china.folder / "cn-gacc/policy").iterdir():
         assert "Authentic: Yes" in china.run(f"comity verify trips/$MRN.crossing --policy {policy}")
     for side in (russia, china):
         assert [each for each in side.get("/v1/status")["conditions"] if each["severity"] == "advice"] == []
     assert "quorum majority" in (china.folder / "cn-gacc/policy/cn-gacc.trust").read_text()
 
-    russia.run("comity crossing pdf trips/$MRN.crossing --policy $TRUST --out a.pdf")
+    russia.run("comity crossing pdf $MRN.crossing --out a.pdf")
     printed = "".join(each.get_textpage().get_text_range() for each in pypdfium2.PdfDocument(russia.folder / "a.pdf"))
     assert all(text in printed for text in ("Kani-Kurgan", "Heihe", "UTC+9", "UTC+8"))
     assert "Тасымалдау" not in printed
@@ -116,14 +116,14 @@ def _add_a_crossing(both):
     russia.run("comity governance corridor --gateway $GATEWAY --out changed.toml")
     with (russia.folder / "changed.toml").open("a") as file:
         file.write(SECOND_CROSSING)
-    russia.run("comity governance propose ru-fts/2 $REGISTRAR --title Zabaikalsk --corridor changed.toml")
+    russia.run("comity governance propose ru-fts/2 -c ru-registrar --title Zabaikalsk --corridor changed.toml")
     both.caught_up("China")
     shown = china.run("comity governance show ru-fts/2 --gateway $GATEWAY")
     assert re.findall(r"(?m)^ +([+-] \w+)", shown) == ["+ post", "+ post", "+ route"]
-    china.run("comity governance approve ru-fts/2 $REGISTRAR")
+    china.run("comity governance approve ru-fts/2 -c cn-registrar")
     wait_until(lambda: len(russia.get("/v1/corridor")["posts"]) == 4, retry_on=httpx.TransportError)
 
-    plan = "comity movement plan $OFFICER --empty --no-containers --manned --vehicle RU/B1 --carrier ru/amur-soy"
+    plan = "comity movement plan -c ru-officer --empty --no-containers --manned --vehicle RU/B1 --carrier ru/amur-soy"
     assert "--exit-post, one of RU/KANIKURGAN, RU/ZABAIKALSK" in russia.attempt(plan).output
     mrn = json.loads(russia.run(f"{plan} --tare-kg 15000 --exit-post RU/ZABAIKALSK --json"))["subject"]
-    assert "entry_post: CNMLX" in russia.run(f"comity movement show {mrn} $OFFICER")
+    assert "entry_post: CNMLX" in russia.run(f"comity movement show {mrn} -c ru-officer")

@@ -31,10 +31,11 @@ def test_each_step_of_the_tutorial_prints_what_the_page_shows(tmp_path):
                 assert reader.stop_network() == 0
             printed = reader.run(step.commands)
             assert is_shown(printed, step.shown), f"{step.commands}printed:\n{printed}"
-    (genuine,) = (path.read_bytes() for path in (tmp_path / "practice" / "trips").glob("*.crossing"))
+    genuine = (tmp_path / "practice" / "wheat.crossing").read_bytes()
     forged = (tmp_path / "practice" / "forged.crossing").read_bytes()
     assert sum(one != other for one, other in zip(genuine, forged, strict=True)) == 1
     assert "5 inclusion  fails" in printed
+    assert "escort 4" not in printed
 
 
 @pytest.mark.parametrize(

@@ -26,7 +26,7 @@ def test_an_auditor_needs_a_server_only_to_fetch_an_archive(tmp_path):
     programs = installed.empty_environment(tmp_path / "light")
     installed.pip(programs, "install", str(installed.build("wheel", installed.ROOT, tmp_path / "dist")))
     every = steps(GUIDES / "auditor.md")
-    offline = next(at for at, step in enumerate(every) if "$GATEWAY" in step.commands)
+    offline = next(at for at, step in enumerate(every) if "comity context" in step.commands)
     done = subprocess.run(
         ["bash", "-euc", "echo END\n".join(step.commands for step in every[:offline])],
         cwd=tmp_path,

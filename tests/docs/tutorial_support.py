@@ -37,6 +37,8 @@ def is_shown(printed, shown):
 
     A line with only `...` stands for at least one other line, and `…` for any text within a line.
     """
+    if "signing as" not in shown:
+        printed = re.sub(r"(?m)^signing as .*\n", "", printed)
     lines = _VARYING.sub("?", shown).splitlines(keepends=True)
     pattern = "".join(r"(?:.*\n)+" if line == "...\n" else re.escape(line).replace("…", ".*") for line in lines)
     return re.fullmatch(pattern, _VARYING.sub("?", printed)) is not None
@@ -74,7 +76,7 @@ class Terminals:
 
 @contextmanager
 def terminals(folder, page=PAGE):
-    """Start the page's practice network in `folder`, and a shell that knows its addresses."""
+    """Start the page's practice network in `folder`, and a shell that has its contexts."""
     (options,) = re.findall(r'make up UP="(.*)"', page.read_text(encoding="utf-8"))
     (folder / "docs").symlink_to(DOCS)
     log = folder / "up.log"
@@ -86,10 +88,11 @@ def terminals(folder, page=PAGE):
         wait_until(lambda: "Ctrl-C" in log.read_text() or network.poll() is not None, log.read_text)
         assert network.poll() is None, log.read_text()
         home, partner = re.findall(r"(?m)^  officer +(http://[^/]+)", log.read_text())
-        environment |= {"GATEWAY": home, "GATEWAY_CN": partner}
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
         with subprocess.Popen(["bash", "-eu"], env=environment, **pipes, **where) as shell:
-            yield Terminals(network, shell, (home, partner))
+            reader = Terminals(network, shell, (home, partner))
+            reader.run(re.search(r"export COMITY_CONTEXTS=.*\n", page.read_text(encoding="utf-8"))[0])
+            yield reader
     finally:
         network.terminate()
         network.wait(PATIENCE_S)

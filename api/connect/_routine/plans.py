@@ -8,14 +8,13 @@ from collections.abc import Mapping, Sequence
 from hashlib import sha256
 from typing import Any
 
+from comity.api._planning import implied_containers, requested_fields
 from comity.api.connect._config import RoutineRule
 from comity.api.connect._errors import NotRoutineError
 from comity.contracts.declaration.record import RELEASED, Declaration
 from comity.contracts.escort.trip_request import Trip
 from comity.contracts.kernel._corridor import Corridor
 from comity.contracts.kernel.identifiers import iso6346_check_digit
-
-_AS_REQUESTED = ("vehicle", "truck", "trailer", "manned", "empty", "priority")
 
 
 def mrn_of(request: Trip, country: str) -> str:
@@ -50,15 +49,14 @@ def plan_of(
     receiver = terms.get("receiver", carrier)
     if receiver not in (carrier, *rule.receivers):
         raise NotRoutineError(f"the request makes {receiver} liable, which `receivers` does not list")
-    declared = sorted({number for each in declarations for number in each.content.containers})
-    if "containers" not in terms and len(declared) > 1:
+    declared = implied_containers(each.content.containers for each in declarations)
+    if "containers" not in terms and declared is None:
         raise NotRoutineError("the request does not say which of the declared containers the truck takes")
     plan = {
-        **{name: terms[name] for name in _AS_REQUESTED if name in terms},
+        **requested_fields(carrier, terms),
         **route,
         "declarations": [each.ucr for each in declarations],
         "containers": terms.get("containers", declared),
-        "carrier": carrier,
         "receiver": receiver,
         "request": request.subject,
     }

@@ -21,6 +21,7 @@ from comity.api.runtime.stop_signals import stop_signals
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.errors import LedgerError, Misuse
 from comity.ledger.time_format import time_text
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli._stores import check_store, claim_store
 from comity.nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
 from comity.nodes.cli.keys import private_key, read_pem, write_new
@@ -45,7 +46,7 @@ _file = click.argument("file", type=click.Path(path_type=Path, dir_okay=False))
 _json = click.option("--json", "as_json", is_flag=True, help="Print the results as JSON.")
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def connect() -> None:
     """Connect a customs system, a broker or a carrier to the ledger.
 

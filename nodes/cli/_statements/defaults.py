@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import datetime
 import secrets
+from collections.abc import Sequence
 from typing import Any
 
 import click
 
+from comity.api._planning import implied_containers, requested_fields
 from comity.api.formats.registry import _typed_number
 from comity.contracts.catalogue import contract_of
 from comity.contracts.kernel._corridor import Corridor, Post
 from comity.contracts.kernel.identifiers import iso6346_check_digit
 from comity.nodes.cli._corridor import corridor_in_force, place_of_post
-from comity.nodes.cli.official_documents._session import Session
+from comity.nodes.cli._questions.records import record_of
+from comity.nodes.cli._session import Session
 
 Payload = dict[str, Any]
 
@@ -21,7 +24,18 @@ _POSTS = ("exit_post", "entry_post")
 # The fields that need no option, by kind of statement or by contract.
 DEFAULTED = {
     "declaration": ("version", "legal_basis"),
-    "escort.plan": (*_POSTS, "route", "corridor_m", "limit_to_border_s"),
+    "escort.plan": (
+        *_POSTS,
+        "route",
+        "corridor_m",
+        "limit_to_border_s",
+        "declarations",
+        "vehicle",
+        "carrier",
+        "receiver",
+        "containers",
+    ),
+    "trip.request": ("departure",),
 }
 
 
@@ -31,7 +45,53 @@ def new_mrn(country: str) -> str:
     return f"{stem}{iso6346_check_digit(stem)}"
 
 
-def complete_decision(session: Session, event: str, ucr: str, payload: Payload) -> None:
+def new_reference(country: str) -> str:
+    return f"{country}-TRIP-{secrets.token_hex(5).upper()}"
+
+
+def complete(session: Session, kind: str, subject: str, payload: Payload) -> None:
+    contract, _, event = kind.partition(".")
+    if kind == "escort.plan":
+        _complete_load(session, payload)
+    if kind == "trip.request" and "departure" not in payload:
+        homes = [each["home"] for each in _declarations(session, payload.get("declarations", ())[:1])]
+        payload["departure"] = homes[0] if homes else session.authority()[0]
+    if contract == "declaration":
+        _complete_decision(session, event, subject, payload)
+    elif contract == "escort":
+        _complete_movement(session, event, payload)
+    else:
+        for name in payload.keys() & {*_POSTS, "post"}:
+            option = f"--{name.replace('_', '-')}"
+            payload[name] = place_of_post(corridor_in_force(session.client), payload[name], option)
+
+
+def _declarations(session: Session, ucrs: Sequence[str]) -> list[dict[str, Any]]:
+    return [record_of(session, "declaration", each) for each in ucrs]
+
+
+def _complete_load(session: Session, payload: Payload) -> None:
+    """Take what the officer has left out from the request, and then from the declarations."""
+    if "request" in payload:
+        request = record_of(session, "trip", payload["request"])
+        # The computer and the crew of one vehicle say nothing about another.
+        is_same_vehicle = payload.get("vehicle") in (None, request["terms"]["vehicle"])
+        for name, value in requested_fields(request["carrier"], request["terms"]).items():
+            if is_same_vehicle or name not in ("truck", "manned"):
+                payload.setdefault(name, value)
+    if not payload.keys() >= {"carrier", "containers"} and (payload.get("declarations") or payload.get("empty")):
+        declarations = _declarations(session, payload.get("declarations", ()))
+        carriers = {each["carrier"] for each in declarations}
+        if len(carriers) == 1 and None not in carriers:
+            payload.setdefault("carrier", carriers.pop())
+        containers = implied_containers(each["content"]["containers"] for each in declarations)
+        if containers is not None:
+            payload.setdefault("containers", containers)
+    if "carrier" in payload:
+        payload.setdefault("receiver", payload["carrier"])
+
+
+def _complete_decision(session: Session, event: str, ucr: str, payload: Payload) -> None:
     governance = session.client.governance()
     version = next((each["version"] for each in governance["contracts"] if each["name"] == "declaration"), 1)
     contract = contract_of("declaration", version) or contract_of("declaration")
@@ -54,7 +114,7 @@ def complete_decision(session: Session, event: str, ucr: str, payload: Payload) 
         payload["number"] = _typed_number(session.authority()[1], payload["number"])
 
 
-def complete_movement(session: Session, event: str, payload: Payload) -> None:
+def _complete_movement(session: Session, event: str, payload: Payload) -> None:
     if event != "plan" and not payload.keys() & {*_POSTS, "route"}:
         return
     corridor = corridor_in_force(session.client)

@@ -1,30 +1,30 @@
 """Turns the fields of a payload schema into command-line options, in the units that people use.
 
-Masses are typed in kilograms, time limits as `90min`, moments with their zone, positions in degrees, and a hash as the
-file that it is of. A map is one option, whose values are separated by commas.
+Masses, durations and times are typed as `_units` reads them, positions in degrees, and a hash as the file that it is
+of. A map is one option, whose values are separated by commas.
 """
 
 from __future__ import annotations
 
 import csv
-import datetime
 import hashlib
 import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from decimal import Decimal
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 import click
+from click.shell_completion import CompletionItem
 
 from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel.identifiers import parse_declaration_number, parse_place
 from comity.contracts.kernel.schema import Field, Schema, Type
 from comity.ledger.parsing.codes import hash_digits
+from comity.nodes.cli._units import duration_s, either_spelling, mass_g, time_ms
 
-_SECONDS = {"s": 1, "min": 60, "h": 3_600, "d": 86_400}
-_match_duration = re.compile(r"([0-9]{1,9}) ?(s|min|h|d)").fullmatch
 # Plurals that do not just end in s, and a field whose name every command has as an option already.
 _OPTION_NAMES = {"quantities": "quantity", "denies": "denies", "ledger": "cited_ledger"}
 # For fields whose schema has no description, and whose name says too little.
@@ -50,23 +50,6 @@ def _integer(text: str) -> int:
     if not re.fullmatch(r"-?[0-9]{1,18}", text):
         raise ValueError(f"expected a whole number, got {text!r:.40}")
     return int(text)
-
-
-def _duration_s(text: str) -> int:
-    found = _match_duration(text)
-    if found is None:
-        raise ValueError(f"expected a whole number with s, min, h or d, such as 90min, got {text!r:.40}")
-    return int(found[1]) * _SECONDS[found[2]]
-
-
-def _moment_ms(text: str) -> int:
-    try:
-        moment = datetime.datetime.fromisoformat(text)
-    except ValueError:
-        moment = None
-    if moment is None or moment.tzinfo is None:
-        raise ValueError(f"expected a time with its zone, such as 2026-11-22T14:05+05:00, got {text!r:.40}")
-    return round(moment.timestamp() * 1000)
 
 
 def _digest(text: str) -> bytes:
@@ -103,10 +86,10 @@ class _Spelling:
 
 # By the unit at the end of a field's name: what replaces it, the placeholder, and the parser.
 _UNITS: dict[str, tuple[str, str, Callable[[str], Any]]] = {
-    "_g": ("_kg", "KG", _scaled(3, "33066.5")),
+    "_g": ("_kg", "KG", partial(mass_g, implied="kg")),
     "_mm_s": ("_m_s", "NUMBER", _scaled(3, "13.9")),
-    "_s": ("", "DURATION", _duration_s),
-    "_ms": ("", "TIME", _moment_ms),
+    "_s": ("", "DURATION", duration_s),
+    "_ms": ("", "TIME", time_ms),
     "_udeg": ("", "DEGREES", _scaled(6, "46.672")),
 }
 
@@ -174,6 +157,11 @@ class _Value(click.ParamType[Any]):
             self.fail(str(error), param, ctx)
         return read
 
+    def shell_complete(self, ctx: click.Context, param: click.Parameter, incomplete: str) -> list[CompletionItem]:
+        if self._spelling.metavar == "FILE":
+            return [CompletionItem(incomplete, type="file")]
+        return [CompletionItem(each) for each in self._kind.json_schema.get("enum", ()) if each.startswith(incomplete)]
+
 
 def is_typeable(field: Field) -> bool:
     """Return whether a field can be an option. Nested content, such as that of a declaration, comes from files."""
@@ -183,6 +171,8 @@ def is_typeable(field: Field) -> bool:
 
 def _field_spelling(field: Field) -> _Spelling:
     name = _OPTION_NAMES.get(field.name, field.name.removesuffix("s") if field.type.element else field.name)
+    if name.endswith("_g"):
+        return _Spelling(name.removesuffix("_g"), "MASS", mass_g)
     return _spelling(name, field.type.element or field.type)
 
 
@@ -199,9 +189,17 @@ def _may_be_empty(field: Field) -> bool:
     return field.type.json_schema.get("minItems") == 0
 
 
-def _help(field: Field, *, required: bool) -> str:
+def in_options(schema: Schema, text: str) -> str:
+    """Replace the names of fields in a schema's text with those of their options."""
+    flags = {each.name: _flag(_field_spelling(each).name) for each in schema.fields if is_typeable(each)}
+    return re.sub(r"`([^`]*)`", lambda found: flags.get(found[1], found[1]), text)
+
+
+def _help(schema: Schema, field: Field, *, required: bool) -> str:
     kind = field.type.element or field.type
-    sentences = [field.meaning or _LABELS.get(field.name) or _field_spelling(field).name.replace("_", " ")]
+    sentences = [
+        in_options(schema, field.meaning) or _LABELS.get(field.name) or _field_spelling(field).name.replace("_", " ")
+    ]
     if kind.schema is not None:
         optional = [_spelling(each.name, each.type) for each in kind.schema.fields if not each.required]
         sentences += [f"may add {', '.join(f'{each.name}={each.metavar}' for each in optional)}"] if optional else []
@@ -209,21 +207,26 @@ def _help(field: Field, *, required: bool) -> str:
         sentences += [f"{name}: {', '.join(words)}" for name, words in choices if words]
     elif "enum" in kind.json_schema:
         sentences.append(f"one of {', '.join(kind.json_schema['enum'])}")
+    sentences += ["in t or kg, such as 33066kg"] if field.name.endswith("_g") else []
     sentences += ["repeat for each"] if field.type.element else []
     sentences += ["required"] if required else []
     return " ".join(f"{each[0].upper()}{each[1:].replace('`', '').rstrip('.')}." for each in sentences)
 
 
-def options_of(field: Field, *, has_default: bool) -> list[click.Option]:
+def options_of(schema: Schema, field: Field, *, has_default: bool) -> list[click.Option]:
     """Return the options of a field. A list that may be empty has a second one that says so."""
-    options = _options_of(field, has_default=has_default)
+    options = _options_of(schema, field, has_default=has_default)
     for each in options:
         each.hidden = bool(field.superseded_by)
+    if field.name.endswith("_g"):  # the released spelling, such as --mass-kg
+        former = _spelling(field.name, field.type)
+        names = [_flag(former.name), f"former_{field.name}"]
+        options.append(click.Option(names, type=_Value(former, field.type), hidden=True))
     return options
 
 
-def _options_of(field: Field, *, has_default: bool) -> list[click.Option]:
-    spelling, text = _field_spelling(field), _help(field, required=field.required and not has_default)
+def _options_of(schema: Schema, field: Field, *, has_default: bool) -> list[click.Option]:
+    spelling, text = _field_spelling(field), _help(schema, field, required=field.required and not has_default)
     flag = _flag(spelling.name)
     if field.type.json_schema.get("type") == "boolean":
         return [click.Option([f"{flag}/--no-{flag[2:]}", _argument(field)], default=None, help=text)]
@@ -242,6 +245,8 @@ def payload_of(schema: Schema, given: Mapping[str, Any]) -> dict[str, Any]:
     payload: dict[str, Any] = {}
     for field in schema.fields:
         value, is_empty = given.get(_argument(field)), given.get(f"no_{field.name}")
+        if (former := given.get(f"former_{field.name}")) is not None:
+            value = either_spelling(_alternatives(field), value, former)
         if value and is_empty:
             raise click.UsageError(f"expected {_alternatives(field)}, got both")
         if is_empty or (value is not None and value != ()):

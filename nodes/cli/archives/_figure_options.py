@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
+from comity.nodes.cli._units import Duration
 from comity.nodes.cli.offline import stop
 from comity.nodes.exit_status import EXIT_USAGE
 
@@ -34,7 +35,7 @@ post_option = click.option(
 )
 utc_offset_option = click.option(
     "--utc-offset-min",
-    type=click.IntRange(-12 * 60, 14 * 60),
+    type=Duration(click.IntRange(-12 * 60, 14 * 60), "min"),
     default=0,
     help="Offset of local time from UTC in minutes, which sets when days begin: 300 in Kazakhstan, 480 in China. "
     "Default: 0.",

@@ -12,6 +12,7 @@ import click
 
 from comity.ledger.errors import LedgerError, Misuse
 from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli.archives._coverage import Coverage
 from comity.nodes.cli.archives._periods import PLACE, Span, exit_on_error, size_at, states_of
 from comity.nodes.cli.connection import checkpoint_for, gateway_option, open_client, signer_options
@@ -34,7 +35,7 @@ _states_option = click.option(
 _json_option = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def state() -> None:
     """Export and verify the ledger's states, from which `comity audit --from` checks a period.
 

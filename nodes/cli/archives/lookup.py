@@ -15,11 +15,11 @@ from typing import TYPE_CHECKING, Any, cast
 
 import click
 
-from comity.contracts.catalogue import CONTRACTS
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.time_format import SHORT, time_text
+from comity.nodes.cli._subjects import is_in_final_state
 from comity.nodes.cli.archives._coverage import Coverage, partial_option
 from comity.nodes.cli.archives._figure_options import index_options
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
@@ -213,16 +213,10 @@ def _within(
     until_ms = None if last is None else _ms(last) + _DAY_MS
     for each in found:
         began_ms, since_ms = each["began_ms"], each["since_ms"]  # None if the record has no such time
-        over = since_ms is not None and since_ms < from_ms and _is_in_final_state(each)
+        over = since_ms is not None and since_ms < from_ms and is_in_final_state(each)
         ahead = began_ms is not None and until_ms is not None and began_ms >= until_ms
         if not over and not ahead:
             yield each
-
-
-def _is_in_final_state(each: dict[str, Any]) -> bool:
-    # Every version counts: a movement shows the states of `escort` 3, while the machine of version 4 has phases.
-    versions = (contract for (name, _), contract in CONTRACTS.items() if name == each["contract"])
-    return any(each["state"] in machine.ends for contract in versions for machine in contract.machines)
 
 
 def _ms(day: datetime.datetime) -> int:

@@ -34,6 +34,7 @@ from comity.ledger.errors import LedgerError, Misuse, Untrue
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.keys.token import KeyUnavailable
 from comity.nodes.cli._following import followed, offered_trust
+from comity.nodes.cli._units import Duration
 from comity.nodes.cli.archives._states import add_due_state, warn_of_repairs
 from comity.nodes.cli.connection import checkpoint_for, connect, gateway_option, signer_options
 from comity.nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
@@ -78,7 +79,7 @@ _recheck_option = click.option(
 @click.option(
     "--every",
     "every_s",
-    type=click.FloatRange(0.1, 86_400),
+    type=Duration(click.FloatRange(0.1, 86_400)),
     default=10.0,
     show_default=True,
     help="Seconds between two requests.",

@@ -18,7 +18,9 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli._stores import check_store, claim_store
+from comity.nodes.cli._units import Duration
 from comity.nodes.cli.bridges import _outage
 from comity.nodes.cli.offline import stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -40,7 +42,7 @@ INBOX = "inbox.sqlite"
 _file = click.argument("file", type=click.Path(path_type=Path, dir_okay=False))
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def bridge() -> None:
     """Connect trucks and gates that use their manufacturers' protocols.
 
@@ -121,7 +123,7 @@ def check(file: Path, as_json: bool) -> None:
 )
 @click.option(
     "--minutes",
-    type=click.FloatRange(min=0.1, max=1440),
+    type=Duration(click.FloatRange(min=0.1, max=1440), "min"),
     default=60,
     show_default=True,
     help="How long the drive takes.",
@@ -129,7 +131,7 @@ def check(file: Path, as_json: bool) -> None:
 @click.option(
     "--every",
     "every_s",
-    type=click.FloatRange(0.1, 3600),
+    type=Duration(click.FloatRange(0.1, 3600)),
     default=5,
     show_default=True,
     help="Seconds between two positions.",
@@ -179,7 +181,7 @@ def play(file: Path, recording: Path, speed: float) -> None:
 @bridge.command()
 @_file
 @click.option("--dry-run", is_flag=True, help="Sign and store nothing: print what would be signed, and why.")
-@click.option("--for", "for_s", type=click.FloatRange(min=0.1), metavar="SECONDS", help="Stop after this many seconds.")
+@click.option("--for", "for_s", type=Duration(click.FloatRange(min=0.1)), help="Stop after this many seconds.")
 @click.option("--json", "as_json", is_flag=True, help="Print lines of JSON.")
 def fleet(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None:
     """Sign what the trucks of a fleet report, as configured in FILE. Runs until you stop it (SIGTERM, SIGINT, SIGHUP).
@@ -206,7 +208,7 @@ def fleet(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None
 @bridge.command()
 @_file
 @click.option("--dry-run", is_flag=True, help="Sign nothing and open nothing: print what would be signed.")
-@click.option("--for", "for_s", type=click.FloatRange(min=0.1), metavar="SECONDS", help="Stop after this many seconds.")
+@click.option("--for", "for_s", type=Duration(click.FloatRange(min=0.1)), help="Stop after this many seconds.")
 @click.option("--json", "as_json", is_flag=True, help="Print lines of JSON.")
 def lane(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None:
     """Sign the readings of one gate lane, as configured in FILE, and open its barrier as soon as they are final.

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import click
 
 from comity.nodes.cli._sending import send_all
-from comity.nodes.cli.connection import command_ledger, gateway_option, open_client
-from comity.nodes.cli.keys import KEY, private_key
+from comity.nodes.cli.connection import _signing_as, command_ledger, gateway_option, open_client
+from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.offline import stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
@@ -127,8 +127,7 @@ def _report(decisions: list[_Decision], failures: Mapping[_Decision, Any], dry_r
 @click.command()
 @click.argument("declarant")
 @gateway_option()
-@click.option("--as", "officer", required=True, metavar="ID", help="An officer of the declarant's authority.")
-@click.option("--key", required=True, type=KEY, help="The officer's private key.")
+@_signing_as("officer")
 @click.option("--reason", required=True, help="Recorded with each decision, and never erased: name no person.")
 @click.option("--dry-run", is_flag=True, help="Show what would be decided, and sign nothing.")
 @click.option("--json", "as_json", is_flag=True, help="Print every decision as JSON.")

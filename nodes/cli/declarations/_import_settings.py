@@ -5,6 +5,7 @@ Nothing is signed or sent because of them alone. Those that sign apply only to `
 
 from __future__ import annotations
 
+import os
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -16,6 +17,10 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, r
 from comity.ledger.keys.token_uri import SCHEME
 from comity.ledger.parsing.text import UnparsableInput
 from comity.ledger.parsing.toml_text import TomlText
+from comity.nodes._contexts import FOLDER_VARIABLE, NAME_VARIABLE, ContextFolder
+from comity.nodes.cli._contexts.defaults import from_environment, resolve
+from comity.nodes.cli._contexts.names import NAMED, VARIABLES
+from comity.nodes.cli._ledger import held_ledger, hold_ledger
 from comity.nodes.cli.keys import KEY
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
@@ -35,8 +40,11 @@ def defaults(path: Path, given: Mapping[str, Any]) -> dict[str, Any]:
     stored = _load(path) if path.is_file() else {}
     if given["gateway"] != "":
         stored = {key: text for key, text in stored.items() if key not in _SIGNING}
-    elif "gateway" not in stored:
-        stop(f"--submit: expected a URL, because {path} has none; give it once with --save-settings", EXIT_USAGE)
+    if given["gateway"] is not None:
+        stored = _with_context(stored, given)
+    if given["gateway"] == "" and "gateway" not in stored:
+        advice = "give it once with --save-settings, or save it with `comity context add`"
+        stop(f"--submit: expected a URL, because {path} has none; {advice}", EXIT_USAGE)
     # These belong together, so one that is given must not be mixed with the saved other.
     replaced = {"home", "partner"} if given["home"] or given["partner"] else set()
     replaced |= {"policy"} if given["named_keys"] else set()
@@ -45,6 +53,27 @@ def defaults(path: Path, given: Mapping[str, Any]) -> dict[str, Any]:
         for key, text in stored.items()
         if not given[_ARGUMENTS[key]] and key not in replaced
     }
+
+
+def _with_context(stored: dict[str, str], given: Mapping[str, Any]) -> dict[str, str]:
+    """Apply the environment and the context. A saved gateway yields only to a context that is chosen explicitly."""
+    ctx = click.get_current_context()
+    is_chosen = NAMED in ctx.meta or (
+        os.environ.keys() & {NAME_VARIABLE, FOLDER_VARIABLE} and ContextFolder().selected()
+    )
+    if "gateway" in stored and not is_chosen:
+        found = from_environment(VARIABLES)
+    else:
+        stored = {key: text for key, text in stored.items() if f"--{key}" not in VARIABLES}
+        typed = {flag: value for flag in VARIABLES if (value := given[_SIGNING[flag[2:]]])}
+        found = resolve(ctx, VARIABLES, typed)
+        if (ledger := found.pop("--ledger", None)) and not held_ledger():
+            hold_ledger(ctx, None, ledger)
+    if given["in_the_open"]:
+        found.pop("--policy", None)
+    for flag in found.keys() & {"--key", "--policy"}:  # they are not relative to the file of the settings
+        found[flag] = found[flag] if found[flag].startswith(SCHEME) else str(Path(found[flag]).absolute())
+    return stored | {flag[2:]: text for flag, text in found.items()}
 
 
 def _argument(key: str, text: str, folder: Path) -> Any:

@@ -13,6 +13,7 @@ from comity.ledger import cbor
 from comity.ledger.atomic_files import PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.statement import parse_statement
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli.files.envelope import json_view, printable
 from comity.nodes.cli.keys import write_all_or_none
 from comity.nodes.cli.offline import read_small_file, stop
@@ -22,7 +23,7 @@ from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 FILE = click.Path(path_type=Path, dir_okay=False)
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def goods() -> None:
     """Move the items of a large declaration to a goods list, and read such a list."""
 

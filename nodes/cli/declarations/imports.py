@@ -231,7 +231,7 @@ class _Arguments:
     metavar="[URL]",
     is_flag=False,
     flag_value="",
-    help="Send what was signed to this gateway, and wait until final. Without URL, use the saved settings.",
+    help="Send to this gateway, and wait until final. Without URL, use the context or the saved settings.",
 )
 @click.option(
     "--save-settings",

@@ -11,18 +11,20 @@ import click
 
 from comity.api.inbound.figures import has_values
 from comity.ledger.keys.loader import KeyLocation
-from comity.nodes.cli.connection import gateway_option, open_client
+from comity.nodes.cli._dry_run import dry_run_option
+from comity.nodes.cli._help.group import OrderedGroup
+from comity.nodes.cli.connection import _signing_as, gateway_option, open_client
 from comity.nodes.cli.declarations._code_tables import code_tables, tables_option
 from comity.nodes.cli.declarations._inbound_comparison import compare
 from comity.nodes.cli.declarations._inbound_recorder import Recorder, exit_status, read_groups, typed_number, typed_ucr
-from comity.nodes.cli.keys import KEY, private_key
+from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.offline import read_policy, stop
 from comity.nodes.exit_status import EXIT_USAGE
 
 _F = TypeVar("_F", bound=Callable[..., Any])
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def inbound() -> None:
     """Record the importing side's declarations, controls and releases, and compare them with the export."""
 
@@ -42,10 +44,7 @@ def _signing_options(command: _F) -> _F:
     for option in (
         click.option("--json", "as_json", is_flag=True, help="Print the results as JSON."),
         click.option("--ucr", help="The export declaration. Needed only until the ledger knows the import's number."),
-        click.option("--key", required=True, type=KEY, help="Private key of the participant that --as names."),
-        click.option(
-            "--as", "signer", required=True, metavar="ID", help="An officer or the system of the importing authority."
-        ),
+        _signing_as("signer"),
         gateway_option(),
     ):
         command = option(command)
@@ -142,6 +141,7 @@ def _by_hand(
 @click.argument("number")
 @_version_option
 @_signing_options
+@dry_run_option
 def declare(export_version: int | None, **arguments: Any) -> None:
     """Record the NUMBER of an import declaration without its file. Needs --ucr."""
     _by_hand("declare_import", {"version": export_version}, **arguments)
@@ -151,6 +151,7 @@ def declare(export_version: int | None, **arguments: Any) -> None:
 @click.argument("number")
 @click.option("--kind", type=click.Choice(["documentary", "physical", "scan"]), help="The kind of control.")
 @_signing_options
+@dry_run_option
 def control(kind: str | None, **arguments: Any) -> None:
     """Record that the import declaration NUMBER is under control."""
     _by_hand("control_import", {"control": kind}, **arguments)
@@ -160,6 +161,7 @@ def control(kind: str | None, **arguments: Any) -> None:
 @click.argument("number")
 @click.option("--guarantee", is_flag=True, help="The goods are released against a guarantee.")
 @_signing_options
+@dry_run_option
 def release(guarantee: bool, **arguments: Any) -> None:
     """Record the release of the goods of the import declaration NUMBER."""
     _by_hand("release_import", {"guarantee": guarantee}, **arguments)
@@ -168,6 +170,7 @@ def release(guarantee: bool, **arguments: Any) -> None:
 @inbound.command()
 @click.argument("number")
 @_signing_options
+@dry_run_option
 def clear(**arguments: Any) -> None:
     """Record that the released import declaration NUMBER is closed."""
     _by_hand("clear_import", {}, **arguments)
@@ -177,6 +180,7 @@ def clear(**arguments: Any) -> None:
 @click.argument("number")
 @click.option("--reason", required=True, help="Why. It is never erased: do not name a person.")
 @_signing_options
+@dry_run_option
 def cancel(reason: str, **arguments: Any) -> None:
     """Cancel the import declaration NUMBER: withdrawn, refused, or recorded by mistake."""
     _by_hand("cancel_import", {"reason": reason}, **arguments)

@@ -18,6 +18,7 @@ from comity.ledger.parsing.codes import hash_digits
 from comity.ledger.parsing.json_text import parse_json_lines
 from comity.ledger.parsing.text import UnparsableInput, decode_text
 from comity.ledger.statement import parse_statement
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli.connection import connect, gateway_option, open_client, signer_options
 from comity.nodes.cli.gateway_errors import is_retryable
 from comity.nodes.cli.keys import write_all_or_none, write_new
@@ -30,7 +31,7 @@ MAX_LINE_BYTES = 512
 _REQUIRED_FIX_FIELDS = {"at_ms", "latitude_udeg", "longitude_udeg"}
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def attachment() -> None:
     """Upload, fetch and copy attachments, which statements name by hash: telemetry, envelopes, goods lists,
     documents.
@@ -229,7 +230,7 @@ def _save_position(path: Path, first: int, waiting: list[int]) -> None:
 # ---- telemetry
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def telemetry() -> None:
     """Create telemetry batches (a truck's track), and verify them against the signed statements."""
 

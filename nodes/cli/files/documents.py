@@ -16,7 +16,9 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError, Misuse
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.time_format import SHORT, time_text
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli._sending import send_one
+from comity.nodes.cli._units import Duration
 from comity.nodes.cli.connection import gateway_option, open_client, signed_statement, signer_options
 from comity.nodes.cli.files.envelope import printable
 from comity.nodes.cli.keys import private_key, read_pem, write_new
@@ -56,7 +58,25 @@ _envelope_keys = click.option(
 _json = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 
 
-@click.group()
+@click.group(
+    cls=OrderedGroup,
+    sections={
+        "Questions": ("list", "records", "show", "history", "check", "kinds"),
+        "Certificates and permits": (
+            "issue",
+            "import",
+            "present",
+            "recognise",
+            "refuse",
+            "waive",
+            "renew",
+            "suspend",
+            "resume",
+            "withdraw",
+        ),
+        "The files of a declaration": ("attach", "get", "seal", "open", "openings"),
+    },
+)
 def document() -> None:
     """Issue and recognise official documents; attach sealed files to a declaration.
 
@@ -174,20 +194,24 @@ def document_seal(
 
 
 @document.command("list")
-@click.argument("ucr")
+@click.argument("ucr", required=False)
 @gateway_option()
 @signer_options
 @_envelope_keys
 @_json
 def document_list(
-    ucr: str,
+    ucr: str | None,
     gateway: str,
     participant_id: str | None,
     key: KeyLocation | None,
     key_paths: tuple[Path, ...],
     as_json: bool,
 ) -> None:
-    """List the documents, the envelope and the goods list of a declaration, and whether this gateway has them."""
+    """List the official documents or, with UCR, the files of a declaration and whether this gateway has them."""
+    if ucr is None:
+        connection = {"gateway": gateway, "participant_id": participant_id, "key": key, "as_json": as_json}
+        click.get_current_context().invoke(document.commands["records"], **connection)
+        return
     keys = _private_keys(key_paths)
     with open_client(gateway, participant_id, key) as client:
         files = _listing(client, ucr, keys)
@@ -219,8 +243,7 @@ def document_list(
     "--wait",
     "wait_s",
     default=0,
-    type=click.IntRange(0),
-    metavar="SECONDS",
+    type=Duration(click.IntRange(0)),
     help="How long to wait for files that have not been copied to this gateway yet.",
 )
 @_json

@@ -18,10 +18,20 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError, Misuse, Untrue
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import Statement, parse_statement
+from comity.nodes.cli._dry_run import dry_run_option
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli._ledger import ledger_option
 from comity.nodes.cli._sending import send_one
-from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement, signer_options
-from comity.nodes.cli.keys import KEY, private_key, read_pem, write_all_or_none, write_new
+from comity.nodes.cli._text import printable_line
+from comity.nodes.cli.connection import (
+    _signing_as,
+    gateway_option,
+    open_client,
+    show_receipt,
+    signed_statement,
+    signer_options,
+)
+from comity.nodes.cli.keys import private_key, read_pem, write_all_or_none, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
 from comity.nodes.cli.payload_files import payload_of_file
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -37,7 +47,7 @@ EVERY_FIELD = "all"
 _OPEN_HERE = "Open on this machine with this private envelope key, not at the gateway; repeat for earlier keys."
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def envelope() -> None:
     """Seal private fields so that only the two authorities can read them, and open them as an authority."""
 
@@ -75,10 +85,8 @@ def _private_key(path: Path) -> EnvelopePrivateKey:
 
 @envelope.command("publish-key")
 @gateway_option()
-@click.option("--key", required=True, type=KEY, help="The registrar's private key.")
-@click.option(
-    "--as", "registrar", required=True, metavar="ID", help="Participant id of the registrar, such as kz-kgd/registrar."
-)
+@_signing_as("registrar")
+@dry_run_option
 @click.option("--authority", required=True, metavar="NAME", help="Name of the authority, such as kz-kgd.")
 @click.option("--public-key", required=True, type=FILE, help="The .pub file that `comity envelope new-key` wrote.")
 @click.option("--json", "as_json", is_flag=True, help="Print the receipt as JSON.")
@@ -380,12 +388,7 @@ def printable(value: Any) -> str:
 
     It also escapes the control characters and text-direction marks that JSON leaves unchanged.
     """
-    return _printable_line(json.dumps(value, ensure_ascii=False))
-
-
-def _printable_line(text: str) -> str:
-    """Escape the characters with which an untrusted text could imitate another line or control the terminal."""
-    return "".join(char if char.isprintable() else json.dumps(char)[1:-1] for char in text)
+    return printable_line(json.dumps(value, ensure_ascii=False))
 
 
 def _print_fields(openings: tuple[Opening, ...]) -> None:
@@ -396,7 +399,7 @@ def _print_fields(openings: tuple[Opening, ...]) -> None:
 # ---- disclosure to third parties
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def disclosure() -> None:
     """Disclose selected private fields to a third party, who can verify them offline."""
 

@@ -17,6 +17,7 @@ from comity.api.attachments.off_ledger import MAX_REASON_CHARS
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.time_format import DAY, time_text
+from comity.nodes.cli._subjects import is_plate
 from comity.nodes.cli.connection import command_ledger, gateway_option, open_client, signer_options
 from comity.nodes.cli.files.erase import is_signed
 from comity.nodes.cli.keys import private_key
@@ -54,6 +55,8 @@ def hold(
     as_json: bool,
 ) -> None:
     """Place or lift a legal hold on the files about SUBJECT: a UCR, an MRN or a participant id.
+
+    This stops no truck: `comity movement hold` does that.
 
     Only an officer or registrar of the gateway's authority may do this. While the hold is in force, no envelope,
     document, telemetry or other file about SUBJECT expires or can be erased, including files that arrive later. A hold
@@ -98,6 +101,8 @@ def hold(
         else:
             statement = sign_hold(signer, **fields)
         client.put_hold(statement.raw)
+        if not (lift or as_json or is_plate(subject)):
+            click.echo("note: a legal hold keeps files; to stop the truck, use `comity movement hold`", err=True)
         if as_json:
             _show(client, subject, as_json)
         elif lift:

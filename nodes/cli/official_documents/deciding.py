@@ -5,7 +5,8 @@ from __future__ import annotations
 import click
 
 from comity.contracts.kernel.identifiers import parse_mrn, parse_ucr
-from comity.nodes.cli.official_documents._session import Session, id_argument, with_session
+from comity.nodes.cli._session import Session, with_decision
+from comity.nodes.cli._subjects import id_argument
 from comity.nodes.cli.offline import canonical_identifier, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
@@ -18,7 +19,7 @@ _version = click.option("--version", type=int, help="The version that you examin
 @id_argument
 @_version
 @_note
-@with_session
+@with_decision
 def recognise(session: Session, document: str, version: int | None, note: str | None) -> None:
     """Recognise a document of the other side."""
     session.send("document.recognise", document, {"version": version, "note": note}, "recognised")
@@ -27,7 +28,7 @@ def recognise(session: Session, document: str, version: int | None, note: str | 
 @click.command()
 @id_argument
 @_reason
-@with_session
+@with_decision
 def refuse(session: Session, document: str, reason: str) -> None:
     """Refuse to recognise a document of the other side."""
     session.send("document.refuse", document, {"reason": reason}, "refused")
@@ -36,7 +37,7 @@ def refuse(session: Session, document: str, reason: str) -> None:
 @click.command()
 @id_argument
 @_note
-@with_session
+@with_decision
 def waive(session: Session, document: str, note: str | None) -> None:
     """Rely on the other side's inspection, and waive your own of that truck."""
     record = session.document(document)
@@ -61,7 +62,7 @@ def _own_act(session: Session, event: str, document: str, reason: str, done: str
 @click.command()
 @id_argument
 @_reason
-@with_session
+@with_decision
 def suspend(session: Session, document: str, reason: str) -> None:
     """Suspend your side's document, or your recognition of the other side's."""
     _own_act(session, "suspend", document, reason, "suspended")
@@ -70,7 +71,7 @@ def suspend(session: Session, document: str, reason: str) -> None:
 @click.command()
 @id_argument
 @_reason
-@with_session
+@with_decision
 def resume(session: Session, document: str, reason: str) -> None:
     """End your side's suspension of a document or of its recognition."""
     _own_act(session, "resume", document, reason, "resumed")
@@ -79,7 +80,7 @@ def resume(session: Session, document: str, reason: str) -> None:
 @click.command()
 @id_argument
 @_reason
-@with_session
+@with_decision
 def withdraw(session: Session, document: str, reason: str) -> None:
     """Withdraw your side's document for good, or your recognition of the other side's."""
     _own_act(session, "withdraw", document, reason, "withdrawn")
@@ -88,7 +89,7 @@ def withdraw(session: Session, document: str, reason: str) -> None:
 @click.command()
 @id_argument
 @_note
-@with_session
+@with_decision
 def acknowledge(session: Session, document: str, note: str | None) -> None:
     """Take an alert about trucks under way with this document off your side's queue. The trucks stay blocked."""
     session.send("document.acknowledge", document, {"note": note}, "acknowledged")
@@ -98,7 +99,7 @@ def acknowledge(session: Session, document: str, note: str | None) -> None:
 @id_argument
 @click.option("--ucr", help="The declaration that is to use it.")
 @click.option("--mrn", help="The movement that is to use a permit, or the only one that a certificate covers.")
-@with_session
+@with_decision
 def present(session: Session, document: str, ucr: str | None, mrn: str | None) -> None:
     """Add a document to your declaration or movement, without an amendment."""
     if (ucr is None) == (mrn is None):
@@ -114,7 +115,7 @@ def present(session: Session, document: str, ucr: str | None, mrn: str | None) -
 @click.argument("agency")
 @click.argument("kinds", nargs=-1, metavar="[KIND]...")
 @_reason
-@with_session
+@with_decision
 def authorise(session: Session, agency: str, kinds: tuple[str, ...], reason: str) -> None:
     """As a registrar, set the kinds that an agency issues and recognises. It loses all others."""
     payload = {"document_kinds": list(kinds) or None, "reason": reason}

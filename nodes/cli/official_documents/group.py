@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from comity.nodes.cli._questions.records import history_command
 from comity.nodes.cli.files.documents import document as document
 from comity.nodes.cli.official_documents import deciding, issuing, reading
 
@@ -22,6 +23,7 @@ for _command in (
     reading.kinds,
     reading.records,
     reading.show,
+    history_command("document"),
     reading.check,
     reading.export,
     reading.original,

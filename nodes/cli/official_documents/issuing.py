@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import datetime
 import json
-import re
 from collections.abc import Callable, Mapping
 from dataclasses import asdict
-from decimal import Decimal
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -15,33 +13,21 @@ import click
 
 from comity.contracts.document.v1.payloads import CONFORMS, FINDING_CODES, METHODS, RESULTS
 from comity.contracts.official_documents.ids import document_id
-from comity.nodes.cli.files.documents import read_plain_file
-from comity.nodes.cli.official_documents._session import (
+from comity.nodes.cli._session import (
     FILE,
     Session,
-    id_argument,
     policy_option,
-    typed_id,
-    with_session,
+    with_decision,
 )
-from comity.nodes.cli.offline import stop
+from comity.nodes.cli._subjects import id_argument, typed_id
+from comity.nodes.cli._units import MASS_G
+from comity.nodes.cli.files.documents import read_plain_file
+from comity.nodes.cli.offline import DAY, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity.api.attachments.documents import Document
     from comity.api.formats.sps.reader import SpsCertificate
-
-_DAY = click.DateTime(["%Y-%m-%d"])
-_match_mass = re.compile(r"(\d{1,12}(?:\.\d{1,6})?) ?(t|kg)", re.ASCII | re.IGNORECASE).fullmatch
-
-
-def _grams(_context: click.Context, _parameter: click.Parameter, text: str | None) -> int | None:
-    if text is None:
-        return None
-    found = _match_mass(text.strip())
-    if found is None:
-        raise click.BadParameter(f"expected a mass with its unit, such as 75t or 24500.5kg, got {text!r}")
-    return round(Decimal(found[1]) * (1_000_000 if found[2].lower() == "t" else 1_000))
 
 
 def _date(day: datetime.datetime | None) -> str | None:
@@ -52,8 +38,8 @@ def _common_options(command: Callable[..., None]) -> Callable[..., None]:
     options = (
         click.option("--holder", "holders", multiple=True, metavar="ID", help="Who may use it. Repeat for each."),
         click.option("--ucr", help="The only declaration that may use it."),
-        click.option("--mass", "mass_g", callback=_grams, metavar="75t", help="Net mass, in t or kg."),
-        click.option("--until", type=_DAY, metavar="DATE", help="The last day. Default: as late as its kind allows."),
+        click.option("--mass", "mass_g", type=MASS_G, help="Net mass, in t or kg."),
+        click.option("--until", type=DAY, help="The last day. Default: as late as its kind allows."),
         click.option("--replaces", metavar="NUMBER", help="Your side's document that this one replaces."),
         click.option(
             "--partner", metavar="NAME", help="The authority that is to recognise it. Default: the other one."
@@ -124,7 +110,7 @@ def _inspection(session: Session, options: Mapping[str, Any]) -> dict[str, Any] 
 @click.option("--name", help="The company or plant. It can never be erased: do not name a person.")
 @click.option("--goods", "codes", multiple=True, metavar="CODE", help="Tariff chapter, heading or code that it covers.")
 @click.option("--trips", type=int, help="How many trips a permit allows.")
-@click.option("--from", "first", type=_DAY, metavar="DATE", help="The first day. Default: today.")
+@click.option("--from", "first", type=DAY, help="The first day. Default: today.")
 @click.option("--mrn", help="The movement that was inspected, or the only one that may use it.")
 @click.option("--method", type=click.Choice(METHODS), help="Of an inspection.")
 @click.option("--result", type=click.Choice(RESULTS), help="Of an inspection.")
@@ -134,10 +120,10 @@ def _inspection(session: Session, options: Mapping[str, Any]) -> dict[str, Any] 
     metavar="N",
     help="The movement's `load_number` when it was inspected. Default: its load at the time of signing.",
 )
-@click.option("--weighed", "weighed_g", callback=_grams, metavar="38.2t", help="The mass that an inspection found.")
+@click.option("--weighed", "weighed_g", type=MASS_G, help="The mass that an inspection found.")
 @click.option("--finding", "findings", multiple=True, metavar="CODE[=NOTE]", help=f"One of {', '.join(FINDING_CODES)}.")
 @_common_options
-@with_session
+@with_decision
 def issue(session: Session, kind: str, number: str, **options: Any) -> None:
     """Issue a certificate, approval, inspection result or permit, for the other side to recognise.
 
@@ -173,7 +159,7 @@ def _read_certificate(original: Document, path: Path) -> SpsCertificate:
 @click.argument("file", type=FILE)
 @click.option("--kind", help="Default: by the file's TypeCode.")
 @_common_options
-@with_session
+@with_decision
 def import_(session: Session, file: Path, kind: str | None, **options: Any) -> None:
     """Issue the certificate in a UN/CEFACT SPSCertificate file (ePhyto, veterinary), and attach the file sealed.
 
@@ -222,10 +208,10 @@ def read(file: Path) -> None:
 
 @click.command()
 @id_argument
-@click.option("--until", required=True, type=_DAY, metavar="DATE", help="The new last day.")
+@click.option("--until", required=True, type=DAY, help="The new last day.")
 @click.option("--file", "files", multiple=True, type=FILE, help="The new original, to attach sealed.")
 @policy_option
-@with_session
+@with_decision
 def renew(
     session: Session, document: str, until: datetime.datetime, files: tuple[Path, ...], policy_path: Path | None
 ) -> None:

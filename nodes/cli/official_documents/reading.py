@@ -12,11 +12,12 @@ import click
 
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn, parse_ucr
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
+from comity.nodes.cli._session import FILE, Session, with_session
+from comity.nodes.cli._subjects import id_argument
+from comity.nodes.cli._text import printable_line
 from comity.nodes.cli.connection import gateway_option, open_client
 from comity.nodes.cli.files.documents import save_opened
-from comity.nodes.cli.files.envelope import _printable_line
 from comity.nodes.cli.keys import write_new
-from comity.nodes.cli.official_documents._session import FILE, Session, id_argument, with_session
 from comity.nodes.cli.offline import canonical_identifier, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE
 
@@ -44,11 +45,11 @@ def kinds(gateway: str, as_json: bool) -> None:
     for kind in agreed["kinds"]:
         counted = "" if kind["unit"] == "none" else f", counts {kind['unit']}"
         facts = f"applies to {kind['applies_to']}{counted}, issued by {kind['issued_by']}, {kind['valid_days']} days"
-        click.echo(_printable_line(f"{kind['name']}: {kind['title']} ({facts})"))
+        click.echo(printable_line(f"{kind['name']}: {kind['title']} ({facts})"))
         for each in agreed["requirements"]:
             if each["kind"] == kind["name"]:
                 click.echo(
-                    _printable_line(f"  required from {each['exporting']} to {each['importing']}: {each['rule']}")
+                    printable_line(f"  required from {each['exporting']} to {each['importing']}: {each['rule']}")
                 )
     if not agreed["kinds"]:
         click.echo("this network does not use the contract document: see `comity governance propose --contract`")

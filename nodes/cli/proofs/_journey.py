@@ -11,6 +11,7 @@ from comity.contracts.proofs._journey.file import MAX_JOURNEY_BYTES, START, enco
 from comity.contracts.proofs._journey.legs import HOLDS, by_ledger, check_leg
 from comity.contracts.proofs._journey.links import in_order_of_travel
 from comity.ledger.errors import LedgerError
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
 from comity.nodes.cli.proofs import _printing
@@ -30,7 +31,7 @@ _policies_option = click.option(
 )
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def journey() -> None:
     """Join the crossing certificates of a journey into one file, and print it."""
 

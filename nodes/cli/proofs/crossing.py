@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
@@ -16,18 +17,23 @@ from comity.contracts.kernel.identifiers import parse_mrn
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
 from comity.nodes.cli._corridor import corridor_option
+from comity.nodes.cli._help.group import OrderedGroup
+from comity.nodes.cli._ledger import command_parameter
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import canonical_identifier, progress_bar, read_policy, read_small_file, stop
 from comity.nodes.cli.proofs import _printing
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
+if TYPE_CHECKING:
+    from comity.api.client.http import Client
+
 FILE = click.Path(path_type=Path, dir_okay=False)
 # Private, because a certificate shows who was where, and when.
 FILE_MODE = 0o600
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def crossing() -> None:
     """Create and print a crossing certificate: a movement's statements, proofs and times in one file."""
 
@@ -74,7 +80,8 @@ def crossing_make(
     if archive is not None:
         raw = _from_archive(archive, policy, movement, not without_declarations)
     else:
-        raw = _from_gateway(gateway or "", policy, movement, not without_declarations, participant_id, key)
+        with open_client(gateway or "", participant_id, key) as client:
+            raw = _from_gateway(client, policy, movement, not without_declarations)
     write_new(out, raw, FILE_MODE)
     _show(out, policy, raw, as_json)
 
@@ -91,14 +98,11 @@ def _from_archive(archive: Path, policy: bytes, mrn: str, declarations: bool) ->
         stop(f"{archive}: {error.filename or ''}: {error.strerror or error}", EXIT_UNAVAILABLE)
 
 
-def _from_gateway(
-    gateway: str, policy: bytes, mrn: str, declarations: bool, participant_id: str | None, key: KeyLocation | None
-) -> bytes:
+def _from_gateway(client: Client, policy: bytes, mrn: str, declarations: bool) -> bytes:
     from comity.api.certificates.builder import require_valid_certificate
     from comity.contracts.proofs.certificate import parse_certificate
 
-    with open_client(gateway, participant_id, key) as client:
-        raw = client.certificate(mrn, declarations=declarations)
+    gateway, raw = command_parameter("gateway"), client.certificate(mrn, declarations=declarations)
     try:
         require_valid_certificate(policy, raw)
     except LedgerError as error:

@@ -4,17 +4,16 @@ from __future__ import annotations
 
 import json
 import time
-from datetime import UTC, datetime
 from io import BytesIO
 from pathlib import Path
-from typing import Any
 
 import click
 
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.keys.loader import KeyLocation
-from comity.nodes.cli._ledger import ledger_option
-from comity.nodes.cli.keys import KEY
+from comity.nodes.cli._help.group import OrderedGroup
+from comity.nodes.cli._units import Quantity, time_ms
+from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.offline import canonical_identifier, policy_option, read_policy, read_scanned, stop
 from comity.nodes.cli.proofs.verify import report
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
@@ -23,39 +22,18 @@ from comity.nodes.shell_commands import command
 QR_SCALE = 6
 
 
-class _Time(click.ParamType[int]):
-    """A time parameter in ISO 8601 form with a time zone, such as 2026-11-22T14:05:00Z."""
-
-    name = "TIME"
-
-    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> int:
-        if isinstance(value, int):
-            return value
-        try:
-            at = datetime.fromisoformat(value)
-        except ValueError:
-            self.fail(f"expected a time such as 2026-11-22T14:05:00Z, got {value[:40]!r}", param, ctx)
-        if at.tzinfo is None:
-            self.fail(f"expected a time with its zone, such as 2026-11-22T14:05:00Z, got {value[:40]!r}", param, ctx)
-        return int(at.astimezone(UTC).timestamp())
+TIME = Quantity("time", lambda text: time_ms(text) // 1000)
 
 
-TIME = _Time()
-
-
-@click.group("pass")
+@click.group("pass", cls=OrderedGroup)
 def crossing_pass() -> None:
     """Fetch, show and verify crossing passes."""
 
 
 @crossing_pass.command("fetch")
-@click.argument("mrn")
-@click.option("--gateway", required=True, metavar="URL", help="Address of a gateway, such as http://127.0.0.1:8080.")
-@ledger_option
-@click.option("--key", type=KEY, help="Private key of the participant that --as names.")
-@click.option(
-    "--as", "participant_id", metavar="ID", help="Your participant id. Needed for everything that is not public."
-)
+@click.argument("mrn", metavar="MRN|PLATE")
+@gateway_option()
+@signer_options
 @click.option(
     "--out", required=True, type=click.Path(path_type=Path, dir_okay=False), help="File to write the .pass to."
 )
@@ -85,14 +63,14 @@ def fetch(
     cannot be reached.
     """
     from comity.contracts.kernel.identifiers import parse_mrn
-    from comity.nodes.cli.connection import open_client
+    from comity.nodes.cli._subjects import is_plate, mrn_of
     from comity.nodes.cli.keys import write_new
 
-    movement = canonical_identifier(parse_mrn, mrn, "MRN")
+    movement = None if is_plate(mrn) else canonical_identifier(parse_mrn, mrn, "MRN")
     if qr is not None:
         _check_qr_output(qr)
     with open_client(gateway, participant_id, key) as client:
-        data = client.crossing_pass(movement, form=form)
+        data = client.crossing_pass(movement or mrn_of(client, mrn, "decision"), form=form)
     write_new(out, data, PRIVATE_FILE_MODE)
     click.echo(f"{out}: {len(data)} bytes; verify with: {command('pass', 'verify', out, '--policy', 'POLICY')}")
     if qr is not None:

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
@@ -38,7 +39,7 @@ FOLDER = "evidence"
 MAX_LISTED = 10_000
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def evidence() -> None:
     """List, show, create and verify evidence: signatures that contradict each other, or that no honest log can have.
 

@@ -30,6 +30,8 @@ import click
 from comity.ledger.atomic_files import replace_file, write_new_file
 from comity.ledger.errors import LedgerError, Malformed, Untrue
 from comity.ledger.time_format import time_text
+from comity.nodes.cli._help.group import OrderedGroup
+from comity.nodes.cli._units import Duration
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.shell_commands import command
@@ -43,7 +45,7 @@ _FILE = click.Path(path_type=Path, dir_okay=False)
 _JSON = click.option("--json", "as_json", is_flag=True, help="Print as JSON.")
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def trust() -> None:
     """Create, update and show a trust file. Give it as --policy: it verifies proofs of every period."""
 
@@ -98,14 +100,13 @@ def create(genesis_path: Path, authority: str, majority: bool, further: bool, ou
     "wait_s",
     default=10,
     show_default=True,
-    type=click.IntRange(0, 3600),
+    type=Duration(click.IntRange(0, 3600)),
     help="Seconds to wait for a gateway whose validators have not signed the latest change yet.",
 )
 @click.option(
     "--max-age",
     "max_age_s",
-    type=click.IntRange(1),
-    metavar="SECONDS",
+    type=Duration(click.IntRange(1)),
     help="Refuse a source whose newest checkpoint was cosigned longer ago. Only new entries make a new checkpoint.",
 )
 @click.option(

@@ -20,6 +20,7 @@ import click
 
 from comity.ledger.safe_text import escape_controls
 from comity.ledger.time_format import time_text
+from comity.nodes.cli._units import Duration
 from comity.nodes.cli.offline import (
     MAX_SMALL_FILE_BYTES,
     STATEMENT_SUFFIX,
@@ -66,8 +67,7 @@ _START_BYTES = 64
 @click.option(
     "--max-age",
     "max_age_s",
-    type=click.IntRange(1),
-    metavar="SECONDS",
+    type=Duration(click.IntRange(1)),
     help="Refuse an answer of --against that is older. Only new entries make a new checkpoint. Without it, an "
     "archive shows that a file is current for one day.",
 )
@@ -186,7 +186,10 @@ def report(
         if not not_checked:
             click.echo("not checked: the file is not in any known format")
         elif verbose:
-            click.echo("\n  ".join(("not checked:", *map(escape_controls, not_checked))))
+            # The limits of a proof mean nothing for a file that proves nothing.
+            limits = all_not_checked([each for _, each in found if each.assessment.authentic])
+            lines = map(escape_controls, limits or ["whatever depends on a check that fails"])
+            click.echo("\n  ".join(("not checked:", *lines)))
         else:
             click.echo("Add --verbose for every check, and for what such a file cannot prove.")
         failed = [check for _, each in found for check in each.checks if _lacks_signers(check)]

@@ -9,9 +9,11 @@ import click
 
 from comity.contracts.official_documents import kinds
 from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.cli._dry_run import dry_run_option
 from comity.nodes.cli._sending import send_one
-from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement
-from comity.nodes.cli.keys import KEY, private_key
+from comity.nodes.cli._units import Duration
+from comity.nodes.cli.connection import _signing_as, gateway_option, open_client, show_receipt, signed_statement
+from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.offline import stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
@@ -28,8 +30,8 @@ _TITLE_CHARS = 200
 def _registrar_options(command: Callable[..., None]) -> Callable[..., None]:
     for option in (
         click.option("--json", "as_json", is_flag=True, help="Print the receipt as JSON."),
-        click.option("--as", "registrar", required=True, metavar="ID", help="Participant id of the registrar."),
-        click.option("--key", required=True, type=KEY, help="The registrar's private key."),
+        _signing_as("registrar"),
+        dry_run_option,
         gateway_option(),
     ):
         command = option(command)
@@ -58,7 +60,7 @@ def _propose(client: Client, proposal_id: str, payload: Any, key: KeyLocation, r
 @click.option("--applies-to", type=click.Choice(kinds.SCOPES), help="What it is about. It cannot be changed later.")
 @click.option("--unit", type=click.Choice(kinds.UNITS), help="What each truck writes off. Default: none.")
 @click.option("--issued-by", type=click.Choice(kinds.ISSUERS), help="Default: agency. `nobody` retires the kind.")
-@click.option("--valid-days", type=int, help="The longest validity. Default: 366.")
+@click.option("--valid-days", type=Duration(click.INT, "d"), help="The longest validity. Default: 366.")
 @click.option("--cited-as", help="The certificate mark or document code by which declarations cite it, besides KIND.")
 @click.option("--priority/--no-priority", default=None, help="Whether its holders are served first.")
 @click.option("--title-ru", help="The title in Russian.")

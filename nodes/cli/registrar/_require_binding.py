@@ -22,9 +22,10 @@ import click
 
 from comity.contracts.kernel.parameters import ALL_ROLES, BINDABLE_ROLES, NO_ROLES
 from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.cli._dry_run import dry_run_option
 from comity.nodes.cli._sending import send_one
-from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement
-from comity.nodes.cli.keys import KEY, private_key
+from comity.nodes.cli.connection import _signing_as, gateway_option, open_client, show_receipt, signed_statement
+from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.offline import stop
 from comity.nodes.exit_status import EXIT_FAILED
 
@@ -48,8 +49,8 @@ def extended_roles(present: str, added: tuple[str, ...]) -> str:
     "roles", nargs=-1, required=True, metavar="ROLE...", type=click.Choice([ALL_ROLES, _CUSTOMS, *BINDABLE_ROLES])
 )
 @gateway_option()
-@click.option("--key", required=True, type=KEY, help="The registrar's private key.")
-@click.option("--as", "registrar", required=True, metavar="ID", help="Participant id of the registrar.")
+@_signing_as("registrar")
+@dry_run_option
 @click.option("--json", "as_json", is_flag=True, help="Print the receipt as JSON.")
 def require_binding(
     proposal_id: str, roles: tuple[str, ...], gateway: str, key: KeyLocation, registrar: str, as_json: bool

@@ -38,10 +38,20 @@ from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.time_format import SHORT, time_text
 from comity.nodes.cli._corridor import corridor_change_lines, corridor_in_force, corridor_lines, corridor_option
+from comity.nodes.cli._dry_run import dry_run_option, is_dry_run
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli._ledger import held_ledger, ledger_option
 from comity.nodes.cli._sending import send_one
-from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement, signer_options
-from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new
+from comity.nodes.cli._units import Duration
+from comity.nodes.cli.connection import (
+    _signing_as,
+    gateway_option,
+    open_client,
+    show_receipt,
+    signed_statement,
+    signer_options,
+)
+from comity.nodes.cli.keys import private_key, read_public_key, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
 from comity.nodes.cli.registrar._document_proposals import define_document, require_documents
 from comity.nodes.cli.registrar._early_activation import refuse_early_activation, without_release_option
@@ -57,10 +67,7 @@ if TYPE_CHECKING:
 _FILE = click.Path(path_type=Path, dir_okay=False)
 _GATEWAY = gateway_option()
 _JSON = click.option("--json", "as_json", is_flag=True, help="Print as JSON.")
-_KEY = click.option("--key", "key_path", required=True, type=KEY, help="The registrar's private key.")
-_AS = click.option(
-    "--as", "registrar", required=True, metavar="ID", help="Participant id of the registrar, such as kz-kgd/registrar."
-)
+_REGISTRAR = _signing_as("registrar", "key_path")
 _REASON = click.option("--reason", required=True, help="The reason. It can never be erased: do not name people.")
 _READ = click.option(
     "--proposal",
@@ -70,7 +77,7 @@ _READ = click.option(
 )
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def governance() -> None:
     """Propose and approve joint decisions: parameters, contracts, keys, legal basis, membership."""
 
@@ -83,8 +90,7 @@ governance.add_command(require_documents)
 @governance.command("propose")
 @click.argument("proposal_id", metavar="PROPOSAL")
 @_GATEWAY
-@_KEY
-@_AS
+@_REGISTRAR
 @click.option("--title", required=True, help="The purpose, in one line. It can never be erased: do not name people.")
 @click.option(
     "--parameter",
@@ -130,7 +136,7 @@ governance.add_command(require_documents)
     "--overlap",
     default=0,
     show_default=True,
-    type=click.IntRange(0),
+    type=Duration(click.IntRange(0)),
     help="Seconds for which the old key or CA stays valid.",
 )
 @click.option(
@@ -153,6 +159,7 @@ governance.add_command(require_documents)
 )
 @without_release_option
 @_JSON
+@dry_run_option
 def propose(
     proposal_id: str,
     gateway: str,
@@ -180,7 +187,7 @@ def propose(
         statement = signed_statement(key, "governance.propose", registrar, proposal_id, payload, client=client)
         # After the schema has checked the changes. The signature has not left this process yet.
         refuse_early_activation(client, changes, is_overridden=without_release)
-        if out is None:
+        if out is None or is_dry_run():
             show_receipt(send_one(client, statement.raw), as_json)
     if out is not None:
         write_new(out, statement.raw)
@@ -199,14 +206,14 @@ def propose(
 @governance.command("approve")
 @click.argument("proposal_id", metavar="PROPOSAL")
 @_GATEWAY
-@_KEY
-@_AS
+@_REGISTRAR
 @_READ
 @without_release_option
 @click.option(
     "--signed-by", type=_FILE, help="The .pub file of the registrar who proposed, if you do not trust the gateway."
 )
 @_JSON
+@dry_run_option
 def approve(
     proposal_id: str,
     gateway: str,
@@ -297,8 +304,7 @@ def _answer(
 
 @governance.command("approve-ahead")
 @click.argument("proposed", metavar="FILE", type=_FILE)
-@_KEY
-@_AS
+@_REGISTRAR
 @click.option("--signed-by", required=True, type=_FILE, help="The .pub file of the registrar who signed the proposal.")
 @click.option("--out", required=True, type=_FILE, help="File to write the signed approval to.")
 @ledger_option
@@ -334,11 +340,11 @@ def approve_ahead(proposed: Path, key_path: KeyLocation, registrar: str, signed_
 @governance.command("reject")
 @click.argument("proposal_id", metavar="PROPOSAL")
 @_GATEWAY
-@_KEY
-@_AS
+@_REGISTRAR
 @_READ
 @_REASON
 @_JSON
+@dry_run_option
 def reject(proposal_id: str, **options: Any) -> None:
     """Reject the other side's PROPOSAL, which closes it."""
     _answer("reject", proposal_id, **options)
@@ -347,11 +353,11 @@ def reject(proposal_id: str, **options: Any) -> None:
 @governance.command("withdraw")
 @click.argument("proposal_id", metavar="PROPOSAL")
 @_GATEWAY
-@_KEY
-@_AS
+@_REGISTRAR
 @_READ
 @_REASON
 @_JSON
+@dry_run_option
 def withdraw(proposal_id: str, **options: Any) -> None:
     """Withdraw your own open PROPOSAL, or an approved one not yet in force if every authority does the same.
 
@@ -477,8 +483,7 @@ def authority_keys(gateway: str, as_json: bool) -> None:
 @click.option(
     "--policy", "known", required=True, type=_FILE, help="An earlier policy file of this network, of any period."
 )
-@_KEY
-@_AS
+@_REGISTRAR
 @click.option("--further", is_flag=True, help="Also require the extra cosignatures that both authorities agreed on.")
 @click.option("--out", required=True, type=_FILE, help="File to write the new policy to.")
 def policy(

@@ -75,6 +75,8 @@ from comity.ledger.tlog.signed_changes import (
 )
 from comity.ledger.tlog.trust import TrustFile, TrustPolicy, parse_trust_file, signed_changes_of, trust_policy
 from comity.nodes.cli._following import authority_of, present_trust
+from comity.nodes.cli._help.group import OrderedGroup
+from comity.nodes.cli._units import Duration
 from comity.nodes.cli.connection import gateway_option, open_client
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import read_policy, read_small_file
@@ -174,7 +176,7 @@ _CHANGES = click.option(
 _JSON = click.option("--json", "as_json", is_flag=True, help="Print as JSON.")
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def membership() -> None:
     """Add, replace or remove validators. The registrars of both authorities sign each change."""
 
@@ -384,7 +386,9 @@ def check(file: Path, genesis_path: Path, gateway: str | None, changes: Path | N
 @membership.command("submit")
 @click.argument("file", type=_FILE)
 @gateway_option()
-@click.option("--wait", default=0, show_default=True, type=click.IntRange(0, 3600), help="Retry for this many seconds.")
+@click.option(
+    "--wait", default=0, show_default=True, type=Duration(click.IntRange(0, 3600)), help="Retry for this many seconds."
+)
 @_JSON
 def submit(file: Path, gateway: str, wait: int, as_json: bool) -> None:
     """Submit a change that both registrars have signed. Submit the same FILE again to see its state.

@@ -68,6 +68,7 @@ from comity.api._conditions import CONDITION_TYPES
 from comity.api.runtime._store_record import StoreRecord
 from comity.ledger.errors import Misuse
 from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli.archives.mirror import _Mirror, _recheck_option, _StopRequest
 from comity.nodes.cli.connection import gateway_option, signer_options
 from comity.nodes.cli.offline import progress_bar, stop
@@ -88,7 +89,7 @@ _config_option = click.option("--config", "config_path", required=True, type=_FI
 _json_option = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def backup() -> None:
     """Back up the ledger and the attachments, and restore the attachments.
 

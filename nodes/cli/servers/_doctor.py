@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
+from comity.nodes.cli._units import Duration
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -27,7 +28,7 @@ _FILE = click.Path(path_type=Path, dir_okay=False)
 @click.option(
     "--wait",
     "wait_s",
-    type=click.FloatRange(0, 3600),
+    type=Duration(click.FloatRange(0, 3600)),
     default=5.0,
     show_default=True,
     help="Seconds for which a validator's peers are tried and awaited.",

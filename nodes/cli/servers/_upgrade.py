@@ -7,10 +7,11 @@ from dataclasses import asdict
 
 import click
 
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli.connection import gateway_option, open_client
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def upgrade() -> None:
     """Show the next step of an upgrade."""
 

@@ -15,6 +15,7 @@ from typing import NoReturn
 import click
 
 from comity.ledger.atomic_files import PUBLIC_FILE_MODE
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli.keys import write_all_or_none
 from comity.nodes.exit_status import EXIT_USAGE
 
@@ -36,7 +37,7 @@ def _folder(directory: Path, *names: str) -> None:
     directory.mkdir(parents=True, exist_ok=True)
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def certificate() -> None:
     """Create a CA for an authority, or a TLS certificate for one of its nodes."""
 

@@ -21,6 +21,7 @@ import click
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import LedgerError
 from comity.nodes.cli._corridor import corridor_lines, corridor_option, warn_of_corridor
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli.keys import token_option
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 from comity.nodes.shell_commands import command
@@ -69,7 +70,7 @@ def _usage_error(message: str) -> NoReturn:
     raise SystemExit(EXIT_USAGE)
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def network() -> None:
     """Set up a network."""
 

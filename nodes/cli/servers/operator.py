@@ -13,6 +13,7 @@ import click
 from comity.api._conditions import CONDITION_TYPES
 from comity.api.runtime._store_record import StoreRecord
 from comity.ledger.algorithms import PrivateKey
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli._stores import check_store
 from comity.nodes.cli.keys import token_option
 from comity.nodes.cli.servers._move_in import gateway_move_in
@@ -28,7 +29,7 @@ def _usage_error(message: str) -> NoReturn:
     raise SystemExit(EXIT_USAGE)
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def validator() -> None:
     """Run a validator, or set up a new one."""
 
@@ -257,7 +258,7 @@ def validator_run(path: Path) -> None:
     raise SystemExit(run_validator(config))
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def gateway() -> None:
     """Run a gateway, or set up another one."""
 

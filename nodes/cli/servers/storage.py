@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 import click
 
+from comity.nodes.cli._help.group import OrderedGroup
 from comity.nodes.cli.offline import PROGRESS_S, progress_count
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.shell_commands import command
@@ -25,7 +26,7 @@ if TYPE_CHECKING:
 _DIRECTORY = click.Path(path_type=Path, file_okay=False, exists=True)
 
 
-@click.group()
+@click.group(cls=OrderedGroup)
 def storage() -> None:
     """Check or repair the data of a stopped validator.
 

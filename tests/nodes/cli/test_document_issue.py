@@ -42,7 +42,7 @@ class BorderClient:
 @pytest.fixture
 def client(tmp_path, monkeypatch):
     found = BorderClient()
-    monkeypatch.setattr("comity.nodes.cli.official_documents._session.open_client", lambda *_: nullcontext(found))
+    monkeypatch.setattr("comity.nodes.cli._session.open_client", lambda *_: nullcontext(found))
     monkeypatch.chdir(tmp_path)
     run_command("keys", "new", "key")
     return found

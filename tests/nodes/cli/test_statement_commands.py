@@ -17,10 +17,9 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.queries import governed_settings
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import parse_statement
-from comity.nodes.cli import participant
+from comity.nodes.cli import _session, participant
 from comity.nodes.cli._enrol_request import key_digits
-from comity.nodes.cli._statements.commands import declaration, movement
-from comity.nodes.cli.official_documents import _session
+from comity.nodes.cli._statements.groups import declaration, movement
 from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.contracts.corridors_support import PILOT, pilot_with

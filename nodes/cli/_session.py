@@ -1,9 +1,8 @@
-"""What the commands about official documents share: the caller's options, ids as people type them, and signing."""
+"""What the commands about records share: the caller's options, its connection, signing, and output."""
 
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -13,14 +12,14 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity.contracts.official_documents.ids import ID_PATTERN, document_id, parse_document_id
 from comity.ledger.errors import LedgerError, Misuse
 from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.cli._dry_run import dry_run_option, is_dry_run
 from comity.nodes.cli._sending import send_one
+from comity.nodes.cli._text import printable_line
 from comity.nodes.cli.connection import gateway_option, open_client, signed_statement, signer_options
-from comity.nodes.cli.files.envelope import _printable_line
 from comity.nodes.cli.keys import private_key
-from comity.nodes.cli.offline import canonical_identifier, read_policy, stop
+from comity.nodes.cli.offline import read_policy, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
 if TYPE_CHECKING:
@@ -50,6 +49,15 @@ class Session:
     def countries(self) -> dict[str, str]:
         return {each["name"]: each["country"] for each in self.client.status()["authorities"]}
 
+    def record(self, contract: str, subject: str) -> dict[str, Any]:
+        # Gateways of the first releases have only these routes.
+        own = {
+            "declaration": self.client.declaration,
+            "escort": self.client.movement,
+            "registry": self.client.participant,
+        }
+        return dict((own[contract](subject) if contract in own else self.client.record(contract, subject))["record"])
+
     def document(self, document: str) -> dict[str, Any]:
         from comity.api.client.http import NotFound
 
@@ -73,7 +81,7 @@ class Session:
             sealed = [seal_document(document, file, keys) for file in files]
         except LedgerError as error:
             stop(str(error), EXIT_USAGE if isinstance(error, Misuse) else EXIT_FAILED)
-        for each in sealed:
+        for each in () if is_dry_run() else sealed:
             self.client.put_attachment(DOCUMENT.media_type, each.raw)
         return [each.sha256 for each in sealed]
 
@@ -90,7 +98,7 @@ class Session:
             click.echo(json.dumps(value, indent=2))
             return
         for line in lines:
-            click.echo(_printable_line(line))
+            click.echo(printable_line(line))
 
 
 def with_session(function: Callable[..., None]) -> Callable[..., None]:
@@ -107,22 +115,14 @@ def with_session(function: Callable[..., None]) -> Callable[..., None]:
     return command
 
 
+def with_decision(function: Callable[..., None]) -> Callable[..., None]:
+    """Like `with_session`, for a command that signs one statement, and so can have a dry run."""
+    return dry_run_option(with_session(function))
+
+
 @contextmanager
 def _session(gateway: str, participant: str | None, key: KeyLocation | None, as_json: bool) -> Iterator[Session]:
     if participant is None or key is None:
-        stop("identify yourself with --as and --key", EXIT_USAGE)
+        stop("identify yourself with --as and --key, or save them with `comity context add`", EXIT_USAGE)
     with open_client(gateway, participant, key) as client:
         yield Session(client, participant, key, as_json)
-
-
-def typed_id(text: str) -> str:
-    """Return the id of a document that is given as kind, country and printed number."""
-    parts = text.strip().split("/", 2)
-    # An underscore in an id stands for a character outside ASCII, so such a text is an id already.
-    if len(parts) == 3 and not ("_" in parts[2] and re.fullmatch(ID_PATTERN, text)):
-        text = document_id(parts[0].lower(), parts[1].upper(), parts[2])
-    return canonical_identifier(parse_document_id, text, "DOCUMENT")
-
-
-def id_argument(command: Callable[..., None]) -> Callable[..., None]:
-    return click.argument("document", callback=lambda _context, _parameter, text: typed_id(text))(command)

@@ -1,0 +1,18 @@
+"""What a plan takes from the carrier's request and the declarations, whether an officer or the connector signs it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+_NOT_IN_A_PLAN = ("departure", "wanted_ms", "note")
+
+
+def requested_fields(carrier: str, terms: Mapping[str, Any]) -> dict[str, Any]:
+    return {"carrier": carrier} | {name: value for name, value in terms.items() if name not in _NOT_IN_A_PLAN}
+
+
+def implied_containers(declared: Iterable[Iterable[str]]) -> list[str] | None:
+    """Return the containers of a truck's declarations, or None if there are several: it may take only some."""
+    numbers = {number for each in declared for number in each}
+    return list(numbers) if len(numbers) < 2 else None

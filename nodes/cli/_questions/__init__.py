@@ -1,0 +1,1 @@
+"""The commands that answer questions: `queue`, and `list`, `show` and `history` for each kind of record."""

@@ -1,0 +1,99 @@
+"""A user finds a command from the help, a suggestion or the shell, and writes quantities in one way."""
+
+import subprocess
+import sys
+
+import click
+import pytest
+from click.shell_completion import BashComplete
+
+from comity.nodes.cli import _units, comity
+from comity.nodes.cli._command_table import FIRST_COMMANDS
+from comity.nodes.cli._help.suggestions import _TASKS
+from comity.nodes.cli._text import local_time
+from tests.commands import run_command
+
+
+def commands(group=comity, prefix=""):
+    context = click.Context(group)
+    for name in group.list_commands(context):
+        command = group.get_command(context, name)
+        yield prefix + name, command
+        if isinstance(command, click.Group):
+            yield from commands(command, f"{prefix}{name} ")
+
+
+def test_the_help_names_real_commands_and_cuts_no_summary():
+    every = dict(commands())
+    assert {*_TASKS, *(name for names in FIRST_COMMANDS.values() for name in names)} <= every.keys()
+    for path, group in every.items():
+        if isinstance(group, click.Group):
+            assert {name for names in group.sections.values() for name in names} <= group.commands.keys()
+            assert "..." not in run_command(path, "--help").stdout.partition("Options:")[2], path
+
+
+def test_the_help_imports_no_command():
+    program = "from comity.nodes.cli import comity; comity(['-h'], standalone_mode=False); print(*sys.modules)"
+    loaded = subprocess.check_output([sys.executable, "-c", f"import sys; {program}"], text=True).split()
+    assert not {"comity.ledger", "comity.contracts", "comity.api"} & set(loaded)
+
+
+@pytest.mark.parametrize(
+    ("typed", "meant"),
+    [
+        ("movment", "movement"),
+        ("movement lsit", "movement list"),
+        ("declaration recognize A", "declaration recognise"),
+        ("keys revoke", "participant revoke"),
+        ("truck stop 123ABC18", "movement hold"),
+        ("certificate 123ABC18", "movement certificate"),
+        ("crossing print", "crossing pdf"),
+        ("declaration lodge a.xml", "import"),
+    ],
+)
+def test_a_wrong_guess_is_answered_with_the_command(typed, meant):
+    assert f"Did you mean:\n  comity {meant}: " in run_command(*typed.split(), status=2).stderr
+
+
+@pytest.mark.parametrize(
+    ("words", "typed", "expected"),
+    [("", "mov", "movement"), ("movement", "sei", "seize"), ("movement answer X --verdict", "mis", "misread")],
+)
+def test_the_shell_completes(words, typed, expected):
+    found = BashComplete(comity, {}, "comity", "_COMITY_COMPLETE").get_completions(words.split(), typed)
+    assert [each.value for each in found] == [expected]
+
+
+def test_bash_accepts_the_completion_script():
+    script = run_command("completion", "bash", status=0).stdout
+    assert "comity" in subprocess.check_output(["bash", "-ec", f"{script}\ncomplete -p"], text=True)
+
+
+def test_every_decision_has_a_dry_run():
+    questions = {"list", "show", "history", "requests", "certificate", "compare"}
+    for path, command in commands():
+        group, _, name = path.partition(" ")
+        if group in ("movement", "declaration", "participant", "inbound") and name:
+            assert any("--dry-run" in each.opts for each in command.params) == (name not in questions), path
+
+
+def test_every_option_in_seconds_takes_a_duration():
+    for path, command in commands():
+        for option in command.params:
+            if option.name.endswith("_s") and not option.name.startswith(("field_", "at_")):
+                assert option.type("2min") == option.type("120") == 120, (path, option.name)
+
+
+@pytest.mark.parametrize(("text", "grams"), [("45t", 45_000_000), ("33066.5 KG", 33_066_500), ("0.000001t", 1)])
+def test_a_mass_is_exact(text, grams):
+    assert _units.mass_g(text) == _units.mass_g(text, "kg") == grams
+
+
+@pytest.mark.parametrize("text", ["45", "33,066kg", "1,5t", "45lb", "1e3kg", "0.0005kg", ""])
+def test_a_doubtful_mass_is_refused(text):
+    with pytest.raises(ValueError, match="with its unit"):
+        _units.mass_g(text)
+
+
+def test_a_printed_time_can_be_typed_again():
+    assert _units.time_ms(local_time(1_795_312_800_000)) == 1_795_312_800_000

@@ -1,0 +1,117 @@
+"""Questions, dry runs and everyday tasks, through contexts and real gateways."""
+
+import json
+import shlex
+
+import pytest
+
+from comity.nodes.provisioning.rehearsal_network import init_network
+from tests.api.connect.world_support import World, side_of
+from tests.commands import run_command
+from tests.nodes.network import AUTHORITIES, ORIGIN
+
+pytestmark = pytest.mark.processes
+PEOPLE = {
+    "kz": "kz-kgd/officer",
+    "cn": "cn-gacc/officer",
+    "registrar": "kz-kgd/registrar",
+    "carrier": "kz/carrier/steppe",
+    "stranger": "kz/declarant/other",
+}
+
+
+def run(line, status=0):
+    return run_command(*shlex.split(line), status=status).output
+
+
+def data(line):
+    return json.loads(run(f"{line} --json"))
+
+
+@pytest.fixture(scope="module")
+def world(tmp_path_factory):
+    with World(tmp_path_factory.mktemp("world")).running() as world, pytest.MonkeyPatch.context() as patch:
+        patch.setenv("COMITY_CONTEXTS", str(world.folder / "contexts"))
+        patch.chdir(world.folder)
+        for name, who in PEOPLE.items():
+            network = f"--gateway {world.urls['kz-kgd']} --policy {world.trust(side_of(who))}"
+            run(f"context add {name} --as {who} --key {world.key(who)} {network}")
+        yield world
+
+
+def test_a_held_truck_is_found_by_its_plate_and_says_what_stops_it(world):
+    mrn = world.trip(2, "start", vehicle="KZ/102ABC18")
+    assert "neither an MRN nor the plate" in run("movement hold 102ABC", 2)
+    assert f"{mrn}: would be held" in run("movement hold '102 abc 18' --dry-run")
+    assert f"{mrn}: held" in run("movement hold '102 abc 18' --reason 'dogs\nstate: free'")
+    assert world.kinds(mrn).count("incident") == 1
+    assert "stopped by" in run("movement show 102ABC18 --summary -c carrier")
+    assert "\nstate: held\n" in run("movement show 102ABC18")
+    assert "dogs\\nstate: free" in run("movement history 102ABC18").splitlines()[-1]
+    assert all(mrn in run(each) for each in ("queue", "movement list --state held", "movement list --open"))
+    assert all(
+        mrn not in run(f"movement list {each}") for each in ("-c stranger", "--state planned", "--to 2020-01-01")
+    )
+    assert "may not see it" in run(f"movement show {mrn} --summary -c stranger", 1)
+    assert "would reject" in run(f"movement start {mrn} --dry-run", 1)
+
+    seize = "movement seize 102ABC18 --mass 1.5t --reason-code legal_order"
+    run(seize)
+    assert "--removals-before 1" in run(seize, 2)
+    assert data(f"movement show {mrn}")["balance"]["seized_g"] == 1_500_000
+    assert "seized, 1,500" in run("movement certificate 102ABC18")
+    run(f"verify {mrn}.crossing")
+
+
+def test_a_dry_run_names_the_trucks_that_it_would_stop_and_records_nothing(world):
+    mrn = world.trip(3, "start", vehicle="KZ/103ABC18")
+    ucr, size = data(f"movement show {mrn}")["declarations"][0]["ucr"], world.size()
+    basis = "--legal-basis 'Smart Customs pilot,4,2025-07-01' --reason-code health"
+    assert "it would stop KZ/103ABC18" in run(f"declaration suspend-recognition {ucr} {basis} -c cn --dry-run")
+    run("keys new dry.key")
+    for line in (
+        f"document issue inspection S-1 --mrn {mrn} --method scan --result conforms",
+        f"inbound declare {world.numbers()[2]} --ucr {ucr} -c cn",
+        "enrol --participant kz/dry --role carrier --public-key dry.key.pub -c registrar",
+        "governance propose kz-kgd/1 --title a --parameter offer_lapse_s=600 --out dry.cose -c registrar",
+        "participant revoke kz/truck/t-001 --reason stolen -c registrar",
+    ):
+        assert run(f"{line} --dry-run").endswith("nothing was signed\n")
+    assert (world.size(), (world.folder / "dry.cose").exists()) == (size, False)
+    assert "cn-gacc: recognised" in run(f"declaration show {ucr} --summary")
+    assert ucr in run("declaration list --state released")
+    assert [each["kind"].partition(".")[2] for each in data(f"declaration history {ucr}")["history"]] == world.kinds(
+        ucr
+    )
+    assert run("document list") == "no documents\n"
+
+
+def test_a_plan_takes_a_requests_terms_and_a_plate_with_two_trips_decides_nothing(world):
+    plans = []
+    for _ in range(2):
+        request = data("movement request --vehicle KZ/104ABC18 --trailer KZ/04T18 --manned --empty -c carrier")[
+            "subject"
+        ]
+        assert request in run("queue")
+        plans.append(data(f"movement plan --request {request} --corridor-m 200 --limit-to-border 2h")["subject"])
+        assert plans[-1] in run("movement requests -c carrier")
+    record = data("movement show " + plans[0])
+    assert (record["carrier"], record["trailer"], record["empty"]) == (PEOPLE["carrier"], "KZ/04T18", True)
+    refusal = run("movement start 104ABC18", 1)
+    assert all(mrn in refusal and world.kinds(mrn) == ["plan"] for mrn in plans)
+
+
+def test_repeating_a_revocation_spares_the_replacement(world):
+    revoke = "participant revoke kz/auditor --reason stolen -c registrar"
+    run(revoke)
+    run("keys new auditor.key")
+    run("participant rotate kz/auditor --public-key auditor.key.pub -c registrar")
+    assert "--kid: expected one of" in run(revoke, 2)
+    assert "1 revoked, 1 active" in run("participant list --role auditor")
+
+
+def test_a_context_signs_nothing_for_another_ledger(world):
+    other = init_network(world.folder / "other", origin=ORIGIN, authorities=AUTHORITIES)
+    signer = f"--as {PEOPLE['kz']} --key {world.key(PEOPLE['kz'])} --gateway {world.urls['kz-kgd']}"
+    run(f"context add other {signer} --policy {other.directory}/policy/kz-kgd.trust")
+    assert "serves another ledger" in run(f"declaration register {world.lodged()[0]} -c other", 1)
