@@ -9,7 +9,7 @@ from pathlib import Path
 import click
 import pytest
 
-from comity.ledger.binding import genesis_sha256_of
+from comity.ledger.binding import genesis_sha256_of, is_bound_elsewhere
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli import comity
 from comity.nodes.cli._contexts.defaults import _MODES, first_ready
@@ -108,7 +108,8 @@ def test_an_option_overrides_the_environment_which_overrides_the_context(monkeyp
 def test_a_statement_is_bound_to_the_contexts_ledger_and_its_signer_is_named(network):
     said = run("-c cn sign --kind declaration.register --about A --out a.cose").stderr
     statement, ledger = parse_statement(Path("a.cose").read_bytes()), genesis_sha256_of(network.genesis.read_bytes())
-    assert (statement.iss, statement.genesis_sha256) == ("cn-gacc/officer", ledger)
+    assert statement.iss == "cn-gacc/officer"
+    assert [is_bound_elsewhere(statement.cti, "A", each) for each in (ledger, bytes(32))] == [False, True]
     assert said == f"signing as cn-gacc/officer on {ORIGIN} (ledger {ledger.hex()[:8]}, context cn)\n"
 
 

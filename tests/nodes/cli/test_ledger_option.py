@@ -45,7 +45,7 @@ def test_signing_offline_binds_to_the_named_ledger(sign, tmp_path, monkeypatch, 
         monkeypatch.setenv("COMITY_LEDGER", value)
     result = sign() if by_variable else sign("--ledger", value)
     statement = parse_statement((tmp_path / "out.cose").read_bytes())
-    assert (result.exit_code, result.stderr) == (0, "")
+    assert (result.exit_code, "warning" in result.stderr, LEDGER.hex()[:8] in result.stderr) == (0, False, True)
     assert is_bound(statement.cti)
     assert not is_bound_elsewhere(statement.cti, statement.sub, LEDGER)
 
