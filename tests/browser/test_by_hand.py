@@ -167,6 +167,9 @@ def test_a_ruling_keeps_goods_that_were_seized_at_home_from_counting_as_exported
         return {(each["status"], each["crossed"]) for each in corridor.record(trip)["account"]}
 
     assert rule("seized") == {("crossed", True), ("seized", False)}
+    # A form that is filled before the other side's signature has reached the page is rightly refused.
+    go(kz, address("movement", trip.mrn))
+    expect(kz.locator("main .badge", has_text="Handed over").first).to_be_visible()
     assert rule("crossed") == {("crossed", True)}
 
 

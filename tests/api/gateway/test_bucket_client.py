@@ -9,7 +9,7 @@ import pytest
 
 from comity.api.gateway._shared_storage import BucketSettings
 from comity.api.gateway.files._storage.interfaces import StorageUnavailable
-from comity.api.gateway.files._storage.s3 import S3BlobStore
+from comity.api.gateway.files._storage.s3 import S3BlobStore, _session
 from comity.ledger.errors import Misuse
 from comity.nodes.config import ConfigError, load_gateway_config
 from comity.nodes.provisioning.rehearsal_network import init_network
@@ -64,6 +64,7 @@ def test_neither_the_environment_nor_a_redirect_leads_to_another_server(monkeypa
         serving(404, {}) as (other, strays),
         serving(status, {"Location": other, "x-amz-bucket-region": "eu-west-1"}) as (endpoint, seen),
     ):
+        _session.cache_clear()  # so that it is made in this environment
         for name in ("AWS_ENDPOINT_URL", "AWS_EC2_METADATA_SERVICE_ENDPOINT", "AWS_CONTAINER_CREDENTIALS_FULL_URI"):
             monkeypatch.setenv(name, other)
         for name, value in {"http_proxy": other, "no_proxy": "", "AWS_DEFAULTS_MODE": "auto"}.items():

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import secrets
+import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import cache
 from typing import Any
 
 import boto3
@@ -37,6 +39,18 @@ _CONFIG = Config(
     request_checksum_calculation="when_required",
     response_checksum_validation="when_required",
 )
+_SESSION_LOCK = threading.Lock()
+
+
+@cache
+def _session() -> Any:
+    return boto3.session.Session()
+
+
+def _new_client(**arguments: Any) -> Any:
+    """Share one session, because each parses the description of S3 anew. It is not thread-safe, but its clients are."""
+    with _SESSION_LOCK:
+        return _session().client("s3", **arguments)
 
 
 def _config(settings: BucketSettings) -> Config:
@@ -72,8 +86,7 @@ class S3BlobStore:
         self._pairs, self._is_paired = pairs, False
         self.place = f"{settings.name}/{settings.prefix}".removesuffix("/")
         # With explicit keys, the client does not look for credentials elsewhere.
-        self._client: Any = boto3.session.Session().client(
-            "s3",
+        self._client: Any = _new_client(
             endpoint_url=settings.endpoint,
             region_name=settings.region,
             aws_access_key_id=settings.access_key,
