@@ -24,7 +24,7 @@ from comity.nodes.config import load_validator_config
 from comity.nodes.demo.authoring.custom_stories import recognition_of
 from comity.nodes.demo.authoring.scenario import Authority, Scenario, Truck
 from comity.nodes.demo.pictures import hash_of, picture
-from comity.nodes.demo.traffic import BROKEN, DIFFERS, TrafficGenerator, TrafficTiming, Trip
+from comity.nodes.demo.traffic import _TARE_G, BROKEN, DIFFERS, TrafficGenerator, TrafficTiming, Trip
 from comity.nodes.environment import Environment
 from comity.nodes.membership.identity import load_identity
 from comity.nodes.ordering.blocks import encode_block
@@ -127,7 +127,7 @@ class RecordedTraffic(TrafficGenerator):
 
     def _new_trip(self, truck: Truck, incident: int = 0) -> Trip:
         """Number the trip by its second, as the live traffic does, so that no number is used twice."""
-        return Trip(self, truck, int(self.now_s()) - self.FIRST_NUMBER_S, incident)
+        return Trip(self, truck, int(self.now_s()) - self.FIRST_NUMBER_S, incident, tare_g=_TARE_G)
 
     async def _leave_goods(self, authority: Authority) -> None:
         """Leave two declarations that a carrier can request a trip for, and one whose recognition is suspended."""

@@ -45,6 +45,7 @@ INCIDENT_CYCLE_TRIPS: Final = (
 )
 WAITING_MAX: Final = 3
 BROKEN, DIFFERS, WAITS = 1, 3, 5
+_TARE_G: Final = 14_600_000  # of a simulated truck with its empty container
 DISPUTED_MASS_SHARE: Final = 0.97  # the shortfall exceeds every tolerance
 _OF_TRAFFIC: Final = re.compile(r"[A-Z]{2}26-[A-Z]+-[0-9]+")  # the UCRs and trip requests that are not a visitor's
 UNDER_WAY: Final = (
@@ -127,6 +128,7 @@ class TrafficGenerator:
 
     def adopt(self, trip: Trip) -> None:
         """Drive a trip that is planned already, as soon as its truck is free."""
+        trip.tare_g = trip.tare_g or _TARE_G
         self._adopted[trip.truck.id] = trip
         if trip.truck.id not in self._fleet:
             self._fleet.add(trip.truck.id)
@@ -168,7 +170,8 @@ class TrafficGenerator:
                     (self._number - self._first) % INCIDENT_CYCLE_TRIPS if self.counts.waiting < WAITING_MAX else 0
                 )
                 carrier = self._carriers.get(self.scenario.participants[truck.id].authority, truck.carrier)
-                trips.create_task(self._follow(Trip(self, truck, self._number, incident, carrier), planned=False))
+                trip = Trip(self, truck, self._number, incident, carrier, tare_g=_TARE_G)
+                trips.create_task(self._follow(trip, planned=False))
                 await asyncio.sleep(self._pace.step_s * 2)
 
     async def _left_on_the_road(self) -> list[Trip]:
@@ -182,7 +185,7 @@ class TrafficGenerator:
                     "".join(each["ucr"] for each in record["declarations"]),
                 )
                 if truck is not None and _OF_TRAFFIC.fullmatch(ucr):
-                    found.append(trip := Trip(self, truck, int(ucr.rpartition("-")[2]), 0))
+                    found.append(trip := Trip(self, truck, int(ucr.rpartition("-")[2]), 0, tare_g=_TARE_G))
                     trip.mrn = record["mrn"]
         return found
 
@@ -271,6 +274,7 @@ class Trip:
     turn: int
     carrier: str = ""  # the truck's own carrier by default
     rng: random.Random = field(default_factory=random.Random)
+    tare_g: int = 0  # without one, the scales report the goods alone
 
     def __post_init__(self) -> None:
         scenario = self.traffic.scenario
@@ -437,6 +441,8 @@ class Trip:
 
     async def load(self) -> None:
         load = {"containers": [self.container], "mass_g": self.mass_g}
+        if self.tare_g and self.traffic.scenario.records_findings:
+            load |= {"mass_g": self.mass_g + self.tare_g, "tare_g": self.tare_g}
         await self.terminal(self.leaves, "weighbridge", "load", load)
 
     async def seal(self) -> None:
@@ -528,7 +534,7 @@ class Trip:
             await self.traffic.say(side.officer, side.name, "escort.resume", self.mrn, payload)
 
     async def offer(self) -> None:
-        offer = {"seals": await self._readings(), "mass_g": self.mass_g}
+        offer = await self._weighing()
         await self.camera(self.leaves, "weighbridge", "offer", offer, "gate")
 
     async def _answered(self) -> None:
@@ -537,12 +543,13 @@ class Trip:
         await self.answer()
 
     async def answer(self) -> None:
-        answer = {"seals": await self._readings(), "mass_g": self.mass_g}
+        answer = await self._weighing()
         if self.turn != DIFFERS:
             await self.terminal(self.enters, "weighbridge", "accept", answer)
             return
-        answer["mass_g"] = int(self.mass_g * DISPUTED_MASS_SHARE)
-        await self.camera(self.enters, "weighbridge", "accept_with_differences", answer, "gate")
+        answer["mass_g"] -= self.mass_g - int(self.mass_g * DISPUTED_MASS_SHARE)
+        event = "accept" if self.traffic.scenario.records_findings else "accept_with_differences"
+        await self.camera(self.enters, "weighbridge", event, answer, "gate")
 
     async def _settle(self) -> None:
         """Resolve a dispute. A side without visitors decides quickly, so that the other side's visitor can act."""
@@ -577,16 +584,17 @@ class Trip:
         await self.traffic.say(side.officer, side.name, kind, self.mrn, {**terms, "reason": "checked"})
 
     async def unload(self) -> None:
-        unload = {"as_declared": True, "seals": await self._readings()}
+        unload = {"as_declared": True, "seals": (await self._weighing())["seals"]}
         if self.traffic._has_routine and not (await self._record())["finding_details"]:
-            await self.terminal(self.enters, "weighbridge", "read", {"seals": unload["seals"], "mass_g": self.mass_g})
+            await self.terminal(self.enters, "weighbridge", "read", await self._weighing())
         if not await self._is_taken_as_routine("movements", self.partner, "arrived"):
             await self.customs(self.partner, "escort.unload", self.mrn, unload)
 
-    async def _readings(self) -> list[dict[str, str]]:
-        """Return intact readings of the current seals, whoever applied them."""
+    async def _weighing(self) -> dict[str, Any]:
+        """Return a reading with the seals and the tare on record, because a visitor may have loaded or resealed."""
         record = await self._record()
-        return [{"id": seal["id"], "state": "intact"} for seal in record["seals"] if seal["state"] == "intact"]
+        seals = [{"id": seal["id"], "state": "intact"} for seal in record["seals"] if seal["state"] == "intact"]
+        return {"seals": seals, "mass_g": self.mass_g + (record.get("tare_g") or 0)}
 
     # --- waiting for visitors
 

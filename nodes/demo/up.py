@@ -126,7 +126,8 @@ async def demonstration(
     network = _network(root, scenario, history_days, validators)
     # A network that an earlier release made rejects the fields of newer contract versions.
     genesis = cast(Genesis, parse_entry(network.genesis.read_bytes()))
-    scenario = replace(scenario, contracts=(f"declaration:{genesis.contracts.get('declaration', 1)}",))
+    versions = tuple(f"{name}:{genesis.contracts.get(name, 1)}" for name in ("declaration", "escort"))
+    scenario = replace(scenario, contracts=versions)
     keys = _keys(root, network, scenario)
     try:
         history = await _record_history(scenario, keys, network) if history_days else None

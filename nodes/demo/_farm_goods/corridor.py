@@ -17,6 +17,7 @@ from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.pictures import picture
 from comity.nodes.demo.steps import CheckFailed, require
+from comity.nodes.demo.traffic import _TARE_G
 from comity.nodes.provisioning.rehearsal_network import document_statements
 
 KZ, CN = "kz-kgd", "cn-gacc"
@@ -140,7 +141,7 @@ class Corridor(Participants):
             "limit_to_destination_s": 5_400,
         }
         await self.say(KZ_OFFICER, "escort.plan", mrn, plan)
-        await self.say(KZ_GATE, "escort.load", mrn, {"containers": [], "mass_g": mass_g})
+        await self.say(KZ_GATE, "escort.load", mrn, {"containers": [], "mass_g": _TARE_G + mass_g, "tare_g": _TARE_G})
         seals = [{"id": f"HS{serial:08}", "class": "H"}]
         await self.say(KZ_GATE, "escort.seal", mrn, {"seals": seals, "photo": picture("seal", mrn)})
         return mrn
@@ -155,7 +156,7 @@ class Corridor(Participants):
         """Send a reading that finds the truck as it was loaded."""
         record = await self.movement(mrn)
         seals = [{"id": seal["id"], "state": "intact"} for seal in record["seals"]]
-        await self.say(who, f"escort.{event}", mrn, {"seals": seals, "mass_g": record["goods_g"], **more})
+        await self.say(who, f"escort.{event}", mrn, {"seals": seals, "mass_g": _TARE_G + record["goods_g"], **more})
 
     async def finish(self, mrn: str) -> None:
         """Take a truck that Kazakhstan has offered across the border, and unload it."""
