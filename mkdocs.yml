@@ -13,6 +13,7 @@ extra:
 exclude_docs: |
   /redirects.toml
   /reference/pages.toml
+  /reference/chapters/
 extra_css: [site.css]
 hooks: [tests/site_hooks.py]
 plugins:

@@ -208,7 +208,7 @@ PROBLEMS: dict[str, ProblemType] = {
         404,
         "This gateway prints no certificates",
         "Use `comity crossing pdf`. To print at the gateway, set `policy` in gateway.toml and install "
-        "`comity[certificate]`.",
+        "the extra `certificate`.",
     ),
     # Changes of the membership.
     "change_refused": ProblemType(409, "The change of the membership was refused", "`detail` begins with the reason."),

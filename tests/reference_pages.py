@@ -2,6 +2,7 @@
 
 A docstring begins with its summary for developers. What follows its first Markdown heading is for users, and is
 published. Its links are written from the root of the repository, as `[the trust file](docs/reference/proofs.md)`.
+A chapter that describes no single module is a Markdown file in `docs/reference/chapters`, with links of the same form.
 """
 
 import ast
@@ -33,6 +34,8 @@ def _part(part):
     if "/" not in path:
         return "\n".join(pkgutil.resolve_name(part)())
     source = (ROOT / path).read_text(encoding="utf-8")
+    if path.endswith(".md"):
+        return published(source, part)
     return published(_first_comment(source) if path.endswith((".js", ".ts")) else _docstring(source, name), part)
 
 

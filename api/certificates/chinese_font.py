@@ -5,7 +5,7 @@ The source is Noto Sans SC (SIL Open Font License). Its outlines are cubic, and 
 
 Promises: the same characters give the same bytes.
 
-Needs fontTools and the font as a package (`comity[certificate]`).
+Needs fontTools and the font as a package (the extra `certificate`).
 """
 
 from __future__ import annotations

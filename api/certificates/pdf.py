@@ -5,7 +5,7 @@ policy and disclosures give the same bytes; no clock is used. All external text 
 glyph is printed as its code point, so nothing is omitted or reordered. All fonts are embedded: Open Sans for Latin and
 Cyrillic (including Kazakh), Noto Sans SC for Chinese.
 
-Needs reportlab, segno and fontTools, and the two fonts as packages (`comity[certificate]`).
+Needs reportlab, segno and fontTools, and the two fonts as packages (the extra `certificate`).
 
 ### Print it
 

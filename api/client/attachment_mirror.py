@@ -9,7 +9,7 @@ file that the destination already has costs one request. Missing files are retri
 the destination is full, the run stops and the next one resumes there. Files that the destination has deleted are
 neither restored nor waited for.
 
-It cannot restore a file that both gateways have lost. Needs httpx (`comity[client]`), but neither grpc nor fastapi.
+It cannot restore a file that both gateways have lost. Needs httpx (the extra `client`), but neither grpc nor fastapi.
 """
 
 from __future__ import annotations

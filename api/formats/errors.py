@@ -10,6 +10,7 @@ import importlib
 from types import ModuleType
 
 from comity.api._messages import Message, located
+from comity.ledger._installation import install_command
 
 
 class FormatError(ValueError):
@@ -34,7 +35,9 @@ class MissingExtraError(FormatError):
     """A library of the extra `formats` is not installed."""
 
     def __init__(self, library: str) -> None:
-        super().__init__("missing_extra", Message("import.missing_library", library=library))
+        super().__init__(
+            "missing_extra", Message("import.missing_library", library=library, command=install_command("formats"))
+        )
 
 
 def require(module: str) -> ModuleType:

@@ -3,26 +3,6 @@
 gRPC has one status code for all connection errors, plus a free text. This module recognises the usual texts, and says
 what to check. The explanations contain no address, so they are safe to show to anybody. The log has the address and
 gRPC's text.
-
-## When the other authority is down
-
-Neither side can continue alone. Gateways return 503 with `Retry-After`, and devices send their statements again later.
-Each statement still becomes final only once.
-
-`comity status`, `/readyz` and the log event `unreachable` give the cause for each validator:
-
-| cause | what to check |
-| --- | --- |
-| Nothing listens, or something else answers. | Whether it runs, and its address in `[[peers]]`. |
-| Its name does not resolve. | `[[peers]]` and DNS. |
-| There is no answer. | Both firewalls. |
-| Its TLS certificate has expired. | The other side must [renew it](docs/guides/members.md#renew-a-certificate). |
-| Its TLS certificate is not from the trusted CA. | The other side must send the right CA certificate. |
-| It closes connections immediately. | Whether it is down behind a relay, or your own TLS certificate has expired. |
-| The connection fell silent. | The link, and the idle timeouts of firewalls and relays. |
-
-Nodes never use a proxy for gRPC. `http_proxy`, `https_proxy` and `no_proxy` apply to clients of remote gateways, and to
-requests to outside witnesses.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Prints every span that it is sent, for a rehearsal without a collector: ``python docker/watch/spans.py``.
 
 Takes OpenTelemetry's traces over HTTP (OTLP, protobuf) on loopback, at the endpoint that docs/reference/nodes.md
-names. Needs `comity[tracing]`. Keeps nothing.
+names. Needs the extra `tracing`. Keeps nothing.
 """
 
 from __future__ import annotations

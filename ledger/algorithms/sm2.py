@@ -16,6 +16,7 @@ from typing import Any
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
 
+from comity.ledger._installation import install_command
 from comity.ledger.algorithms import pkcs8
 from comity.ledger.algorithms.weierstrass import Curve, warn_of_plain_python
 from comity.ledger.errors import Malformed, Misuse, Untrue
@@ -37,7 +38,6 @@ CURVE = Curve(
 _CURVE_OID = "1.2.156.10197.1.301"
 # id-ecPublicKey, which OpenSSL and GmSSL write; then those of OpenSSL 3.0's own encoder and of Botan.
 _KEY_OIDS = ("1.2.840.10045.2.1", _CURVE_OID, "1.2.156.10197.1.301.1")
-_REMEDY = "pip install 'comity[sm2]'"
 
 
 def _sm3(data: bytes) -> bytes:
@@ -90,7 +90,7 @@ class Signer:
         self._secret = secret
         self._gmssl = _load_gmssl()
         if self._gmssl is None:
-            warn_of_plain_python(NAME, _REMEDY)
+            warn_of_plain_python(NAME, install_command("sm2"))
             point = CURVE.multiple(_number(secret)) or (0, 0)
         else:
             point = _recover_public_key(partial(self._gmssl.sm2_sign_sm3_digest, secret))

@@ -4,46 +4,6 @@
     key = private_key("pkcs11:token=truck;object=device?pin-source=file:/run/pin")
 
 A key file may contain such a URI instead of a key, so a hardware key can be used in a folder of key files.
-
-### Copy the token before you go live
-
-With `--token`, key files such as `log.key` contain only a URI and the library's path. The keys are labelled
-`kz-kgd-log`, `kz-kgd-1-cosigner` and so on. If a command fails halfway, delete them with the token's tool before you
-try again.
-
-If your only token is lost, nobody can sign for new validators. Copy it with its maker's tool, and store the copy
-elsewhere. If it cannot be copied, create key files, import them into two tokens, and destroy the files.
-
-Keep your deputy's key in another token. Give each site its own token with the authority's log key, so that one failed
-HSM does not stop finality.
-
-### Import existing keys
-
-Stop the validator, and import its keys with the token's tool:
-
-```sh
-NODE=border/validators/kz-kgd-1
-softhsm2-util --import $NODE/cosigner.key --token kz --label cosigner --id 01 --pin 123456
-softhsm2-util --import $NODE/log.key --token kz --label log --id 02 --pin 123456
-```
-
-Put their URIs into `validator.toml`, and start it. Once it cosigns and the token is copied, destroy the key files.
-
-```toml
-[keys]
-cosigner = "pkcs11:token=kz;object=cosigner?module-path=/usr/lib/softhsm/libsofthsm2.so&pin-source=file:/etc/comity/pin"
-log = "pkcs11:token=kz;object=log?module-path=/usr/lib/softhsm/libsofthsm2.so&pin-source=file:/etc/comity/pin"
-```
-
-### The PIN of a service
-
-A systemd service sees no home folders, so give it its own PIN file, as root. For a USB token, also set
-`PrivateDevices=no`, and give the user `comity` access to the device.
-
-```text
-install -D -o comity -m 400 hsm/pin /etc/comity/pin
-sed -i 's|pin-source=[^&]*|pin-source=file:/etc/comity/pin|' /var/lib/comity/validators/kz-kgd-3/*.key
-```
 """
 
 from __future__ import annotations

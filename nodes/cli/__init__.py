@@ -157,16 +157,14 @@ def comity() -> None:
 
 def _exit_for_missing_extra(command: str, error: ModuleNotFoundError) -> NoReturn:
     """Exit with a message that names the extra to install. Re-raise if no extra has the module."""
+    from comity.ledger._installation import install_command
+
     module = (error.name or "").partition(".")[0]
     if module not in _MODULES:
         raise error
     extras = _extras_for(command, module)
     missing = "protobuf" if module == "google" else module
-    click.echo(
-        f"error: comity {command} needs {missing}, which is not installed: pip install 'comity[{extras}]' "
-        f"(in a checkout: pip install -e '.[{extras}]')",
-        err=True,
-    )
+    click.echo(f"error: comity {command} needs {missing}, which is not installed: {install_command(extras)}", err=True)
     raise SystemExit(EXIT_UNAVAILABLE) from error
 
 

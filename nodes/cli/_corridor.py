@@ -1,14 +1,4 @@
-"""What the commands share about the corridor: its file, the one in force, and how it is shown.
-
-### Printing after a change
-
-Offline, `comity crossing pdf` knows only the corridor of the founding. Give it the file that was in force at the
-crossing, with `--corridor`. It refuses a file that lacks the movement's countries or posts. A gateway prints with the
-file that is in force today.
-
-A crossing certificate proves neither file. So the PDF marks local times and names that differ from the founding's as
-not verified.
-"""
+"""What the commands share about the corridor: its file, the one in force, and how it is shown."""
 
 from __future__ import annotations
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from comity.api.runtime.tracing import TracingTarget, tracing_is_installed
+from comity.ledger._installation import install_command
 from comity.nodes.config._declared import read_table
 from comity.nodes.config._table import ConfigTable
 
@@ -10,5 +11,5 @@ from comity.nodes.config._table import ConfigTable
 def read_tracing(parent: ConfigTable, key: str) -> TracingTarget:
     table = parent.subtable(key)
     if not tracing_is_installed():
-        raise table.fault("endpoint", "traces need OpenTelemetry: install comity[tracing]")
+        raise table.fault("endpoint", f"traces need OpenTelemetry: {install_command('tracing')}")
     return read_table(TracingTarget, table)

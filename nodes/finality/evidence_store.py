@@ -10,30 +10,6 @@ uses the strongest such checkpoint, and replaces it when a stronger one appears:
 
 A bundle is stored only if it verifies. It survives a crash, and one that was incomplete is built after the restart.
 `nodes.finality.divergence` decides who is right and whether to halt.
-
-## When there is evidence
-
-If `comity_evidence_bundles` is above 0, a validator has seen a signature on a conflicting history. You have time,
-because nothing becomes final without both authorities.
-
-1. Read the evidence on the validator's machine, with `comity evidence list` and its folder `data`. Or fetch it from
-   both sides' gateways with `comity evidence export`.
-2. Verify it with `comity evidence verify FILE --policy kz.policy --policy cn.policy`, and act on the finding as below.
-3. Telephone the other authority, compare the bundle's id, and send the file.
-4. Keep `data/evidence`, the logs and an archive. Do not restart a halted validator.
-
-The finding is one of these:
-
-- **One validator signed both histories.** It is faulty or compromised. Stop it, keep its data and key, and
-  [replace it](docs/guides/members.md#replace-a-validator).
-- **A log key signed both.** Its authority's validators are faulty, or were shown different histories. Compare their
-  logs, and audit both archives.
-- **The sides disagree, but nobody signed both.** Combine both sides' bundles with `comity evidence join`, compare the
-  releases, and audit both archives.
-- **It proves nothing.** Try again with the policy files from the time of signing. Otherwise ignore it.
-
-Evidence does not show which history is right. When the matter is closed, stop the validator and move the bundles out of
-`data/evidence`.
 """
 
 from __future__ import annotations

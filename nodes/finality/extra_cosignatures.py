@@ -20,7 +20,7 @@ Finality never waits for extra cosignatures, but verifiers may require them. By 
 There are three kinds ([reasons](docs/contribute/design.md#extra-cosignatures)):
 
 - ML-DSA-44, in case Ed25519 is broken. Two such cosigners add up to 22 MB a day.
-- SM2 or GOST R 34.10-2012, for national law. Install `comity[sm2]` for SM2, and Botan for GOST (Debian:
+- SM2 or GOST R 34.10-2012, for national law. Install the extra `sm2` for SM2, and Botan for GOST (Debian:
   `libbotan-2-19`, or set `COMITY_BOTAN_LIBRARY`). Otherwise signing uses plain Python, with a warning about timing
   leaks.
 - Outside witnesses, so that even both authorities together cannot rewrite the ledger. Give a witness the origin, and a
@@ -28,47 +28,6 @@ There are three kinds ([reasons](docs/contribute/design.md#extra-cosignatures)):
 
 `comity status` and `GET /v1/further` show who has signed, and the newest checkpoint is at `/log/further/checkpoint`.
 Remove a validator's extra keys when it leaves.
-
-### National signatures
-
-To agree on extra cosigners on the ledger:
-
-1. On each signing validator, create a key with `comity validator further-key validator.toml --alg gost` (or `sm2`, or
-   `ml-dsa`). Collect both sides' lines in one file, with `--lines FILE`. A key that `--pkcs12` imports is stored
-   unencrypted.
-2. Add the settings that the command prints to `validator.toml`, and restart the validator.
-3. Propose `--further-cosigners FILE`, and have it approved. Every key in the file must sign, unless you add `group` and
-   `quorum` lines. A key counts once, so a validator's ordinary cosigner key is refused here.
-4. Once the proposal is in force, give verifiers a file that requires these cosigners, from
-   `comity trust create --further` or `comity governance policy --further`. Such a trust file follows a later agreement
-   only with [its user's confirmation](docs/reference/proofs.md#the-trust-file).
-5. Fetch proofs with `comity proof --further`. Plain proofs and archives fail under that policy, so also pass it to
-   `export` and `mirror`.
-
-### Without an agreement on the ledger
-
-Create the keys as above. Both authorities then write the same file `further.policy`, with the network's policy, the
-cosigners' lines and a quorum:
-
-```text
-witness kz-kgd-1-ml-dsa kz-kgd-1+<id>+<key>
-witness cn-gacc-1-ml-dsa cn-gacc-1+<id>+<key>
-witness w1 witness.example/w1+<id>+<key> https://witness.example/
-group further all kz-kgd-1-ml-dsa cn-gacc-1-ml-dsa w1
-group everybody all both further
-quorum everybody
-```
-
-Verifiers pass that file as `--policy`, and each validator names it in `validator.toml`:
-
-```toml
-[keys]
-ml_dsa = "ml-dsa.key"
-
-[further]
-policy = "further.policy"
-interval_s = 30
-```
 """
 
 from __future__ import annotations

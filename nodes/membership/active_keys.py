@@ -6,33 +6,6 @@ this module never changes; `to_do` tells the operator which file to add or repla
 A CA is trusted from the block at which the ledger makes it valid, and not earlier. The one exception is a CA that this
 ledger does not know yet and that the configuration names (`ca_sha256`). Without it, a validator that was offline for
 longer than an overlap, or that joins after one, could not be reached.
-
-## An authority's keys
-
-To replace a key, propose `--registrar-key` with `--replaces`, `--log-key` or `--ca`. The new key is valid from the
-proposal's height, and the old one for `--overlap` seconds more.
-
-A CA needs an overlap, or the authority's machines would be cut off. Give a registrar's key one too, unless it
-[was stolen](docs/guides/repair.md#when-a-registrars-key-is-stolen), so that the old key can correct a mistake. An
-approved registrar's key stays reserved even if the proposal is withdrawn.
-
-### A new log key, a new CA
-
-1. Create them with `comity keys new log-2.key` and `comity certificate ca`. Read the key's `kid` and the CA's SHA-256
-   to the other side.
-2. Propose `--log-key kz-kgd=log-2.key.pub --ca kz-kgd=new-ca/ca.pem`, and have it approved. Leave operators time with
-   `--height`, and verifiers with `--overlap`, such as 2592000 for 30 days.
-3. Before that height, set `log_next = "log-2.key"` under `[keys]` on your voters, and append the new CA to your
-   gateways' `ca.pem`. Both sides append it to your authority's file in each validator's folder `ca`. Restart these
-   nodes.
-4. During the overlap, [renew your nodes' TLS certificates](docs/guides/members.md#renew-a-certificate) with the new CA,
-   one at a time. Verifiers run `comity trust update`, or `comity governance policy` for a plain policy file. Meanwhile
-   checkpoints carry both log keys.
-5. Afterwards, set `log = "log-2.key"`, remove `log_next` and the old CA, and destroy the old private keys.
-
-`comity status` and `/readyz` list the remaining steps. A missed step can stop a node, but never makes the ledger
-unsafe. A validator that has missed the whole overlap knows only the old CA, so set `ca_sha256` in its
-`[[authorities]]`. `comity validator init` does this for new validators.
 """
 
 from __future__ import annotations

@@ -10,21 +10,6 @@ one stores it, broadcasts it repeatedly, and helps to elect a leader that append
 (`consensus.configuration`).
 
 A change is applied once. Submitting it again returns its outcome.
-
-### Recovery of an authority
-
-Everything that is committed is also on the other side's disks, so both registrars can
-[appoint new validators](docs/guides/repair.md#when-an-authority-has-lost-all-its-validators) for an authority that has
-lost all of its own ([reasons](docs/contribute/design.md#recovery-of-an-authority)).
-
-- Every validator of the other authority must be running, because an entry may exist on only one. If one of those is
-  also lost for good, the ledger cannot continue.
-- If they have been restarted since the loss, and the last entries were not final, a new validator must execute the
-  whole ledger again. That takes as long as `comity restore`, and disk space for two ledgers.
-- If the log key is lost too, first do steps 1 and 2 for [a lost log key](#when-all-copies-of-a-log-key-are-lost).
-- If `submit` reports `not_lost`, an old machine can still be reached. Use it, or stop it.
-- If the change stays at `proposed`, start the validators that `submit` names, and submit it again.
-- A lost machine that reappears is ignored, and exits with status 6. Destroy its keys.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-r"""Loads a validator's identity from the files that its configuration names, and checks it against the genesis record.
+"""Loads a validator's identity from the files that its configuration names, and checks it against the genesis record.
 
 A validator that is not in any membership yet is a newcomer. It follows the others, and takes part once a change has
 added it.
@@ -8,32 +8,6 @@ validator's own data (`check_against_own_data`), so that no file has to be copie
 
 A mixed-up file cannot make a validator sign as another one, trust a CA that the authorities have not agreed on, or join
 another network. This is checked before anything is signed, and the `ConfigError` names the file.
-
-## When all copies of a log key are lost
-
-Nothing becomes final, but statements are still ordered, so the authorities can agree on a new key. The example uses
-[the rehearsal network](docs/guides/install.md#a-network-on-one-machine).
-
-**1. Create a key**, and print its policy line:
-
-```sh
-comity keys new log-2.key
-comity keys show log-2.key.pub --log comity.example/bakhty-baketu
-```
-
-**2. Copy it over `log.key`**, in `authorities/kz-kgd` and in your validators' folders. In their `network.policy`,
-replace the `log` line with the printed `policy_line`. Restart them. They report that no log key is valid yet.
-
-**3. Both registrars agree.** Entries become final again at the height that `approve` shows.
-
-```sh
-comity governance propose kz-kgd/log-2 -c kz-registrar --title "the log key is lost" \
-  --log-key kz-kgd=log-2.key.pub --overlap 0
-comity governance approve kz-kgd/log-2 -c cn-registrar
-```
-
-**4. Verifiers run `comity trust update`.** Users of plain policy files need the new one, and the old one for older
-proofs.
 """
 
 from __future__ import annotations

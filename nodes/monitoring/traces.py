@@ -4,7 +4,7 @@ For a statement submitted to another validator, the spans begin with its executi
 
 ## Tracing
 
-Install `comity[tracing]`, and name an OpenTelemetry collector (OTLP over HTTP) in each node's configuration.
+Install the extra `tracing`, and name an OpenTelemetry collector (OTLP over HTTP) in each node's configuration.
 `python docker/watch/spans.py` is a minimal collector.
 
 ```toml

@@ -1,21 +1,6 @@
 """Creates the folder of an additional gateway for a running network, modelled on an existing one of the same authority.
 
 No file is overwritten. The operator must add its name to the validators' configuration.
-
-## Per-gateway state
-
-`comity gateway init` copies every setting of an existing gateway, with the files that they name. The new gateway gets
-its own name, addresses, TLS certificate, copier key and folder of attachments. `listen.metrics` is left for you to set.
-If the existing gateway has `[public_tls]`, the new one gets a TLS certificate for `--host` from your authority's CA.
-
-Without shared storage, each gateway has its own state:
-
-- **Attachments.** Let each gateway copy from your others, after
-  [repeating the legal holds and erasures](docs/reference/sealed-data.md#a-gateway-without-its-attachments).
-- **Legal holds, erasures and the log of openings.** Send or read them at each gateway.
-- **Vehicles that wait for an officer, enrolment requests and page cursors.** Everybody involved must use the same
-  gateway, so a load balancer must keep each client on one (nginx: `ip_hash`). Enrolment requests are deleted within two
-  hours. Gateways on one machine share these three if their `attachments/shared` links to the same folder.
 """
 
 from __future__ import annotations

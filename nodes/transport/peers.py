@@ -12,30 +12,6 @@ replaced.
 
 Delivery is not guaranteed: messages are dropped if a stream breaks or a queue is full. Raft and the periodic exchange
 of cosignatures resend what matters.
-
-## With a DMZ
-
-Validators stay inside, and a plain TCP relay stands in the DMZ. The relay has no key, so it must not terminate TLS. The
-other side names the relay in `[[peers]]`. For nginx with its `stream` module:
-
-```nginx
-stream {
-    server {
-        listen 203.0.113.11:7000;
-        allow 198.51.100.0/24;
-        deny all;
-        proxy_pass 10.1.0.11:7000;
-    }
-}
-```
-
-- If your validators may not dial out, add a relay in the other direction.
-- One direction of dialling is enough. An authority that allows only outgoing connections needs no relay, and the other
-  side may set `line.dial = false`. Its gateway then
-  [sends its attachments](docs/reference/storage.md#how-files-are-copied).
-- Put gateways in the DMZ. Towards the inside, open only the validators' `listen.gateways` and the shared storage.
-- Behind NAT, create nodes with `--listen-host 0.0.0.0`. Then put your own validators' internal addresses into
-  `[[peers]]` of `validator.toml` and `[[validators]]` of `gateway.toml`.
 """
 
 from __future__ import annotations

@@ -11,7 +11,9 @@ import pytest
 from tests.docs.documents_support import anchors
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGES = sorted([ROOT / "README.md", ROOT / "CONTRIBUTING.md", *(ROOT / "docs").rglob("*.md")])
+# Chapters are checked as parts of the reference pages that include them.
+MANUAL = [page for page in (ROOT / "docs").rglob("*.md") if page.parent.name != "chapters"]
+PAGES = sorted([ROOT / "README.md", ROOT / "CONTRIBUTING.md", *MANUAL])
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
@@ -57,7 +59,7 @@ def test_every_test_that_a_page_mentions_exists() -> None:
 
 def test_every_page_is_in_the_navigation_of_the_site() -> None:
     listed = set(re.findall(r"[\w/-]+\.md", (ROOT / "mkdocs.yml").read_text()))
-    assert listed == {page.relative_to(ROOT / "docs").as_posix() for page in (ROOT / "docs").rglob("*.md")}
+    assert listed == {page.relative_to(ROOT / "docs").as_posix() for page in MANUAL}
 
 
 def test_every_redirect_leads_from_a_page_that_is_gone_to_one_that_exists() -> None:

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from comity.ledger._installation import install_command
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.commands import run_command
 from tests.contracts.proving import started
@@ -178,7 +179,7 @@ def test_a_command_that_needs_extras_names_them_all_before_it_makes_anything(
     (tmp_path / "gateway.toml").touch()
     result = run_light(*(argument.format(dir=tmp_path) for argument in arguments))
     assert result.returncode == EXIT_UNAVAILABLE, result.stderr
-    assert f"pip install 'comity[{extras}]'" in result.stderr
+    assert install_command(extras) in result.stderr
     assert [path.name for path in tmp_path.iterdir()] == ["gateway.toml"]
 
 

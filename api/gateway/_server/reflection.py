@@ -10,6 +10,7 @@ from google.protobuf.descriptor_pool import DescriptorPool
 
 from comity.api.proto import gateway_pb2
 from comity.api.runtime._bounded_protobuf import add_bounded_service
+from comity.ledger._installation import install_command
 
 _log = structlog.get_logger("comity.api.gateway._server.reflection")
 
@@ -17,7 +18,7 @@ _log = structlog.get_logger("comity.api.gateway._server.reflection")
 def add_reflection(server: grpc.aio.Server) -> None:
     """Describe the public service only. A gateway that was upgraded without the library serves devices all the same."""
     if importlib.util.find_spec("grpc_reflection") is None:
-        _log.warning("grpc_reflection_off", remedy="install the extra `gateway` again")
+        _log.warning("grpc_reflection_off", remedy=install_command("gateway"))
         return
     from grpc_reflection.v1alpha import reflection, reflection_pb2
 

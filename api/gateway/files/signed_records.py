@@ -4,20 +4,6 @@ Guarantees: a record is durable when `add` returns, is never removed, and is ret
 personal data other than its subject: a UCR, an MRN or a participant id.
 
 In an SQLite file, the table is called `erasures` for both uses. Calls are thread-safe.
-
-## A gateway without its attachments
-
-Erasures and legal holds are recorded only in the attachments folder or the shared storage, and in its backup.
-`comity erase --requests --json` and `comity hold --list --json` list both.
-
-If the folder is lost, new, or restored from an older backup, erased files would come back from the other gateways. So
-start the gateway without `[attachments.copy]`, and run no mirror. Then:
-
-1. Run `comity hold` for each legal hold with `"stands": true`. After a restore, follow that with
-   `comity backup confirm`.
-2. Run `comity erase` for each subject whose `erased` is not `null`. If the subject is under a legal hold, do so once
-   that ends. This also blocks files that have not arrived yet.
-3. Put `[attachments.copy]` back, and restart the gateway.
 """
 
 from __future__ import annotations

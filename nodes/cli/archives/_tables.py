@@ -20,6 +20,7 @@ from comity.api.tables._builder import update_tables
 from comity.api.tables._contents import FileSource, GivenFiles, complete_contents
 from comity.api.tables._database import TablesDatabase
 from comity.api.tables._files import write_files
+from comity.ledger._installation import install_command
 from comity.ledger.archive._reader import VerifiedLog
 from comity.ledger.archive.export import MEMBERSHIP, TileSource
 from comity.ledger.archive.proofs import ArchiveFolder
@@ -107,7 +108,8 @@ def export_tables(
         stop(f"--out: expected a folder, which gets one file for each table, got {request.folder}", EXIT_USAGE)
     library = _LIBRARIES.get(request.file_format)
     if library is not None and importlib.util.find_spec(library) is None:
-        stop(f"--format {request.file_format} needs {library}: install comity[tables], or use csv", EXIT_UNAVAILABLE)
+        advice = f"use csv, or run {install_command('tables')}"
+        stop(f"--format {request.file_format} needs {library}: {advice}", EXIT_UNAVAILABLE)
     if not archive.is_dir():
         stop(f"{archive}: there is no such directory", EXIT_UNAVAILABLE)
     policy = read_policy(policy_path)

@@ -2,19 +2,6 @@
 
 Each change names the value that it replaces, as the gateway currently reports it. The ledger rejects the proposal if
 that value is wrong.
-
-### The legal basis
-
-While the register of legal bases is empty, a recognition may cite anything. Otherwise it must cite an entry with its
-effective date, and not before that date in the recognising authority's time zone. Full-width characters, invisible
-characters and extra spaces are rejected.
-
-- If an agreement is amended, propose the new date. The old date is valid until then. To keep both, propose a change
-  without `from`, with `--changes`.
-- If the new date is postponed, propose the later one. If it is cancelled, remove it. The old date stays valid, provided
-  that the new one has not begun.
-- To remove an entry, propose `--legal-basis "agreement;article;"`. Earlier recognitions stay valid. Removing a date
-  that has begun restores no earlier one.
 """
 
 from __future__ import annotations

@@ -132,7 +132,7 @@ def test_a_requested_format_is_enforced():
 def test_without_lxml_wco_imports_and_r055_says_what_to_install(monkeypatch):
     monkeypatch.setitem(sys.modules, "lxml.etree", None)
     assert imported(lodged()).ready
-    with pytest.raises(FormatError, match=r"R\.055: this format needs lxml.*comity\[formats\]"):
+    with pytest.raises(FormatError, match=r"R\.055: this format needs lxml.*-m pip install .*\[formats\]"):
         imported(wheat())
 
 

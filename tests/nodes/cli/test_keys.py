@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from comity.ledger._installation import install_command
 from comity.ledger.algorithms import PrivateKey, PublicKey
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.statement import parse_statement
@@ -104,7 +105,7 @@ def test_a_wrong_pin_is_a_usage_error(soft_token: SoftToken) -> None:
 def test_a_missing_extra_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "pkcs11", None)
     result = run_command("keys", "check", "pkcs11:token=kz?module-path=/usr/lib/x.so")
-    assert (result.exit_code, "comity[pkcs11]" in result.output) == (EXIT_UNAVAILABLE, True), result.output
+    assert (result.exit_code, install_command("pkcs11") in result.output) == (EXIT_UNAVAILABLE, True), result.output
 
 
 def test_a_key_in_a_file_is_checked_too(tmp_path: Path) -> None:

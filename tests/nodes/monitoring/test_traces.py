@@ -156,5 +156,5 @@ def test_without_the_packages_the_configuration_says_what_to_install(
     file = network.validators[0].config
     file.write_text(file.read_text() + '\n[tracing]\nendpoint = "http://127.0.0.1:4318/v1/traces"\n')
     monkeypatch.setattr("comity.nodes.config._observability.tracing_is_installed", lambda: False)
-    with pytest.raises(ConfigError, match=r"install comity\[tracing\]"):
+    with pytest.raises(ConfigError, match=r"-m pip install .*\[tracing\]"):
         load_validator_config(file)

@@ -1,26 +1,4 @@
-r"""Streams final statements as server-sent events. Event ids are log indexes, so a listener can resume.
-
-## Calls from a browser
-
-List the calling site in `gateway.toml`, as in `cors_origins = ["https://portal.example"]`. `EventSource` cannot send a
-token, so read events with `fetch`:
-
-```js
-const headers = { Authorization: `Bearer ${token}` };
-const answer = await fetch(`${gateway}/v1/events?from=${next}`, { headers });
-if (!answer.ok) throw new Error((await answer.json()).title);
-const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-for (let part, text = ""; !(part = await reader.read()).done; ) {
-  const events = (text + part.value).split("\n\n");
-  text = events.pop();
-  for (const event of events) {
-    if (event.includes("event: statement\n")) show(JSON.parse(event.split("data: ")[1]));
-  }
-}
-```
-
-When the stream ends, call again with a new token and the last `index` plus one.
-"""
+"""Streams final statements as server-sent events. Event ids are log indexes, so a listener can resume."""
 
 from __future__ import annotations
 

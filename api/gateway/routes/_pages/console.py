@@ -2,21 +2,6 @@
 
 The page calls the same API as any program, with a token signed by the user's key. The key never leaves the browser.
 `console = false` in the gateway's configuration disables only the page.
-
-## For its operator
-
-- Browsers allow the page's cryptography only over HTTPS or on localhost. Passkeys need a host name, and an
-  authenticator with the PRF extension.
-- Prefer passkeys on personal security keys or phones. Somebody who copies a browser's profile can guess a short PIN
-  offline, at 600,000 rounds of PBKDF2 a guess. A passkey of a shared system account opens for everybody who can use
-  that account.
-- A locked officer's tab keeps access tokens for twelve hours, but no key. Drafts and unsent statements are not
-  encrypted. Disable developer tools on shared computers.
-- The map draws no national borders. It contacts another host only if you
-  [configure](docs/reference/configuration.md#gatewaytoml) `map.tiles`, and that server then sees the addresses of your
-  users.
-- Printing needs the setting `policy` and the extra `certificate`.
-- The Russian, Kazakh and Chinese [texts](api/_messages) are model-written. Have each service review them before use.
 """
 
 from __future__ import annotations

@@ -1,24 +1,6 @@
 """Serves the in-browser verification page (`api/verify`) as public static files.
 
 The page is plain JavaScript with WebCrypto, without libraries or WebAssembly, so that anyone can read what runs.
-
-## In the browser
-
-Every gateway serves a verifier at `/verify/`. It is only as trustworthy as that gateway, so to check a gateway, serve
-the page from a checkout:
-
-```sh
-python3 -m http.server 8090 --bind 127.0.0.1 --directory api/verify
-```
-
-- The page offers the trust file of the gateway that serves it. Take it only if you know that the address is a customs
-  service's own. A later file replaces it only if `comity trust update` would accept its changes.
-- It refuses a trust file that comes together with the proof, because one person may have made both.
-- It sends nothing unless you ask whether a file is current. Then it sends that file to its own gateway.
-- It needs HTTPS or localhost, and Chromium 137, Firefox 130, Safari 17 or later. Scanning a pass needs Chromium on
-  Android, ChromeOS or macOS.
-- It does less than `comity verify`. It takes no evidence or disclosures, skips the transitions of declarations, parses
-  genesis records and claims less strictly, and counts ML-DSA, SM2 and GOST signers as missing.
 """
 
 from __future__ import annotations

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from comity.contracts.payloads import validate_payload
+from comity.ledger._installation import install_command
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import parse_statement
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -219,7 +220,7 @@ def test_documents_are_imported_on_the_light_install_and_only_schemas_need_an_ex
     assert done.returncode == EXIT_OK, done.stderr
     with_schemas = run_light("import", document, *SIDES, "--xsd", document.parent)
     assert with_schemas.returncode == EXIT_UNAVAILABLE
-    assert "comity[wco]" in with_schemas.stderr
+    assert install_command("wco") in with_schemas.stderr
 
 
 def test_a_run_that_signed_nothing_does_not_block_the_next(tmp_path):

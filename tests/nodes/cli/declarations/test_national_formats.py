@@ -12,6 +12,7 @@ from comity.api.attachments.documents import open_document
 from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.client.exchange import ProblemError
 from comity.api.client.http import NotFound
+from comity.ledger._installation import install_command
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli.declarations import _import_network
@@ -88,7 +89,7 @@ def test_a_goods_list_names_the_options_that_complete_it(folder):
 
 def test_the_light_install_says_which_extra_is_missing(folder):
     result = run_light("import", folder / "wheat.xml", *SIDES)
-    assert (result.returncode, "comity[formats]" in result.stderr) == (3, True), result.stderr
+    assert (result.returncode, install_command("formats") in result.stderr) == (3, True), result.stderr
 
 
 @pytest.mark.parametrize(

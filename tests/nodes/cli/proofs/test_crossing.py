@@ -10,6 +10,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from comity.ledger._installation import install_command
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.commands import run_command
 from tests.contracts import corridor as c
@@ -192,4 +193,4 @@ def test_printing_without_its_extra_says_what_to_install(archive: Path, tmp_path
     run_command("crossing", "make", archive, "--movement", c.MRN, *policy_of(archive), "--out", out)
     result = run_light("crossing", "pdf", out, *policy_of(archive), "--out", tmp_path / "a.pdf")
     assert result.returncode == EXIT_UNAVAILABLE
-    assert "comity[certificate]" in result.stderr
+    assert install_command("certificate") in result.stderr
