@@ -202,7 +202,8 @@ class ScriptPlayer:
             if step.names_decision:
                 decided = [each for said, each in self.played[story.subject] if said.decides()]
                 payload["statement"] = decided[-1].statement.id
-            payload |= step.amendment_field(each.statement for said, each in played or () if said.outcome == ACCEPTED)
+            accepted = [each.statement for said, each in played or () if said.outcome == ACCEPTED]
+            payload |= step.amendment_field(accepted) | step._ruling_time_field(accepted, now_ms)
             device.clock_ahead_s = step.clock_s
             delivery = device.sign(step.kind, step.subject, payload)
             device.clock_ahead_s = 0

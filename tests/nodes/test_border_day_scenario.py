@@ -1,4 +1,4 @@
-"""The scenario `border-day`, played in memory: it covers every event, and each story reaches its expected state."""
+"""The scenario `border-day`, played in memory: it covers every current event, and each story ends as expected."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import pytest
 
 from comity.contracts.catalogue import CONTRACTS, newest_versions
 from comity.contracts.declaration.record import load_declaration
+from comity.contracts.escort._special_cases import GENERAL_FORMS
 from comity.contracts.escort.record import load_movement
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.nodes.demo.authoring.scenario import shipped_scenario
@@ -14,8 +15,6 @@ from comity.nodes.demo.authoring.script import Script, write_script
 from comity.nodes.demo.authoring.story import ACCEPTED
 from tests.nodes.everything_support import Playing
 
-# An officer may end a movement after a day without any decision, at the earliest: too long for a demonstration.
-TAKES_A_DAY = {"escort.give_up"}
 NEW_IN_REGISTRY = {"registry.describe", "registry.succeed", "registry.assign_post"}
 
 
@@ -24,13 +23,13 @@ def script() -> Script:
     return write_script(load_scenario(shipped_scenario("border-day")))
 
 
-def test_every_event_of_movements_and_declarations_happens_on_that_day(script: Script) -> None:
+def test_every_event_happens_on_that_day_except_the_superseded_ones(script: Script) -> None:
     newest = newest_versions()
     events = {
         f"{name}.{event}" for name in ("escort", "declaration") for event in CONTRACTS[name, newest[name]].schemas
     }
     happens = {step.kind for step in script.steps() if step.outcome == ACCEPTED}
-    assert events - happens == TAKES_A_DAY
+    assert events - happens == {f"escort.{event}" for event in GENERAL_FORMS}
     assert happens >= NEW_IN_REGISTRY
 
 

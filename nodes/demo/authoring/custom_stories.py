@@ -1,4 +1,4 @@
-"""Builds custom stories: those that a scenario lists step by step, because they differ from the standard flow.
+"""Builds every story from its steps, whether a scenario lists them or `script` supplies the standard ones.
 
 An invalid step raises an error with its number and what was expected. Rejections that depend on the ledger's state are
 not predicted.
@@ -30,7 +30,8 @@ steps = [
 - `by` is a participant id, `truck`, `declarant` or `seal NUMBER`. It may also be `home` or `partner`, followed by
   `gate`, `weighbridge`, `officer`, `system` or `registrar`.
 - `with` overrides the payload. An empty text removes a field, a `sha256` takes text to hash, and a `key` or `kid` takes
-  any name. The times of a `rule` count from the crossing's first statement, and may be negative.
+  any name. The times of a `rule` count from the crossing's first statement, and may be negative. Without
+  `happened_ms`, it happens when the first officer signs.
 - `wait` names a state to wait for in real time, such as `overdue`.
 - `about` names another subject, `clock_s` offsets the device's clock, and `again = true` resends the statement.
 
@@ -137,6 +138,21 @@ DEFAULT_REASONS: Final = (
     BY_BOTH := "Decided by the two sides",
 )
 INSTRUMENTS: Final = ("gate", "weighbridge", "scanner")
+_HEAVIEST_CONTAINER_G: Final = 5_000_000
+# What the dashboard says of a truck after an event.
+_CAPTIONS: Final = {
+    "plan": "planned at {post}",
+    "load": "loaded at {post}",
+    "seal": "sealed at {post}",
+    "start": "leaving {post}",
+    "reach_border": "at the border, {post} side",
+    "offer": "offered to {partner}",
+    "accept": "weighed by {partner}",
+    "rule": "joint ruling signed",
+    "arrive": "arrived at {post}",
+    "unload": "unloaded at {post}",
+    "clear": "cleared",
+}
 
 
 class InvalidStep(Exception):
@@ -195,11 +211,13 @@ class _CustomStoryBuilder:
             spelled = self._spelled(told.payload)
             usual = {**self.usual(kind, subject, spelled), **spelled}
             payload = {name: value for name, value in usual.items() if value != ""}
+            has_fix = told.has_fix or (kind == "escort.position" and "fix" not in payload)
             step = ScriptStep(
                 actor, authority.name, kind, subject, payload, told.say or self.where(event), outcome=told.refused,
                 remark=told.say if told.refused == ACCEPTED else "", clock_s=told.clock_s, again=told.again,
-                fix=self.stands(kind, payload), names_proposal=self.names_proposal(kind),
+                fix=self.position() if has_fix else None, names_proposal=self.names_proposal(kind),
                 names_decision=kind == "escort.undo",
+                rules_on_present=kind == "escort.rule" and "happened_ms" not in spelled,
                 names_amendment="amendment" in fields_of(kind, self.scenario.declaration_version),
             )  # fmt: skip
             step.check()
@@ -265,8 +283,8 @@ class _CustomStoryBuilder:
     def batch(self, told: CustomStep) -> None:
         raise ValueError("batch: expected in the steps of a crossing alone")
 
-    def stands(self, kind: str, payload: Payload) -> Position | None:
-        """Return the device's position, if the statement includes one."""
+    def position(self) -> Position | None:
+        """Return the truck's last position, if the story has a truck."""
         return None
 
     def names_proposal(self, kind: str) -> bool:
@@ -365,7 +383,8 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
 
     def where(self, event: str) -> str:
         post = self._posts[self.ground().name].title
-        return f"{event.replace('_', ' ')} at {post}"
+        caption = _CAPTIONS.get(event, event.replace("_", " ") + " at {post}")
+        return caption.format(post=post, partner=self.partner.name)
 
     def drive(self) -> None:
         where = f"on the road at {self._posts[self.ground().name].title}"
@@ -382,8 +401,8 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
             ScriptStep(actor, authority.name, "escort.position", self.subject, {}, where, remark=told.say, batch=True)
         )
 
-    def stands(self, kind: str, payload: Payload) -> Position | None:
-        return self._here if kind == "escort.position" and "fix" not in payload else None
+    def position(self) -> Position | None:
+        return self._here
 
     def actor(self, by: str) -> tuple[str, Authority]:
         if by == "truck":
@@ -409,7 +428,7 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
         if kind.startswith("declaration."):
             clear = {"note": f"Exit confirmed by {crossing.mrn}"}
             return clear if event == "clear" else recognition_of(self.scenario, 1, reason["reason"])
-        if kind.startswith("phytosanitary."):
+        if kind.startswith(("phytosanitary.", "document.")):
             return reason if event in ("refuse", "suspend", "withdraw") else {}
         weighed = {} if "not_weighed" in given or not crossing.declarations else {"mass_g": self._mass_g}
         read: dict[str, Any] = {"seals": self._readings(), **weighed}
@@ -418,7 +437,7 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
         if event == "seal" and "unsealed" in given:
             return {"photo_sha256": photo(subject, "seal")}
         payloads: dict[str, dict[str, Any]] = {
-            "load": {"containers": list(crossing.containers), **weighed},
+            "load": {"containers": list(crossing.containers), **weighed, **(self._tare() if weighed else {})},
             "seal": {"seals": [new_seal(seal) for seal in crossing.seals], "photo_sha256": photo(subject, "seal")},
             "offer": {**read, "photo_sha256": photo(subject, "offer")},
             "accept": read,
@@ -442,6 +461,13 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
             "note": {"kind": "remark"},
         }
         return payloads.get(event, reason)
+
+    def _tare(self) -> dict[str, int]:
+        """Return the containers' tare: what the load weighs beyond its declarations, unless that is too much."""
+        crossing = self._crossing
+        tare_g = crossing.mass_g - sum(self.scenario.declarations[ucr].gross_mass_g for ucr in crossing.declarations)
+        is_plausible = 0 < tare_g <= _HEAVIEST_CONTAINER_G * len(crossing.containers)
+        return {"tare_g": tare_g} if is_plausible and self.scenario.records_findings else {}
 
     def _plan(self) -> dict[str, Any]:
         crossing, truck = self._crossing, self.scenario.trucks[self._crossing.truck]

@@ -115,6 +115,7 @@ class CustomStep:
     clock_s: int = 0  # how far the device's clock is ahead when it signs
     again: bool = False  # resend the same bytes once they are final
     about: str = ""  # a subject other than the story's, such as a certificate for its goods
+    has_fix: bool = False  # it includes the truck's last position
 
 
 @dataclass(frozen=True, slots=True)

@@ -49,6 +49,7 @@ class ScriptStep:
     names_proposal: bool = False  # it refers to the proposing statement
     names_decision: bool = False  # it refers to the previous decision, which it reverts
     names_amendment: bool = False  # it refers to the last request for an amendment
+    rules_on_present: bool = False  # a ruling that happens when its first officer signs
 
     def payload_at(self, time_ms: int, began_ms: int = _ANY_START_MS) -> dict[str, Value]:
         """Return the payload as signed at the given device time. A ruling's times count from `began_ms`."""
@@ -71,6 +72,14 @@ class ScriptStep:
         """Return the field that names the amendment which the step answers, given the statements so far."""
         requests = [each.id for each in accepted if (each.kind, each.sub) == (_AMEND, self.subject)]
         return {"amendment": requests[-1]} if self.names_amendment and requests else {}
+
+    def _ruling_time_field(self, accepted: Iterable[Statement], now_ms: int) -> dict[str, Value]:
+        """Return the time of a ruling on the present. The second officer must sign the same time as the first."""
+        if not self.rules_on_present:
+            return {}
+        rulings = [each for each in accepted if (each.kind, each.sub) == (self.kind, self.subject)]
+        rulings = [each for each in rulings if each.payload["result"] == self.payload["result"]]
+        return {"happened_ms": rulings[-1].payload["happened_ms"] if rulings else now_ms}
 
     def decides(self) -> bool:
         """Whether the step is expected to be accepted and is more than a report."""

@@ -103,7 +103,7 @@ async def fetch_crossing_documents(run: DemoRun, running: RunningNetwork, stage:
 def _handover(stage: ScriptPlayer) -> tuple[str, StatementDelivery]:
     for story in stage.script.crossings:
         for doing, sent in stage.played[story.subject]:
-            if doing.kind in ("escort.accept", "escort.resolve") and sent.final:
+            if doing.kind in ("escort.accept", "escort.resolve", "escort.rule") and sent.final:
                 return story.subject, sent
     raise CheckFailed("no crossing was handed over")
 

@@ -43,6 +43,7 @@ PARALLEL_REQUESTS: Final = 8
 PROVED_KINDS: Final = {
     "escort.accept": "handover",
     "escort.resolve": "handover",
+    "escort.rule": "handover",
     "escort.unload": "discharge",
     "escort.discharge": "discharge",
 }

@@ -11,6 +11,8 @@ from typing import Any
 import pytest
 
 from comity.contracts.declaration.record import decode_declaration
+from comity.contracts.escort._special_cases import GENERAL_FORMS
+from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import decode_movement
 from comity.contracts.telemetry import check_batch
 from comity.nodes.demo.authoring.scaling import with_crossings
@@ -49,6 +51,15 @@ def _movement_states(ledger: MemoryLedger, script: Script) -> dict[str, tuple[st
     return found
 
 
+async def test_standard_stories_state_tares_and_send_no_superseded_event(shipped: Scenario, tmp_path: Path) -> None:
+    _, ledger = await _play_all(with_crossings(shipped, 4), tmp_path)
+    assert {each.kind for each in ledger.accepted}.isdisjoint(f"escort.{event}" for event in GENERAL_FORMS)
+    assert {"tare_g" in each.payload for each in ledger.accepted if each.kind == "escort.load"} == {True}
+    first, second = (each for each in ledger.accepted if each.kind == "escort.rule")
+    (weighing,) = (each for each in ledger.accepted if (each.kind, each.sub) == ("escort.accept", first.sub))
+    assert weighing.iat_s * 1000 <= first.payload["happened_ms"] == second.payload["happened_ms"]
+
+
 async def test_every_story_ends_in_the_state_that_the_script_says(shipped: Scenario, tmp_path: Path) -> None:
     script, ledger = await _play_all(shipped, tmp_path)
     assert _movement_states(ledger, script) == {
@@ -79,7 +90,7 @@ async def test_the_special_cases_appear_in_the_records(shipped: Scenario, tmp_pa
     differing = next(item for item in shipped.crossings if item.mass_difference)
     movement = decode_movement(ledger.state[f"escort/{differing.mrn}"])
     assert movement.findings
-    assert movement.departure_decision == movement.destination_decision == "handed_over"
+    assert [each.result for each in timeline_of(movement).rulings] == ["handed_over"]
 
 
 async def test_a_dispute_can_end_with_the_truck_sent_back(shipped: Scenario, tmp_path: Path) -> None:
