@@ -23,6 +23,7 @@ def destination_of(ctx: Context) -> str:
     return cast(Declaration, load_declaration(ctx.working, named[0])).partner if named else str(ctx.payload["partner"])
 
 
+# Rule 2: goods need a declaration. Without one, only `partner` says who takes custody.
 @refuses(Outcome.GOODS_OR_EMPTY)
 def plan_has_goods_or_is_empty(ctx: Context) -> Outcome | None:
     """A plan either names declarations, or marks the vehicle as empty and names the partner. Only the plan of an empty
@@ -35,6 +36,7 @@ def plan_has_goods_or_is_empty(ctx: Context) -> Outcome | None:
     return None if fits else Outcome.GOODS_OR_EMPTY
 
 
+# Rule 1: custody can pass only to an authority that signs on this ledger.
 @refuses(Outcome.PARTNER_UNKNOWN)
 def partner_is_known(ctx: Context) -> Outcome | None:
     """An empty vehicle goes to another authority of this network."""
@@ -45,12 +47,14 @@ def partner_is_known(ctx: Context) -> Outcome | None:
     return None if other else Outcome.PARTNER_UNKNOWN
 
 
+# Rule 1: custody begins with the planner, who must not use up the other side's numbers.
 @refuses(Outcome.MRN_COUNTRY_DIFFERS)
 def mrn_is_of_departure_country(ctx: Context) -> Outcome | None:
     """The country code in the MRN is that of the planning authority."""
     return None if ctx.statement.sub[2:4] == ctx.issuer.country else Outcome.MRN_COUNTRY_DIFFERS
 
 
+# Rule 1: the side with custody watches the truck, and a wide corridor would hide any detour.
 @refuses(Outcome.CORRIDOR_TOO_WIDE)
 def corridor_is_narrow_enough(ctx: Context) -> Outcome | None:
     """The corridor is no wider than the authorities allow."""
@@ -64,6 +68,7 @@ def new_seals(ctx: Context) -> list[dict[str, Any]]:
     return [*new, *ctx.payload["new_seals"]] if "new_seals" in ctx.payload else new
 
 
+# "Readings and findings": an officer's word must not pass for what a device saw.
 @refuses(Outcome.REASON_MISSING)
 def stand_in_gives_reason(ctx: Context) -> Outcome | None:
     """An officer who reports for a truck or a gate says for which one, and why. Trucks and gates report only for
@@ -78,6 +83,7 @@ def reports_for_truck(ctx: Context) -> bool:
     return ctx.issuer.id == ctx.record.truck or ctx.payload.get("in_place_of") == "truck"
 
 
+# "The rules": `reach_border` is one step, whose time a second report must not move.
 @refuses(Outcome.BORDER_ALREADY_REPORTED)
 def border_is_not_yet_reported(ctx: Context) -> Outcome | None:
     """This participant has not reported the border before. It may do so even if somebody has reported in its place."""
@@ -91,6 +97,7 @@ def border_is_not_yet_reported(ctx: Context) -> Outcome | None:
     return None if replaced else Outcome.BORDER_ALREADY_REPORTED
 
 
+# Rule 1: an ending settles who stays liable, so a person must answer for it.
 @refuses(Outcome.OFFICER_NEEDED)
 def only_an_officer_ends_movement(ctx: Context) -> Outcome | None:
     """A system may let a late movement continue; only an officer may end it."""
@@ -109,6 +116,7 @@ def may_act_on_route(issuer: Issuer, record: Movement) -> bool:
     return own not in left and any(place_of(each).code == own for each in plan.route)
 
 
+# "Readings and findings": a terminal at another post cannot have seen the truck.
 @refuses(Outcome.TERMINAL_OF_OTHER_POST)
 def terminal_is_on_route(ctx: Context) -> Outcome | None:
     """A terminal that is enrolled for one post may sign only if the plan names that post, as exit, as entry or on the

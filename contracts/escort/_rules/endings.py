@@ -86,6 +86,7 @@ ENDINGS = {
 }
 
 
+# Rule 1: a side may end only what it has custody of, unless the other side has fallen silent.
 @refuses(
     Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED,
     Outcome.REASON_MISSING,

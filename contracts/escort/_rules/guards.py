@@ -116,6 +116,7 @@ def nominee(ctx: Context) -> bool:
 # What a plan or an amendment names.
 
 
+# Rule 2: goods need a declaration. Without one, only `partner` says who takes custody.
 @refuses(Outcome.GOODS_OR_EMPTY)
 def plan_is_loaded_or_empty(ctx: Context) -> Outcome | None:
     """A plan either names declarations, or marks the vehicle as empty and names the partner."""
@@ -132,6 +133,7 @@ def _sides(ctx: Context) -> tuple[str, str]:
     return ctx.issuer.authority, ctx.payload.get("partner", "") if first is None else first.partner
 
 
+# Rule 2: a release is for one direction, and goods added abroad would skip the handover's checks.
 @refuses(
     Outcome.MOVEMENT_DECLARATION_UNKNOWN,
     Outcome.DECLARATION_HOME_DIFFERS,
@@ -164,6 +166,7 @@ def declarations_fit(ctx: Context) -> Outcome | None:
 
 @cache
 def parties_are_known(rules: Rules) -> Guard:
+    # Rule 1: liability needs a party that the authorities know.
     @refuses(*(outcome for _, _, outcome in _PARTIES))
     def parties_are_known(ctx: Context) -> Outcome | None:
         payload, is_plan = ctx.payload, ctx.record is None
@@ -194,6 +197,7 @@ def _may_omit(rules: Rules, plan: Terms, party: str) -> bool:
 
 @cache
 def route_is_allowed(rules: Rules) -> Guard:
+    # Rule 1: custody passes between the two sides' posts, on a route that they can watch.
     @refuses(Outcome.POST_NOT_ALLOWED, Outcome.LEG_LIMIT_MISSING, Outcome.LEG_LIMIT_TOO_LONG)
     def route_is_allowed(ctx: Context) -> Outcome | None:
         refusal = _posts_refusal(ctx) or _limits_refusal(ctx)
@@ -248,6 +252,7 @@ def _corridor_refusal(ctx: Context) -> Outcome | None:
 
 @cache
 def new_seals_fit(rules: Rules) -> Guard:
+    # Rule 1: a seal belongs to one movement, and proves nothing on the container of another.
     @refuses(Outcome.SEAL_LIMIT_REACHED, Outcome.SEAL_CONTAINER_NOT_ON_MOVEMENT, Outcome.SEAL_DEVICE_UNKNOWN)
     def new_seals_fit(ctx: Context) -> Outcome | None:
         """New seals close the movement's containers, their devices are enrolled, and there are not too many."""
@@ -273,6 +278,7 @@ def _seals_refusal(ctx: Context, entries: list[Terms]) -> Outcome | None:
     return None
 
 
+# Rule 1: the carrier becomes liable, so its request must not be used for another trip.
 @refuses(Outcome.TRIP_NOT_REQUESTED)
 def request_is_for_these_goods(ctx: Context) -> Outcome | None:
     """If the plan answers a request, its carrier made that request to this authority, it is still open, and it names
@@ -289,6 +295,7 @@ def request_is_for_these_goods(ctx: Context) -> Outcome | None:
     return Outcome.TRIP_NOT_REQUESTED
 
 
+# Rule 3: what was never on board cannot leave the account.
 @refuses(Outcome.GOODS_NOT_ABOARD, Outcome.OFFICER_NEEDED, Outcome.MOVEMENT_LIMIT_REACHED)
 def goods_are_aboard(ctx: Context) -> Outcome | None:
     """The containers of shares are on the movement, and so are goods that it removes. Goods are delivered only abroad,
@@ -324,6 +331,7 @@ def goods_are_aboard(ctx: Context) -> Outcome | None:
     return Outcome.MOVEMENT_LIMIT_REACHED if is_full else None
 
 
+# Rule 3: a removal that is sent twice would take the same goods off twice.
 @refuses(Outcome.REMOVAL_REPEATED)
 def removals_are_new(ctx: Context) -> Outcome | None:
     """`removals_before` is the number of removals on record. Without it, no removal equals one of those."""
@@ -340,6 +348,7 @@ def removals_are_new(ctx: Context) -> Outcome | None:
     return None
 
 
+# Rule 2: documents cover particular goods, so the record must know which are on board.
 @refuses(Outcome.GOODS_NOT_ABOARD)
 def items_are_declared(ctx: Context) -> Outcome | None:
     """A share or a removal names only goods that its declaration has. Then every share of that declaration names its
@@ -373,6 +382,7 @@ def _removal_fault(ctx: Context, named_in_shares: set[str]) -> str | None:
     return None
 
 
+# Rule 1: the side with custody answers for the load, so the other cannot change it from afar.
 @refuses(Outcome.VEHICLE_WITH_OTHER_SIDE)
 def only_the_holder_restates(ctx: Context) -> Outcome | None:
     """A side that has no custody restates nothing, unless the vehicle stands at the line."""
@@ -381,6 +391,7 @@ def only_the_holder_restates(ctx: Context) -> Outcome | None:
     return Outcome.VEHICLE_WITH_OTHER_SIDE if restates and not is_holder else None
 
 
+# "Readings and findings": nobody could check a finding about a line that does not exist.
 @refuses(Outcome.MANIFEST_LINE_UNKNOWN)
 def lines_exist(ctx: Context) -> Outcome | None:
     """A finding by line names a line of the manifest."""
@@ -391,6 +402,7 @@ def lines_exist(ctx: Context) -> Outcome | None:
     return Outcome.MANIFEST_LINE_UNKNOWN if any(each["line"] > lines for each in ctx.payload["by_line"]) else None
 
 
+# Rule 1: one side decides alone here, so the other side and auditors must be able to see why.
 @refuses(Outcome.REASON_MISSING)
 def reason_is_given(ctx: Context) -> Outcome | None:
     """There is a reason in words, or a reason code other than `other`."""
@@ -398,6 +410,7 @@ def reason_is_given(ctx: Context) -> Outcome | None:
     return None if given else Outcome.REASON_MISSING
 
 
+# "Notes": a note stays for good, and so would a reference that leads nowhere.
 @refuses(Outcome.MOVEMENT_NOTE_REFERENCE_UNKNOWN)
 def note_refers_to_what_exists(ctx: Context) -> Outcome | None:
     """A record of this ledger that the note refers to exists, and so does the pending note that it settles."""
@@ -405,6 +418,7 @@ def note_refers_to_what_exists(ctx: Context) -> Outcome | None:
     return None if ctx.detail is None else Outcome.MOVEMENT_NOTE_REFERENCE_UNKNOWN
 
 
+# "Amendments": a change of the goods needs a person who answers for it.
 @refuses(Outcome.OFFICER_NEEDED)
 def system_may_amend_it(ctx: Context) -> Outcome | None:
     """A customs system amends only the posts, the route and the time limit. On the way back, it also amends the vehicle
@@ -422,6 +436,7 @@ def _is_customs_with_custody(ctx: Context) -> bool:
     return by.custody(ctx) and not {OFFICER, SYSTEM}.isdisjoint(ctx.issuer.roles)
 
 
+# "Differences at the destination": only the side that unloaded the goods has counted them.
 @refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
 def goods_were_unloaded(ctx: Context) -> Outcome | None:
     """Only customs of destination reports `by_declaration`, between the unloading and the discharge."""
@@ -433,6 +448,7 @@ def goods_were_unloaded(ctx: Context) -> Outcome | None:
     return Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
 
 
+# Rule 1: what is owed is recovered by one authority, the one with custody.
 @refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
 def recovery_can_begin(ctx: Context) -> Outcome | None:
     """Only customs with custody notes a `recovery`, once, between the end of the journey and the discharge."""
@@ -463,6 +479,7 @@ _IS_DUE: dict[str, Callable[[Movement, Timeline], bool]] = {
 def has_occasion(event: str) -> Guard:
     is_due = _IS_DUE[event]
 
+    # "The rules" give the order of events. A phase spans several of them, so it cannot enforce that alone.
     @refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
     def has_occasion(ctx: Context) -> Outcome | None:
         """The milestone and the flags call for it: goods start once sealed, only what is stopped resumes, and so on."""
@@ -471,6 +488,7 @@ def has_occasion(event: str) -> Guard:
     return has_occasion
 
 
+# "Readings and findings": a delayed decision must not lift a stop that its signer never saw.
 @refuses(Outcome.DECISION_BEFORE_STOP)
 def decision_follows_the_stop(ctx: Context) -> Outcome | None:
     """The decision was signed after the last stop or finding happened, with a tolerance of `iat_skew_soft_s`."""
@@ -481,6 +499,7 @@ def decision_follows_the_stop(ctx: Context) -> Outcome | None:
     return Outcome.DECISION_BEFORE_STOP if signed_ms < max(stops, default=ctx.record.since_ms) else None
 
 
+# Rule 4: an answer can change the record, so each finding gets one, from an entitled side.
 @refuses(Outcome.OFFICER_NEEDED, Outcome.FINDING_NOT_OPEN, Outcome.FINDING_OF_OTHER_SIDE)
 def findings_can_be_answered(ctx: Context) -> Outcome | None:
     """The findings that it closes are open, and an officer of this side may answer them. A discharge closes all,
@@ -497,6 +516,7 @@ def findings_can_be_answered(ctx: Context) -> Outcome | None:
     return None if named <= {each.number for each in allowed} else Outcome.FINDING_OF_OTHER_SIDE
 
 
+# Rules 1 and 3: an incident can stop a truck or write off its load, so hearsay is not enough.
 @refuses(Outcome.INCIDENT_REPORTER_NOT_ALLOWED, Outcome.SEAL_OF_OTHER_DEVICE)
 def reporter_may_know(ctx: Context) -> Outcome | None:
     """The sender's role may report this code. A seal reports only about itself, and only an officer of the side with
@@ -511,6 +531,7 @@ def reporter_may_know(ctx: Context) -> Outcome | None:
     return Outcome.SEAL_OF_OTHER_DEVICE if ESEAL in roles and named and named[0].device != ctx.issuer.id else None
 
 
+# Rules 1 and 6: one side alone must not take back custody, or what the other relies on.
 @refuses(Outcome.DECISION_STANDS)
 def decision_can_be_undone(ctx: Context) -> Outcome | None:
     """It names the last decision, and that one passed no custody, restated nothing and answered no finding."""
@@ -518,6 +539,7 @@ def decision_can_be_undone(ctx: Context) -> Outcome | None:
     return None if undo is not None and undo.statement == ctx.payload["statement"] else Outcome.DECISION_STANDS
 
 
+# Rule 1: only silence lets a side end a movement that may be in the other's custody.
 @refuses(Outcome.DECISION_STILL_AWAITED)
 def movement_is_abandoned(ctx: Context) -> Outcome | None:
     """Nothing was decided, read, inspected or noted about the movement for longer than `silence_s`."""
@@ -530,6 +552,7 @@ def movement_is_abandoned(ctx: Context) -> Outcome | None:
     return None if ctx.time_ms - max(times) > ctx.parameters.silence_s * 1000 else Outcome.DECISION_STILL_AWAITED
 
 
+# Rule 1: a truck goes on to other movements, and its later positions belong to those.
 @refuses(Outcome.REPORT_AFTER_JOURNEY, Outcome.REPORT_TOO_LATE)
 def report_is_timely(ctx: Context) -> Outcome | None:
     """A report is about the truck's own part of the journey, which ended at most `late_report_s` ago."""

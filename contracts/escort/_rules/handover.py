@@ -176,6 +176,7 @@ def _contradicts_receiving_side(draft: MovementDraft) -> bool:
 # Statements from a gate that was offline.
 
 
+# Rule 1: custody needs an offer. But a late acceptance may tell of a truck that has crossed.
 @refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
 def acceptance_was_delayed(ctx: Context) -> Outcome | None:
     """It was signed more than `iat_skew_soft_s` ago, or while an offer was open that has ended without a handover."""

@@ -64,6 +64,7 @@ def is_vouched_for(draft: MovementDraft) -> bool:
     return any(each.lane == draft.by and draft.time_ms - each.recorded_ms <= VOUCHED_MS for each in recent)
 
 
+# "Clearances": a clearance opens a barrier, so neither side may obtain one for the other's lane.
 @refuses(Outcome.TERMINAL_OF_OTHER_POST, Outcome.OFFICER_NEEDED)
 def lane_fits(ctx: Context) -> Outcome | None:
     """A `passage` comes from a terminal on the route, on the side of its step. Only an officer names a `lane`, which is
@@ -85,6 +86,7 @@ def lane_fits(ctx: Context) -> Outcome | None:
     return None
 
 
+# Rule 1: this movement would otherwise claim the seal of another.
 @refuses(Outcome.SEAL_READINGS_DIFFER)
 def seals_are_as_many_as_expected(ctx: Context) -> Outcome | None:
     """A terminal applies the expected number of seals, because its reader may also hear those of a neighbour."""

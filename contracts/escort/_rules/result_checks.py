@@ -47,6 +47,7 @@ def rejection(ctx: Context, found: Sequence[Violation]) -> Outcome | None:
     return found[0].outcome
 
 
+# Rules 1 and 2. What was broken before is let through, or officers could not repair it in steps.
 @checks_result(*OUTCOMES, Outcome.AMENDMENT_CHANGES_NOTHING)
 def invariants_hold(ctx: Context, draft: MovementDraft) -> Outcome | None:
     """The result breaks no invariant that held before: goods are released, recognised and within what was declared,
@@ -63,6 +64,7 @@ def invariants_hold(ctx: Context, draft: MovementDraft) -> Outcome | None:
     return rejection(ctx, found)
 
 
+# Rule 2: it is easier to keep a truck in the yard than to turn it back at the border.
 @checks_result(*OUTCOMES, *_REFUSALS)
 def goods_may_start(ctx: Context, draft: MovementDraft) -> Outcome | None:
     """Nothing stands in the way of the crossing that cannot be mended on the road: the goods are released, recognised,
@@ -71,12 +73,14 @@ def goods_may_start(ctx: Context, draft: MovementDraft) -> Outcome | None:
     return rejection(ctx, obstacles(draft, starting=True))
 
 
+# Rule 2: only a joint ruling may record that goods crossed against it.
 @checks_result(*BREACH_OUTCOMES)
 def no_breach_follows(ctx: Context, draft: MovementDraft) -> Outcome | None:
     """A handover that ends a dispute meets no obstacle. To record one that did, as a breach, use `rule`."""
     return rejection(ctx, draft.breaches)
 
 
+# Rule 6: both sides rely on what has crossed, so neither may lower it alone.
 @checks_result(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
 def what_crossed_stands(ctx: Context, draft: MovementDraft) -> Outcome | None:
     """No less of any declaration counts as crossed than before. Only `rule` can lower or shift that."""
@@ -107,6 +111,7 @@ def _lowered_crossing(ctx: Context, draft: MovementDraft) -> str | None:
     return None
 
 
+# Rule 5: a certificate would otherwise state what an officer has confirmed to be false.
 @checks_result(Outcome.OTHER_STATEMENT_NEEDED)
 def record_follows_what_is_confirmed(ctx: Context, draft: MovementDraft) -> Outcome | None:
     """The record agrees with each finding that it confirms. Otherwise the rejection names the statement to send."""
@@ -117,6 +122,7 @@ def record_follows_what_is_confirmed(ctx: Context, draft: MovementDraft) -> Outc
     return None
 
 
+# Rule 3: without a limit, missing goods could be put down to the vehicle.
 @checks_result(Outcome.OTHER_STATEMENT_NEEDED)
 def vehicle_can_explain_it(ctx: Context, draft: MovementDraft) -> Outcome | None:
     """The verdict `vehicle` answers only a difference of mass or tare, up to `vehicle_verdict_limit_g` in all."""
@@ -137,6 +143,7 @@ def vehicle_can_explain_it(ctx: Context, draft: MovementDraft) -> Outcome | None
     return None
 
 
+# Rule 3. It runs after every change, so that a fault in another rule cannot lose goods silently.
 @checks_result(Outcome.ACCOUNT_UNBALANCED)
 def account_balances(ctx: Context, draft: MovementDraft) -> Outcome | None:
     """What was loaded and gained equals what is on board, crossed, returned, destroyed, seized or lost."""

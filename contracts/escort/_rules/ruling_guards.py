@@ -33,6 +33,7 @@ from comity.contracts.kernel.outcome import Outcome
 MAX_BACKDATING_MS = 90 * 86_400_000
 
 
+# Rules 1 and 3 bind both sides together too: custody needs ordered times, and the account a mass.
 @refuses(Outcome.RULING_MOVEMENT_INVALID, Outcome.RULING_TIMES_IMPOSSIBLE, Outcome.WEIGHING_MISSING)
 def ruling_is_possible(ctx: Context) -> Outcome | None:
     """Each movement is named once and runs between these authorities. Its times are past and in order, and the mass
@@ -64,6 +65,7 @@ def _are_in_order(ctx: Context, record: Movement, entry: Terms) -> bool:
     return not any(name in entry for name in beyond) and all(one <= other for one, other in pairwise(times))
 
 
+# "Joint rulings": a delayed signature must not overrule a decision that its signer never saw.
 @refuses(Outcome.DECISION_BEFORE_STOP)
 def signature_is_current(ctx: Context) -> Outcome | None:
     """It was signed after the last decision about each of its movements, if it is older than `iat_skew_soft_s`."""
@@ -72,6 +74,7 @@ def signature_is_current(ctx: Context) -> Outcome | None:
     return Outcome.DECISION_BEFORE_STOP if stale else None
 
 
+# Rule 2 is judged at the time of crossing, so a convenient time could hide a breach.
 @refuses(Outcome.RULING_CONTRADICTS_RECORD)
 def ruling_agrees_with_the_record(ctx: Context) -> Outcome | None:
     """The time of each crossing fits what was reported at the border, unless the ruling restates or denies that."""
@@ -109,6 +112,7 @@ def _contradictions(
 
 
 def ruled_account_balances(rules: Rules) -> Guard:
+    # Rule 3: a ruling may move goods within the account, but not make them vanish.
     @refuses(Outcome.GOODS_NOT_ABOARD, Outcome.ACCOUNT_UNBALANCED)
     def ruled_account_balances(ctx: Context) -> Outcome | None:
         """The goods that it names can be where it says, and add up to what was loaded and gained."""

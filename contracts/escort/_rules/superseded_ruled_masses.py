@@ -20,6 +20,7 @@ from comity.contracts.kernel.machine import Context, Guard, refuses
 from comity.contracts.kernel.outcome import Outcome
 
 
+# Rules 3 and 6: a ruling may shift what has crossed, but must count each part once.
 @refuses(Outcome.GOODS_NOT_ABOARD)
 def ruled_shares_fit(ctx: Context) -> Outcome | None:
     """Shares are of goods that crossed on the movement, each named once, and include what was removed abroad."""
@@ -48,6 +49,7 @@ def ruled_shares_fit(ctx: Context) -> Outcome | None:
 
 
 def ruled_removals_fit(rules: Rules) -> Guard:
+    # Rule 3: what was never on board cannot leave the account.
     @refuses(Outcome.GOODS_NOT_ABOARD)
     def ruled_removals_fit(ctx: Context) -> Outcome | None:
         """Removed goods are of the movement, the ruling states the mass, and what was removed abroad had crossed."""

@@ -48,6 +48,7 @@ def ruled_breaches(draft: MovementDraft, crossed_ms: int | None) -> list[Violati
     return [each for each in violations(draft) if each.kind in judged]
 
 
+# Rule 2: only a joint ruling may record that goods crossed against it.
 @checks_result(*BREACH_OUTCOMES)
 def no_breach_follows(ctx: Context, draft: MovementDraft) -> Outcome | None:
     """A handover that ends a dispute breaks no invariant. Only `rule` can record a breach."""
@@ -74,6 +75,7 @@ def update_write_offs(draft: MovementDraft, after: Movement) -> None:
 # Replaced by `late_handover_counts`.
 
 
+# Rule 1: custody needs an offer. But a late acceptance may tell of a truck that has crossed.
 @refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
 def gate_was_offline(ctx: Context) -> Outcome | None:
     """A terminal signed it more than `iat_skew_soft_s` ago, so it cannot wait for an offer any more."""
