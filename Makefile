@@ -8,7 +8,7 @@ SOURCES := comity docker/bundle requirements/install.py
 # benchmark compiles everything again, and takes twice as long to start.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup web-tools web-check web-format vendor typescript auditor demo up picture test test-all check docs bench soak chaos model fuzz bundle image generate lock release clean
+.PHONY: setup web-tools web-check web-format vendor typescript auditor demo up picture test test-all coverage check docs bench soak chaos model fuzz bundle image generate lock release clean
 
 # $(call installed,NAMES) are the prerequisites that install requirements/NAME.txt. All locks pin the same versions, so
 # they can be added to one environment in any order.
@@ -79,6 +79,12 @@ test: setup
 # The quick tests, then the slow ones: real processes, browsers, long simulations. These mostly wait, so three run at once.
 test-all: test
 	$(BIN)/pytest -q -n 3 --dist worksteal -m 'slow and not soak' $(TESTS)
+
+# The lines of the whole package that the quick tests run. make coverage TESTS="-m 'not soak'" adds the slow tests.
+coverage: setup
+	rm -rf build/coverage
+	$(BIN)/coverage run -m pytest -q -n 3 --dist worksteal -m 'not slow and not soak' $(TESTS); status=$$?; \
+	$(BIN)/coverage combine -q && $(BIN)/coverage report --skip-covered --show-missing && exit $$status
 
 check: setup web-check
 	$(BIN)/ruff format --no-cache --check .
