@@ -1,28 +1,4 @@
-"""The settings of the database and the bucket that an authority's gateways share.
-
-## Shared storage
-
-With [shared storage](docs/guides/gateways.md#shared-storage), the bucket has the files, and a journal of legal holds,
-erasures and deletions. PostgreSQL has the index of files, quotas, legal holds, erasures, the log of openings, the copy
-queue, waiting vehicles, enrolment requests and the times of backups. They must meet these requirements:
-
-- **The S3 server** has a write on disk when it acknowledges it, shows every finished write in its listings, and soon
-  carries deletions to the disk. [SeaweedFS needs settings](docker/compose.shared.yaml) for the first and the last.
-- **The bucket** has no object lock, no rule that expires objects, and no replication that omits deletions.
-- **PostgreSQL** has one primary at a time, with every host in `address`. Replicate synchronously, or a failover loses
-  openings and pauses deletion. Each gateway uses up to 16 connections.
-
-Alibaba OSS and Tencent COS need `addressing = "virtual"` and their `region`; only a stand-in for them has been tested.
-A gateway takes nothing from its environment or from a cloud's metadata service. The image and the offline bundle
-include the extra `storage`.
-
-A load balancer need not keep a client on one gateway, because a gateway asks the authority's validators how far they
-are before each read.
-
-One gateway at a time copies from the other authority and lets files expire. If it dies, another takes over within 12 s.
-Files expire by the longest retention times of the gateways that have run in the last 30 days, and `comity doctor` warns
-if these times differ.
-"""
+"""The settings of the database and the bucket that an authority's gateways share."""
 
 from __future__ import annotations
 

@@ -470,6 +470,13 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "Malformed": "ledger.errors:Malformed",
         "parse_key_location": "ledger.keys.loader:parse_key_location",
     },
+    "nodes.demo.authoring.script": {
+        "ACCEPTED": "nodes.demo.authoring.story:ACCEPTED",
+        "MINUTE_S": "nodes.demo.authoring.story:MINUTE_S",
+        "Position": "nodes.demo.authoring.scenario:Position",
+        "positions_along": "nodes.demo.authoring.story:positions_along",
+        "recognition_of": "nodes.demo.authoring.custom_stories:recognition_of",
+    },
     "nodes.demo.gateway_links": {
         "Overloaded": "api.client.http:Overloaded",
         "ProblemError": "api.client.http:ProblemError",

@@ -21,20 +21,6 @@ detects a part that was created twice, and a wrong clock.
 
 A ledger is for two authorities. Without a corridor file, the commands accept more, and warn: a declaration has only one
 partner, yet the outage of any authority stops them all.
-
-## Another corridor
-
-If the same two authorities open another crossing, add its posts to the corridor. Found another ledger for another pair
-of authorities, or when an outage at one border must not stop the other. Corridors share only machines and the program
-([what each needs](docs/explanations/performance.md#several-corridors)).
-
-- Found it like the first, in a new folder, with unused ports, a unique origin and its own corridor file.
-- Nodes' names repeat between corridors. Give each node's folder a prefix, as in
-  `/var/lib/comity/validators/khorgos-kz-kgd-1`, because the folder names the systemd service.
-- Add a Prometheus label such as `corridor="khorgos"`.
-- [Require binding](docs/reference/keys.md#require-binding-to-this-ledger) in every corridor, or an unbound statement
-  can be replayed wherever its key is enrolled. A truck or an officer can then use one key everywhere.
-- A device needs one outbox for each corridor.
 """
 
 from __future__ import annotations

@@ -62,6 +62,11 @@ def test_every_page_is_in_the_navigation_of_the_site() -> None:
     assert listed == {page.relative_to(ROOT / "docs").as_posix() for page in MANUAL}
 
 
+def test_every_chapter_is_part_of_a_reference_page() -> None:
+    listed = re.findall(r'"docs/reference/chapters/([^"]+)"', (ROOT / "docs/reference/pages.toml").read_text())
+    assert sorted(listed) == sorted(path.name for path in (ROOT / "docs/reference/chapters").iterdir())
+
+
 def test_every_redirect_leads_from_a_page_that_is_gone_to_one_that_exists() -> None:
     docs = ROOT / "docs"
     for old, targets in tomllib.loads((docs / "redirects.toml").read_text()).items():

@@ -20,24 +20,6 @@ without `[attachments]` refuses declarations with private fields, and forgets en
 
 A corrupt file is moved to `damaged/`, and counted in `comity_gateway_attachments_damaged`. Check the disk, and fetch
 the file again from the other authority.
-
-### Disk space
-
-A moving truck's track takes 5.6 MiB a day. Set `quota_bytes` accordingly, and add space for the other files. For
-example, two photos of 300 kB for each of 330,000 crossings a year, kept for five years, are 1 TB.
-
-| moving trucks, both sides | for 400 days | the default 256 GiB last for |
-| --- | --- | --- |
-| 10 | 22 GiB | 4660 days |
-| 100 | 220 GiB | 466 days |
-| 500 | 1099 GiB | 93 days |
-
-- One truck may use 4 GiB, which are 728 days of driving (`participant_quota_bytes`).
-- Quotas count blocks of 4 KiB. When one is full, uploads get 507, and the senders keep their files.
-- Copies from other gateways count towards their signer's quota, but are never refused for it.
-- A quota reserves no space. Give the folder a disk that is large enough, and not the validator's. A bucket does not
-  report its free space, so keep `quota_bytes` below what it can store.
-- `ComityAttachmentsFillUp` fires if, at the last three days' rate, the quota or the disk will be full within a month.
 """
 
 from __future__ import annotations

@@ -30,15 +30,6 @@ change for `comity membership submit`.
 
 **Sign only a change that may happen at once.** Anybody who has both signatures can submit it, even before a proposal's
 height, or after the proposal was rejected, withdrawn or has lapsed. Only submitting another change first stops it.
-
-### How many validators must cosign
-
-By default, one validator of each authority makes an entry final.
-[The majority policy](docs/explanations/threat-model.md#the-majority-policy) requires more than half of each. For
-validators to apply it, pass `--production` or `--majority` when you
-[found the network](docs/guides/install.md#a-network-of-two-authorities). A verifier can adopt it alone, by passing
-`--majority` to `comity trust create` or `comity membership policy`. A running network adopts it when both sides give
-each validator such a trust file as its `policy`, and restart them in turn.
 """
 
 from __future__ import annotations

@@ -1,5 +1,6 @@
 """The traffic that `comity up` begins with, without starting its network."""
 
+from comity.contracts.escort._special_cases import GENERAL_FORMS
 from comity.ledger.statement import parse_statement
 from comity.nodes.demo import up
 
@@ -16,3 +17,7 @@ async def test_two_weeks_of_history_have_disputes_that_are_settled_at_their_own_
     ]
     assert rulings
     assert all(0 <= age_ms < 7_200_000 for age_ms in rulings)
+    statements = [parse_statement(raw) for _, raws in history.blocks for raw in raws]
+    assert {each.kind for each in statements}.isdisjoint(f"escort.{event}" for event in GENERAL_FORMS)
+    for mrn in {each.sub for each in statements if each.kind == "escort.load"}:
+        assert (await history.record("", "movements", mrn))["balance"]["basis"] == "weighed"
