@@ -586,7 +586,9 @@ class Trip:
     async def unload(self) -> None:
         unload = {"as_declared": True, "seals": (await self._weighing())["seals"]}
         if self.traffic._has_routine and not (await self._record())["finding_details"]:
-            await self.terminal(self.enters, "weighbridge", "read", await self._weighing())
+            # The connector records an unloading only if the empty truck was weighed too.
+            tare = {"tare_g": tare_g} if (tare_g := (await self._record()).get("tare_g")) else {}
+            await self.terminal(self.enters, "weighbridge", "read", await self._weighing() | tare)
         if not await self._is_taken_as_routine("movements", self.partner, "arrived"):
             await self.customs(self.partner, "escort.unload", self.mrn, unload)
 
