@@ -108,7 +108,6 @@ def border(folder, processes):
     operator = Operator(folder, processes)
     *starting, status = section("guides/install.md", "A network on one machine")
     operator.follow(starting)
-    operator.run(status.commands.partition("comity status")[0])
     for gateway in ("GATEWAY", "GATEWAY_CN"):
         operator.wait_until_ready(gateway)
     operator.follow([status])
