@@ -24,7 +24,7 @@ def declare(reader, folder):
     page = GUIDES / "declarant.md"
     reader.follow(page)
     assert "<DecMessage" in (folder / "import-draft.xml").read_text(encoding="utf-8")
-    assert "already lodged" in reader.run("comity import $SHEETS $LODGE_CN\n")
+    assert "already lodged" in reader.run("comity import $SHEETS --out lodged --submit\n")
     assert "already lodged" in reader.run(steps(page)[-1].commands)
 
 
