@@ -31,11 +31,13 @@ def expects(terminal: Issuer, step: str, record: Movement) -> bool:
 
 def expected_view(get: Callable[[str], bytes | None], record: Movement) -> dict[str, Any]:
     """`get` reads its declarations. The revision leaves out positions, which change all the time."""
-    objections = [_passed(get, *each).objection() for each in record.plan.declarations]
+    declarations = [_passed(get, *each) for each in record.plan.declarations]
     return {
         "mrn": record.plan.mrn,
         "revision": sha256(record.state.encode() + timeline_of(record).encoded).hexdigest()[:16],
-        "stopped": record.state not in BEFORE_HANDOVER or any(objections),
+        "stopped": record.state not in BEFORE_HANDOVER or any(each.objection() for each in declarations),
+        # Other objections only deny a pass: after an amendment, for example, the goods may still cross online.
+        "suspended": any(each.recognition in ("suspended", "withdrawn") for each in declarations),
     }
 
 

@@ -250,6 +250,22 @@ async def test_a_delivered_suspension_outweighs_the_pass_that_the_truck_shows(x,
     assert (await opens(x.exit), x.exit.alert.why) == (False, "bad_pass")
 
 
+@pytest.mark.parametrize("is_cut", [False, True])
+async def test_the_exit_offers_no_suspended_truck_while_its_own_gateway_answers(x, is_cut):
+    mrn = trip(x.p, "started")
+    x.p.do("reach_border", x.exit.who, mrn)
+    await x.exit.renew()
+    suspend(x.p, mrn)
+    await x.exit.renew()
+    x.p.is_cut = is_cut
+    assert not await drives_in(x.exit, mrn)
+    x.p.is_cut = False
+    await x.reconnect(minutes=0)
+    assert x.p.movement(mrn).state == "at_border"
+    x.p.do("declaration.resume_recognition", CN, x.p.movement(mrn).came_with()[0], c.decision())
+    assert await opens(x.exit)
+
+
 @pytest.mark.parametrize("fault", [None, "form", "signers", "direction"])
 async def test_a_truck_may_bring_a_pass_that_the_lane_has_missed(x, fault):
     await x.cut()

@@ -8,6 +8,8 @@ The barrier opens once, when a proof that both authorities have cosigned shows
 [a clearance](docs/reference/border-rules.md#clearances) for this lane.
 
 - **A finding** keeps the barrier shut until an officer answers it, also during a later outage.
+- **A suspended or withdrawn recognition** reaches the exit lane within about 10 seconds. The lane then signs no offer,
+  and stays shut until the goods are recognised again or the declaration is taken off the movement.
 - **A second lane** can settle a wrong mass or a poor reading without an officer. Give each lane its own `participant`,
   and send the truck to another lane of the same side.
 - **A vehicle that still waits** after `patience_s`, for whatever reason, appears in the console with its readings. An
@@ -417,7 +419,18 @@ class Lane:
         self._note_movement(passage, MovementStatus.of_view(views[0]))
         if any(self._device.waits(f"escort.{event}", passage.movement) for event in (*self._rules.signs, READ)):
             return Action.WAIT  # the record does not show yet what the contract makes of it
-        return self._visit(passage, views[0]).decide()
+        decision = self._visit(passage, views[0]).decide()
+        lets_out = decision is Action.OPEN or (isinstance(decision, Statement) and decision.event == "offer")
+        if lets_out and self._rules.border_step == "offer" and await self._is_suspended(passage.movement):
+            return Halt("other_state", "the recognition of a declaration is suspended or withdrawn")
+        return decision
+
+    async def _is_suspended(self, mrn: str) -> bool:
+        """The contract checks the recognition only at the entry, where the truck would stand between the gates."""
+        if not self.offline.store.get(mrn).refusal:
+            return False  # a truck with a pass costs no further request
+        rows = [each async for each in self._link._for_lanes("trucks", "offer")]
+        return any(each["mrn"] == mrn and each["suspended"] for each in rows)
 
     async def _decide_without_clearances(self, passage: Passage) -> Decision:
         if self._rules.weighs_empty_vehicles:

@@ -38,11 +38,15 @@ _PROBLEMS = problems("bad_request", "bad_cursor", "not_found", *AUTHENTICATION, 
 
 
 class ExpectedTruck(Model):
-    """A new `revision` outdates the truck's pass. It is `stopped` by its own state, or by that of a declaration."""
+    """A new `revision` outdates the truck's pass. It is `stopped` by its own state, or by that of a declaration.
+
+    It is `suspended` if the partner has suspended or withdrawn the recognition of a declaration.
+    """
 
     mrn: str
     revision: str
     stopped: bool
+    suspended: bool
 
 
 class ExpectedTruckPage(Model):
@@ -91,7 +95,12 @@ def _filters(gateway: Gateway, caller: Principal, what: str) -> str:
     description="For terminals, which may fetch the pass of each in form 3. A page may be empty although more follow.",
     response_model=ExpectedTruckPage,
     responses={
-        200: example({"trucks": [{"mrn": EXAMPLE_MRN, "revision": "5c1d" * 4, "stopped": False}], "next": None}),
+        200: example(
+            {
+                "trucks": [{"mrn": EXAMPLE_MRN, "revision": "5c1d" * 4, "stopped": False, "suspended": False}],
+                "next": None,
+            }
+        ),
         **_PROBLEMS,
     },
 )
