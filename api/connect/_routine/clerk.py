@@ -19,7 +19,9 @@ from comity.api.connect._routine.decision import RoutineJudge
 from comity.api.connect._routine.sampling import is_kept_back, is_selected_and_unstarted
 from comity.api.connect._session import Session
 from comity.api.connect._store import Store
+from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
+from comity.contracts.escort.timeline import PLANNED
 from comity.ledger.statement import Statement
 
 _REVIEW_S = 10.0
@@ -80,11 +82,14 @@ class RoutineClerk:
             key: each for key, each in movements.items() if is_selected_and_unstarted(self._routine, each, now_ms)
         }
         kept_back = {key: each for key, each in movements.items() if is_kept_back(each, now_ms)}
-        self._watched = {*selected, *kept_back}
+        unstarted = {key: each for key, each in movements.items() if timeline_of(each).phase == PLANNED}
+        self._watched = {*selected, *kept_back, *unstarted}
         countries = {each.name: each.country for each in self._session.ledger.genesis.authorities}
         authority = self._session.me.authority
         own = [each for each in selected.values() if each.plan.departure == authority]
-        judge = RoutineJudge(self._routine, authority, countries, self._store, now_ms, own, [*kept_back.values()])
+        judge = RoutineJudge(
+            self._routine, authority, countries, self._store, now_ms, own, [*kept_back.values()], [*unstarted.values()]
+        )
         for key in sorted(keys, key=lambda each: records[each].since_ms):
             self._to_review.discard(key)
             try:

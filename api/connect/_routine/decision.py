@@ -33,6 +33,9 @@ A plan needs declarations that are released and recognised, and that name the ca
 `needs_named_carrier = false`, any carrier may take goods whose declaration names none. A routine plan has no guarantee
 and no tare. The net mass is a lane's `weigh_out`, or a terminal's `read` with `mass_g` and `tare_g` after the arrival.
 
+A request waits while its carrier has an unstarted plan with the same vehicle and declarations. After that trip it
+counts as the next one, so withdraw or decline a request that was sent twice.
+
 A record stays in the officers' queue if it has an open finding, an obstacle, an adverse fact, an unanswered request or
 a step that an officer has undone. `comity connect status` says why. If the cause ends, the step is taken within ten
 seconds. The connector never signs `discharge`, a release or a recognition as a routine step.
@@ -105,6 +108,7 @@ class RoutineJudge:
     now_ms: int
     selected: Sequence[Movement] = ()
     kept_back: Sequence[Movement] = ()  # by a finding or an officer, before their start
+    unstarted: Sequence[Movement] = ()
 
     @cached_property
     def _working(self) -> WorkingSet:
@@ -160,6 +164,11 @@ class RoutineJudge:
         declarations = self._declarations(terms.get("declarations", ()))
         route = route_of(terms, corridor_in_state(self.state.get), self.countries[self.authority])
         _check_limits(rule, request.carrier, (route["exit_post"], route["entry_post"]), declarations)
+        wanted = self.authority, request.carrier, terms["vehicle"], {each.ucr for each in declarations}
+        for other in self.unstarted:
+            plan = other.plan
+            if (plan.departure, plan.carrier, other.vehicle, {ucr for ucr, _ in plan.declarations}) == wanted:
+                raise NotRoutineError(f"it may repeat {plan.mrn}, which has not started")
         partner = next(name for name, country in self.countries.items() if route["entry_post"].startswith(country))
         return plan_of(request, declarations, route, partner, rule)
 

@@ -10,7 +10,8 @@ from collections.abc import Iterator
 from contextlib import ExitStack, closing
 from pathlib import Path
 
-from comity.api.client.errors import ClientError
+from comity.api.client.errors import ClientError, NotFound
+from comity.api.client.http import Client
 from comity.api.connect._config import (
     CERTIFICATE_FILE,
     CLOUDEVENTS,
@@ -18,6 +19,7 @@ from comity.api.connect._config import (
     ConnectorConfig,
     Folder,
     Listener,
+    Routine,
     Tables,
     Webhook,
 )
@@ -31,6 +33,7 @@ from comity.contracts.kernel.machine import OFFICER, SYSTEM
 from comity.contracts.payloads import SCHEMAS
 from comity.ledger.atomic_files import lock_exclusively
 from comity.ledger.errors import LedgerError
+from comity.nodes.cli._corridor import corridor_in_force
 from comity.nodes.cli.bridges.check import BridgeCheckResult as Result
 from comity.nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
 
@@ -129,12 +132,29 @@ def _ledger(config: ConnectorConfig, secrets: Secrets) -> Iterator[Result]:
             yield from _codes(session)
             if config.routine is not None:
                 yield Result(f"routine steps: {', '.join(config.routine.rules)}", session.routine_trouble())
+                if not session.routine_trouble():
+                    yield from _routine_names(session.ledger.client, config.routine)
             if config.tables is not None and not session.reads_whole_log:
                 yield Result("tables", "they need the key of customs or an auditor")
     except ClientError as error:
         yield Result(what, f"{error}{unknown_ca_hint(error)}", unavailable=is_retryable(error))
     except LedgerError as error:
         yield Result(what, str(error))
+
+
+def _routine_names(client: Client, routine: Routine) -> Iterator[Result]:
+    """A misspelt name matches nothing, and would leave every truck to the officers."""
+    posts = [each.code for each in corridor_in_force(client).posts]
+    for step, rule in routine.rules.items():
+        for post in rule.posts:
+            if post not in posts:
+                yield Result(f"routine.{step}.posts", f"expected one of {', '.join(posts)}, got {post}")
+        for key, names in (("carriers", rule.carriers), ("receivers", rule.receivers)):
+            for name in names:
+                try:
+                    client.participant(name)
+                except NotFound:
+                    yield Result(f"routine.{step}.{key}", f"{name} is not enrolled")
 
 
 def _opening(session: Session) -> Iterator[Result]:

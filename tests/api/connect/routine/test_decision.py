@@ -33,12 +33,14 @@ def routine(steps=ROUTINE_STEPS, secret=b"s", **limits):
     return Routine(dict.fromkeys(steps, RoutineRule(**limits)), secret)
 
 
-def taken(p, key, who=KZ_SYSTEM, rules=None, others=()):
+def taken(p, key, who=KZ_SYSTEM, rules=None, others=(), unstarted=()):
     """Take the routine step. Return its kind, or why it is left to officers, or None if none is due."""
     rules = rules or routine()
     selected = [each for each in map(p.movement, others) if is_selected_and_unstarted(rules, each, p.now_ms)]
     kept = [each for each in map(p.movement, others) if is_kept_back(each, p.now_ms)]
-    judge = RoutineJudge(rules, who.split("/")[0], {"kz-kgd": "KZ", "cn-gacc": "CN"}, p.state, p.now_ms, selected, kept)
+    judge = RoutineJudge(
+        rules, who.split("/")[0], {"kz-kgd": "KZ", "cn-gacc": "CN"}, p.state, p.now_ms, selected, kept, unstarted
+    )
     try:
         intent = judge.next_step(key, read_record(key.split("/")[0], p.state.get(key))[1])
         if intent is None:
@@ -190,3 +192,12 @@ def test_a_cancelled_trip_does_not_keep_its_truck_back(p):
     p.do("end", KZ, first, {"result": "cancelled", "reason_code": "trader_request"})
     again = p.trip(ucr, "sealed", vehicle="KZ/778ABC18")
     assert taken(p, f"escort/{again}", others=[first]) == "escort.start"
+
+
+def test_a_repeated_request_gets_no_second_plan(p):
+    empty = {"empty": True, "declarations": []}
+    assert taken(p, requested(p, **empty)) == "escort.plan"
+    first = p.movement(p.last_statement.sub)
+    assert f"may repeat {first.plan.mrn}" in taken(p, requested(p, **empty), unstarted=[first])
+    for other in (requested(p), requested(p, vehicle="KZ/779ABC18", **empty)):
+        assert taken(p, other, unstarted=[first]) == "escort.plan"

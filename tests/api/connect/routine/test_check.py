@@ -1,0 +1,22 @@
+"""`comity connect check` finds names in `[routine]` that the ledger does not have."""
+
+from types import SimpleNamespace
+
+from comity.api.client.exchange import error_of
+from comity.api.connect._config import Routine, RoutineRule
+from comity.nodes.cli._connect.check import _routine_names
+
+
+def participant(name):
+    if name != "kz/steppe":
+        raise error_of({"type": "urn:comity:problem:not-found", "status": 404})
+
+
+def test_misspelt_posts_carriers_and_receivers_are_named():
+    client = SimpleNamespace(parameters=lambda: {"parameters": []}, participant=participant)
+    rule = RoutineRule(posts=("KZ/BAKHTY", "KZ/BAHTY"), carriers=("kz/steppe", "kz/step"), receivers=("cn/slik",))
+    assert [each.trouble for each in _routine_names(client, Routine({"plan": rule}, b""))] == [
+        "expected one of CNBKT, KZ/BAKHTY, got KZ/BAHTY",
+        "kz/step is not enrolled",
+        "cn/slik is not enrolled",
+    ]
