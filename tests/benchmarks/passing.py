@@ -33,6 +33,7 @@ from tests.benchmarks.machine import describe_commit, describe_machine, percenti
 from tests.ports import free_port
 
 AT_ONCE = 8
+TARE_G = 15_000_000
 PATIENCE_S = 180
 JPEG = b"\xff\xd8\xff" + bytes(200_000)
 
@@ -77,7 +78,7 @@ class Lane:
         self.opened.clear()
         began_s = time.monotonic()
         await self.read("plates", json.dumps({"plate": vehicle.trip.truck.vehicle}).encode())
-        self.mass_kg = vehicle.trip.mass_g // 1000
+        self.mass_kg = (vehicle.trip.mass_g + TARE_G) // 1000
         await self.read("seals", json.dumps({"tags": vehicle.seals}).encode())
         await self.read("photo", JPEG)
         if vehicle.crossing_pass:
@@ -90,7 +91,7 @@ class Lane:
 
 
 async def set_out(started: DemoNetwork, count: int) -> list[Vehicle]:
-    """Trucks that stand before the gate, as they and customs have signed it."""
+    """Trucks that stand before the gate, as customs has signed it."""
     truck = next(iter(started.scenario.trucks.values()))
     first = int(time.time()) % 1_000_000 * 100
     room = asyncio.Semaphore(AT_ONCE)
@@ -98,9 +99,14 @@ async def set_out(started: DemoNetwork, count: int) -> list[Vehicle]:
     async def one(number: int) -> Vehicle:
         trip = Trip(started.traffic, replace(truck, vehicle=f"fleet/LANE-{number:04}"), first + number, 0)
         async with room:
-            for step in (trip.declare, trip.plan, trip.load, trip.seal, trip.start):
-                await step()
-            await started.traffic.say(truck.id, trip.home.name, "escort.reach_border", trip.mrn, {})
+            await trip.declare()
+            # A truck's computer is on one movement at a time, so these vehicles have none.
+            plan = {name: value for name, value in trip.plan_payload().items() if name != "truck"}
+            await trip.customs(trip.home, "escort.plan", trip.mrn, plan | {"manned": True, "tare_g": TARE_G})
+            load = {"containers": [trip.container], "mass_g": trip.mass_g + TARE_G}
+            await trip.terminal(trip.leaves, "weighbridge", "load", load)
+            await trip.seal()
+            await trip.start()
             client = started.clients[trip.home.name]
             record = (await client.movement(trip.mrn))["record"]
             return Vehicle(trip, [each["id"] for each in record["seals"]], await client.crossing_pass(trip.mrn))
