@@ -76,7 +76,9 @@ async def test_a_truck_crosses_a_cut_link_and_a_light_one_does_not(tmp_path):
             assert command("passes", file).exit_code == 0
 
         link.down = True
-        command("stop", honest.marks["plate"].lower(), files[1], "--reason", "a tip")
+        assert "no pass" in command("stop", "KZ/000XYZ18", files[1], "--reason", "mistyped").stderr
+        assert not command("stop", honest.marks["plate"].lower(), files[1], "--reason", "a tip").stderr
+        await until_passes(files[1], "stopped", "valid")
         await drive_in(out, honest)
         await drive_off(out)
         http = await enter(httpx.AsyncClient(trust_env=False))
@@ -107,6 +109,7 @@ async def test_a_truck_crosses_a_cut_link_and_a_light_one_does_not(tmp_path):
         unloaded = {"as_declared": True, "seals": seals, "mass_g": GROSS_KG * 1000}
         await cast.say(CN_SYSTEM, "escort.unload", honest.mrn, unloaded)
         (tmp_path / "a.crossing").write_bytes(await client.certificate(honest.mrn))
+    assert "not running" in command("passes", files[0]).stderr
     policy = str(ledger.network.authorities[0].policy)
     (proof,) = run_comity("verify", str(tmp_path / "a.crossing"), "--policy", policy, "--json").report()["proofs"]
     assert (proof["holds"], proof["assessment"]["in_order"]) == (True, "yes")

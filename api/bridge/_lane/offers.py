@@ -26,6 +26,7 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 
 _KEPT: Final = 500
 _RETRY_S: Final = 2.0
+_GREETING: Final = "This lane takes offers."
 
 
 class OfferRelay:
@@ -79,6 +80,20 @@ class OfferRelay:
                     del unsent[mrn]
 
 
+def try_entry_lane(url: str) -> str:
+    """Return why `url` would not take offers, or "". A POST to a wrong address could open a barrier."""
+
+    async def get() -> httpx.Response:
+        async with httpx.AsyncClient(timeout=RESPONSE_TIMEOUT_S, mounts=httpx_mounts(url)) as client:
+            return await client.get(url)
+
+    try:
+        response = asyncio.run(get())
+    except (httpx.HTTPError, httpx.InvalidURL) as error:
+        return redact(str(error) or type(error).__name__)
+    return "" if response.text == _GREETING else "it answers, but is not the `offers_listen` of an entry lane"
+
+
 def offer_app(receive: Callable[[bytes], None]) -> Starlette:
     """Return the application that the other side may reach. It takes no device readings."""
 
@@ -96,4 +111,7 @@ def offer_app(receive: Callable[[bytes], None]) -> Starlette:
             return PlainTextResponse(f"offer not stored: {error.strerror}", httpx.codes.SERVICE_UNAVAILABLE)
         return Response(status_code=httpx.codes.NO_CONTENT)
 
-    return Starlette(routes=[Route("/", post, methods=["POST"])])
+    async def greet(_: Request) -> Response:
+        return PlainTextResponse(_GREETING)
+
+    return Starlette(routes=[Route("/", post, methods=["POST"]), Route("/", greet)])

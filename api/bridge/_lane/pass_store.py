@@ -38,6 +38,14 @@ class ExpectedTruck:
     def facts(self) -> PassFacts | None:
         return parse_pass(self.crossing_pass).facts if self.crossing_pass else None
 
+    @property
+    def names(self) -> tuple[str, ...]:
+        """Everything on its pass by which an officer can stop it."""
+        if (facts := self.facts) is None:
+            return ()
+        trailer = facts.baseline.trailer if facts.baseline else ""
+        return facts.mrn, facts.vehicle, trailer, *facts.containers, *(each.ucr for each in facts.declarations)
+
 
 class PassStore:
     """The folder `passes` in a lane's data. Methods that write raise OSError."""

@@ -16,6 +16,7 @@ from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity.api.bridge._lane.pass_store import PassStore
+    from comity.api.bridge._lane.stops import Stops
     from comity.api.bridge.config import LaneConfig
 
 _FILE = click.Path(path_type=Path, dir_okay=False)
@@ -69,13 +70,20 @@ def stop_truck(truck: str, files: tuple[Path, ...], reason: str) -> None:
     TRUCK is a plate with its country, an MRN, a container number, ucr:UCR for every truck of a declaration, or `all`.
     Exit status: 0 success, 2 usage error, 3 a lane's data folder cannot be written.
     """
-    from comity.api.bridge._lane.stops import Stops
+    from comity.api.bridge._lane.pass_store import PassStore
+    from comity.api.bridge._lane.stops import EVERY_TRUCK, Stops
 
-    identifier = _identifier(truck)
-    for config in [*map(_lane, files)]:
+    identifier, lanes = _identifier(truck), [*map(_lane, files)]
+    for config in lanes:
         with _using(config):
             Stops(config.data).add(identifier, reason)
         click.echo(f"lane {config.rules.name}: stops {identifier}")
+    with suppress(OSError):  # the stop stands even if the passes cannot be read
+        stores = [PassStore(each.data, int(time.time()), lambda _: None) for each in lanes if each.rules.border_step]
+        known = {name for store in stores for each in store.trucks.values() for name in each.names}
+        if stores and identifier not in (EVERY_TRUCK, *known):
+            advice = "check the spelling with `comity bridge passes`"
+            click.echo(f"warning: no pass at these lanes has {identifier}; {advice}", err=True)
 
 
 @click.command()
@@ -99,7 +107,7 @@ def lift(truck: str, files: tuple[Path, ...]) -> None:
         stop(f"{identifier} is not stopped; `comity bridge passes` lists the stops", EXIT_FAILED)
 
 
-def _trucks(store: PassStore, now_s: int) -> Iterator[dict[str, Any]]:
+def _trucks(store: PassStore, stops: Stops, now_s: int) -> Iterator[dict[str, Any]]:
     for mrn, truck in store.trucks.items():
         if (facts := truck.facts) is not None:
             states = {
@@ -107,6 +115,7 @@ def _trucks(store: PassStore, now_s: int) -> Iterator[dict[str, Any]]:
                 "refused": truck.refusal,
                 "expired": facts.until_s < now_s,
                 "kept back": truck.readings,
+                "stopped": stops.halt_for(truck.names),
             }
             state = next((name for name, applies in states.items() if applies), "valid")
             yield {"mrn": mrn, "vehicle": facts.vehicle, "until_s": facts.until_s, "state": state, "why": truck.refusal}
@@ -123,12 +132,13 @@ def passes(file: Path, as_json: bool) -> None:
     from comity.api.bridge._lane.pass_store import PassStore
     from comity.api.bridge._lane.stops import Stops
     from comity.contracts.proofs.proof_verifiers import time_text
+    from comity.nodes.cli.bridges.check import _is_running
 
     config, now_s = _lane(file), int(time.time())
     with _using(config):
         store = PassStore(config.data, now_s, lambda text: click.echo(text, err=True))
         stops = Stops(config.data).reasons()
-    rules, trucks = config.rules, [*_trucks(store, now_s)]
+        rules, trucks = config.rules, [*_trucks(store, Stops(config.data), now_s)]
     unknown = ", ".join(each for each in rules.exit_lanes if each not in store.lanes)
     faults = {
         "it signs neither offer nor accept": not rules.border_step,
@@ -148,5 +158,7 @@ def passes(file: Path, as_json: bool) -> None:
             click.echo(f"  {each['mrn']}  {each['vehicle']}  until {time_text(each['until_s'])}  {state}")
         for identifier, reason in stops.items():
             click.echo(f"  stops {identifier}: {reason}")
+    if not _is_running(config):
+        click.echo("warning: the lane is not running, so it renews no pass and opens no barrier", err=True)
     if fault:
         raise SystemExit(EXIT_FAILED)

@@ -106,6 +106,7 @@ def check_fleet(config: FleetConfig) -> list[BridgeCheckResult]:
 def check_lane(config: LaneConfig) -> list[BridgeCheckResult]:
     """Check a lane bridge: its key, the gateway, the terminal's enrolment, the broker and the devices."""
     from comity.api.bridge._drivers.weighbridge import try_weighbridge
+    from comity.api.bridge._lane.offers import try_entry_lane
 
     read_policy(config.policy)
     found = [
@@ -119,6 +120,9 @@ def check_lane(config: LaneConfig) -> list[BridgeCheckResult]:
         found.append(BridgeCheckResult(f"weighbridge {source}", trouble, unavailable=bool(trouble)))
     if config.listen is not None and not _is_running(config):
         found.append(_check_listening(*config.listen))
+    for url in config.offers_to:
+        trouble = try_entry_lane(url)
+        found.append(BridgeCheckResult(f"entry lane {redact(url)}", trouble, unavailable=bool(trouble)))
     return [*found, _check_folder(config.data), _check_barrier(config)]
 
 

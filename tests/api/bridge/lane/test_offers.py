@@ -29,8 +29,11 @@ async def test_offers_outlast_a_restart_a_full_disk_and_one_that_is_refused(tmp_
         await until(lambda: taken, "an offer")
         async with httpx.AsyncClient(trust_env=False) as client:
             assert (await client.post(url, content=bytes(20_000))).status_code == 413
+        assert await asyncio.to_thread(offers.try_entry_lane, url) == ""
+        assert "offers_listen" in await asyncio.to_thread(offers.try_entry_lane, f"{url}/plates")
     finally:
         sending.cancel()
         stop.set()
         await asyncio.gather(serving, sending, return_exceptions=True)
     assert (taken, len(said), relay.code_of("C")) == ([b"before the restart"], 1, "")
+    assert await asyncio.to_thread(offers.try_entry_lane, url)
