@@ -513,6 +513,7 @@ class ValidatorComponents(ABC):
             self._reading,
             self.stores.state_lists,
             self.applying.list_waiting,
+            self.applying._list_work,
         )
         self.metrics.gauges(self.report.gauges, GAUGES)
         self.metrics._conditions.read = self.report._conditions

@@ -135,6 +135,7 @@ class Validator(ValidatorComponents):
             (self.applying.keep_index(), "log index"),
             (self.applying.keep_lists(self.stores.state_lists), "state lists"),
             (self.applying.list_deferred_records(self.stores.state_lists), "waiting records"),
+            (self.applying._list_deferred_work(self.stores.state_lists), "waiting work"),
             (self.applying.summarise_dwell_times(), "dwell times"),
         ):
             self._spawn(run, name)

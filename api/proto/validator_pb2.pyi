@@ -372,20 +372,22 @@ class Facet(_message.Message):
     def __init__(self, values: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ListedQuery(_message.Message):
-    __slots__ = ("list", "facets", "after", "limit", "newest_first", "count_to")
+    __slots__ = ("list", "facets", "after", "limit", "newest_first", "count_to", "with_dependencies")
     LIST_FIELD_NUMBER: _ClassVar[int]
     FACETS_FIELD_NUMBER: _ClassVar[int]
     AFTER_FIELD_NUMBER: _ClassVar[int]
     LIMIT_FIELD_NUMBER: _ClassVar[int]
     NEWEST_FIRST_FIELD_NUMBER: _ClassVar[int]
     COUNT_TO_FIELD_NUMBER: _ClassVar[int]
+    WITH_DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
     list: str
     facets: _containers.RepeatedCompositeFieldContainer[Facet]
     after: bytes
     limit: int
     newest_first: bool
     count_to: int
-    def __init__(self, list: _Optional[str] = ..., facets: _Optional[_Iterable[_Union[Facet, _Mapping]]] = ..., after: _Optional[bytes] = ..., limit: _Optional[int] = ..., newest_first: _Optional[bool] = ..., count_to: _Optional[int] = ...) -> None: ...
+    with_dependencies: bool
+    def __init__(self, list: _Optional[str] = ..., facets: _Optional[_Iterable[_Union[Facet, _Mapping]]] = ..., after: _Optional[bytes] = ..., limit: _Optional[int] = ..., newest_first: _Optional[bool] = ..., count_to: _Optional[int] = ..., with_dependencies: _Optional[bool] = ...) -> None: ...
 
 class ListedRecord(_message.Message):
     __slots__ = ("key", "value", "position")
@@ -398,20 +400,24 @@ class ListedRecord(_message.Message):
     def __init__(self, key: _Optional[str] = ..., value: _Optional[bytes] = ..., position: _Optional[bytes] = ...) -> None: ...
 
 class ListedReply(_message.Message):
-    __slots__ = ("records", "more", "size", "complete", "covered", "count")
+    __slots__ = ("records", "more", "size", "complete", "covered", "count", "dependencies", "absent_dependencies")
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     MORE_FIELD_NUMBER: _ClassVar[int]
     SIZE_FIELD_NUMBER: _ClassVar[int]
     COMPLETE_FIELD_NUMBER: _ClassVar[int]
     COVERED_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
+    DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
+    ABSENT_DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
     records: _containers.RepeatedCompositeFieldContainer[ListedRecord]
     more: bool
     size: int
     complete: bool
     covered: int
     count: int
-    def __init__(self, records: _Optional[_Iterable[_Union[ListedRecord, _Mapping]]] = ..., more: _Optional[bool] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ..., count: _Optional[int] = ...) -> None: ...
+    dependencies: _containers.RepeatedCompositeFieldContainer[Record]
+    absent_dependencies: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, records: _Optional[_Iterable[_Union[ListedRecord, _Mapping]]] = ..., more: _Optional[bool] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ..., count: _Optional[int] = ..., dependencies: _Optional[_Iterable[_Union[Record, _Mapping]]] = ..., absent_dependencies: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class TradeQuery(_message.Message):
     __slots__ = ("first_month", "last_month")

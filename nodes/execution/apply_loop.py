@@ -36,7 +36,26 @@ _UNREAD_RECORDS = 16
 _UNREAD_INTERVAL_S = 1.0
 # After listing, readers wait this many times as long as it took, up to that interval. Blocks keep the processor.
 _REST_FACTOR = 4
+# Listing a key for the work list alone costs a fraction, and its reader waits for a block between any two slices.
+_WORK_SLICE_RECORDS = 2048
 _SUMMARY_INTERVAL_S = 60.0
+
+
+class _Readers:
+    """The requests that wait for deferred keys to be listed."""
+
+    def __init__(self) -> None:
+        self.present = asyncio.Event()
+        self._listed = asyncio.Event()
+
+    async def wait(self) -> None:
+        self.present.set()
+        await self._listed.wait()
+
+    def wake(self) -> None:
+        self.present.clear()
+        self._listed.set()
+        self._listed = asyncio.Event()
 
 
 class ApplyLoop:
@@ -70,8 +89,8 @@ class ApplyLoop:
         self._hand_over = hand_over
         self._log = structlog.get_logger().bind(part="validator")
         self._recent_s = 0.0
-        self._listing_requested = asyncio.Event()
-        self._listed = asyncio.Event()
+        self._readers = _Readers()
+        self._work_readers = _Readers()
         # Execution and signing are never in two threads at once.
         self.executing = asyncio.Lock()
         self.disk_trouble: str | None = None
@@ -171,39 +190,47 @@ class ApplyLoop:
         This is a task of its own: a request's task is cancelled when its client disconnects, which would leave the
         thread running without the lock.
         """
-        loop = asyncio.get_running_loop()
         while True:
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(_UNREAD_INTERVAL_S):
-                    await self._listing_requested.wait()
-            if self._listing_requested.is_set() or lists.waiting:
-                began_s = loop.time()
-                try:
-                    await self._list_slices(lists)
-                except StoreUnavailable:  # the keys stay deferred
-                    self._wake_readers()
-                await asyncio.sleep(min(_REST_FACTOR * (loop.time() - began_s), _UNREAD_INTERVAL_S))
+                    await self._readers.present.wait()
+            if self._readers.present.is_set() or lists.waiting > WAITING_MAX_RECORDS:
+                await self._list_slices(self._readers, lists.list_waiting, lambda: lists.waiting, SLICE_RECORDS)
+            elif lists.waiting:
+                with contextlib.suppress(StoreUnavailable):  # the keys stay deferred
+                    await self._list_slice(self._readers, lambda: lists.list_waiting(_UNREAD_RECORDS))
 
-    async def _list_slices(self, lists: StateLists) -> None:
-        """List one slice, and more while a reader waits or too many keys are deferred."""
-        most = SLICE_RECORDS if self._listing_requested.is_set() else _UNREAD_RECORDS
+    async def _list_deferred_work(self, lists: StateLists) -> None:
+        """Bring the work list up to date on request, however far behind the other lists are."""
         while True:
-            before = lists.waiting
-            async with self.executing:
-                # Also twice what the blocks have deferred meanwhile, or busy blocks would outrun the listing.
-                most += 2 * (lists.waiting - before)
-                if not await asyncio.get_running_loop().run_in_executor(self._thread, lists.list_waiting, most):
-                    # Before the lock is released, so that the readers run before the next block.
-                    self._wake_readers()
-                    return
-            if not self._listing_requested.is_set() and lists.waiting <= WAITING_MAX_RECORDS:
-                return
-            most = SLICE_RECORDS
+            await self._work_readers.present.wait()
+            await self._list_slices(
+                self._work_readers, lists._list_work, lambda: len(lists._waiting_work), _WORK_SLICE_RECORDS
+            )
 
-    def _wake_readers(self) -> None:
-        self._listing_requested.clear()
-        self._listed.set()
-        self._listed = asyncio.Event()
+    async def _list_slices(
+        self, readers: _Readers, list_some: Callable[[int], bool], waiting: Callable[[], int], most: int
+    ) -> None:
+        """List slices while a reader waits or too many keys are deferred, and then rest."""
+
+        def list_slice(before: int) -> bool:
+            # Also twice what the blocks have deferred meanwhile, or busy blocks would outrun the listing.
+            return list_some(most + 2 * max(0, waiting() - before))
+
+        loop = asyncio.get_running_loop()
+        began_s = loop.time()
+        try:
+            while readers.present.is_set() or waiting() > WAITING_MAX_RECORDS:
+                await self._list_slice(readers, partial(list_slice, waiting()))
+        except StoreUnavailable:  # the keys stay deferred
+            readers.wake()
+        await asyncio.sleep(min(_REST_FACTOR * (loop.time() - began_s), _UNREAD_INTERVAL_S))
+
+    async def _list_slice(self, readers: _Readers, list_slice: Callable[[], bool]) -> None:
+        async with self.executing:
+            if not await asyncio.get_running_loop().run_in_executor(self._thread, list_slice):
+                # Before the lock is released, so that the readers run before the next block.
+                readers.wake()
 
     async def summarise_dwell_times(self) -> None:
         """Summarise the dwell times of finished hours, between blocks."""
@@ -219,8 +246,11 @@ class ApplyLoop:
 
     async def list_waiting(self) -> None:
         """Ask `list_deferred_records` to list the deferred records, and wait until it has tried."""
-        self._listing_requested.set()
-        await self._listed.wait()
+        await self._readers.wait()
+
+    async def _list_work(self) -> None:
+        """Ask `_list_deferred_work` to bring the work list up to date, and wait until it has tried."""
+        await self._work_readers.wait()
 
     async def _keep_up(self, index: DerivedIndex, part: str) -> None:
         in_thread = partial(asyncio.get_running_loop().run_in_executor, self._thread)

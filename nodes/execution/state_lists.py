@@ -9,10 +9,12 @@ listed once.
 Guarantees:
 - The time to read a page does not depend on the total number of records.
 - A block only marks the keys that it changes as deferred. They are listed between blocks, a slice at a time, with the
-  records that depend on them. No page is returned while a key is deferred.
+  records that depend on them. No page is returned while a deferred key could change it.
+- A reader of the work list waits only for that list. The keys stay deferred for the other lists and the totals, which
+  cost more and are read less often. Only memory knows of this head start: after a restart, it is made again.
 - Lists that are missing, incomplete or of another version are rebuilt between blocks, and cannot be read until then.
 
-Only the executing thread may call `additions`, `catch_up` and `list_waiting`. Any thread may call the rest.
+Only the executing thread may call `additions`, `catch_up`, `list_waiting` and `_list_work`. Any thread may read.
 
     listed/at                                              -> version, size of the log, the last record that was listed
     listed/r/ list NUL facet NUL ... order, record key     -> nothing
@@ -26,12 +28,13 @@ Only the executing thread may call `additions`, `catch_up` and `list_waiting`. A
 from __future__ import annotations
 
 from collections import Counter, OrderedDict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cache
 from heapq import merge
 from itertools import chain as chained
 from itertools import groupby, islice
-from typing import Any, cast
+from typing import Any, NamedTuple, cast
 
 from comity.contracts.catalogue import read_record
 from comity.contracts.kernel.working_set import WorkingSet, cached_record
@@ -42,7 +45,9 @@ from comity.contracts.queries.lists import (
     FACETS,
     NUMBER_BYTES,
     NUMBERED,
+    WORK,
     Row,
+    _work_rows,
     row_inputs,
     rows_of,
 )
@@ -82,6 +87,8 @@ DECLARANT_CACHE_SIZE = 16_384
 MAX_ROWS_BYTES = 1024 * 1024
 _NUL = b"\x00"
 _CARRIED = totals.CARRIED.encode() + _NUL
+# Tasks and priorities are all that is derived from other records, so the dependencies belong to the work list.
+_OF_WORK = (ROW + WORK.encode() + _NUL, DEPENDENCY)
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,6 +97,15 @@ class ListedRecord:
 
     key: str
     position: bytes
+
+
+class _Listed(NamedTuple):
+    """A record's stored rows, and its `row_inputs` then. With `only_work`, the rows of other lists may be older."""
+
+    inputs: Any
+    rows: tuple[bytes, ...]
+    only_work: bool
+    carried: list[Total]
 
 
 class RecordsDeferred(IndexIncomplete):
@@ -103,21 +119,24 @@ class StateLists:
         self._store = store
         self._chain = chain
         self._records = records
-        self._rows: dict[str, tuple[Any, tuple[bytes, ...]]] = {}
-        self._changed: dict[str, tuple[Any, tuple[bytes, ...]]] = {}
+        self._rows: dict[str, _Listed] = {}
+        self._changed: dict[str, _Listed] = {}
         self._declarants: dict[str, str] = {}
         self._done = 0
         # For the write in progress: the totals of `carried` that it changes, by declaration.
         self._carried: dict[str, set[bytes]] = {}
-        # The deferred keys, each with the last of its dependents that is listed again. The least recently changed come
-        # first: the others are likely to change again.
-        self._waiting = OrderedDict(
-            (key[len(WAITING) :].decode(), "") for key, _ in store.iterate(WAITING, WAITING + b"\xff")
+        # The deferred keys. The least recently changed come first: the others are likely to change again.
+        self._waiting = OrderedDict.fromkeys(
+            key[len(WAITING) :].decode() for key, _ in store.iterate(WAITING, WAITING + b"\xff")
         )
+        # Those that the work list still lacks, each with the last of its dependents that is listed again.
+        self._waiting_work = dict.fromkeys(self._waiting, "")
         # The first segments of the keys that some record's rows depend on. Any other key affects only its own rows.
         self._tracked_families = set(_families_with_dependents(store))
-        # The keys that the block in progress defers.
-        self._deferring: Sequence[str] = ()
+        # The changes that the block in progress defers.
+        self._deferring: Mapping[str, bytes | None] = {}
+        # The values of keys that the work list lacks. Reading them back from the store took a fifth of its time.
+        self._values: dict[str, bytes | None] = {}
         stored = store.get(AT)
         size, after = (-1, "") if stored is None else _decode_at(stored)
         # If blocks were executed without updating the lists, any record may have changed.
@@ -148,33 +167,49 @@ class StateLists:
 
     def additions(self, changes: Mapping[str, bytes | None], size: int) -> dict[bytes, bytes | None]:
         """Return the writes to store with the next block, which extends the log to `size`."""
-        self._deferring = [
-            key for key in changes if key.startswith(LISTED_PREFIXES) or _family(key) in self._tracked_families
-        ]
+        self._deferring = {
+            key: value
+            for key, value in changes.items()
+            if key.startswith(LISTED_PREFIXES) or _family(key) in self._tracked_families
+        }
         marks = {WAITING + key.encode(): b"" for key in self._deferring if key not in self._waiting}
         return {AT: _encode_at(size, self._after), **marks}
 
     def added(self) -> None:
         """Record that the block has been written with its additions."""
         for key in self._deferring:
-            self._waiting[key] = ""
+            self._waiting_work[key] = ""
+            self._waiting[key] = None
             self._waiting.move_to_end(key)
-        self._deferring = ()
+        self._values.update(self._deferring)
+        if len(self._values) > RECORD_CACHE_SIZE:
+            self._values.clear()
+        self._deferring = {}
 
     def list_waiting(self, most: int | None = None) -> bool:
         """List a slice of the deferred keys and their dependents, and return whether more remain.
 
         Raises StoreUnavailable, UnknownDurableState.
         """
-        self._deferring = ()  # a failed write of a block may have left them behind
-        room = most or SLICE_RECORDS
+        self._list_slice(most or SLICE_RECORDS, only_work=False)
+        return bool(self._waiting)
+
+    def _list_work(self, most: int = SLICE_RECORDS) -> bool:
+        """Do as `list_waiting` does, but for the work list alone."""
+        self._list_slice(most, only_work=True)
+        return bool(self._waiting_work)
+
+    def _list_slice(self, room: int, *, only_work: bool) -> None:
+        self._deferring = {}  # a failed write of a block may have left them behind
         records: dict[str, None] = {}
         finished: list[str] = []
         unfinished: dict[str, str] = {}
-        for key, after in self._waiting.items():
-            dependents = list(islice(self._dependents(key, after), room))
+        for key in self._waiting_work if only_work else self._waiting:
+            after = self._waiting_work.get(key)
+            dependents = [] if after is None else list(islice(self._dependents(key, after), room))
             for each in dependents:
-                self._rows.pop(each, None)
+                if each in self._rows:
+                    self._rows[each] = self._rows[each]._replace(inputs=None)
                 records[each] = None
             room -= len(dependents)
             if not room:
@@ -186,12 +221,14 @@ class StateLists:
             room -= 1
             if not room:
                 break
-        if records or finished:
-            self._list(list(records), {WAITING + key.encode(): None for key in finished})
-        self._waiting.update(unfinished)
+        unmarked = [] if only_work else finished
+        self._list(list(records), {WAITING + key.encode(): None for key in unmarked}, only_work=only_work)
+        self._waiting_work.update(unfinished)
         for key in finished:
+            self._waiting_work.pop(key, None)
+            self._values.pop(key, None)
+        for key in unmarked:
             del self._waiting[key]
-        return bool(self._waiting)
 
     def _dependents(self, key: str, after: str) -> Iterator[str]:
         """Yield the records whose rows depend on a key, in order, starting after `after`."""
@@ -200,51 +237,75 @@ class StateLists:
             for row, _ in self._store.iterate(prefix + after.encode() + _NUL, prefix + b"\xff"):
                 yield row[len(prefix) :].decode()
 
-    def _list(self, keys: Sequence[str], writes: dict[bytes, bytes | None]) -> None:
+    def _list(self, keys: Sequence[str], writes: dict[bytes, bytes | None], *, only_work: bool = False) -> None:
         """List each record once, and store the rows together with `writes`."""
         self._changed, self._carried = {}, {}
+        read = cache(self._value)  # most records depend on the same few keys
         for key in keys:
             if not key.startswith(DECLARED):
-                self._put(writes, key)
+                self._put(writes, key, read, only_work)
         # Declarations come last, because their posts follow from the movements.
         for key in dict.fromkeys([*(key for key in keys if key.startswith(DECLARED)), *self._carried]):
-            self._put(writes, key)
-        # Synced: later writes are differences from these rows, and could otherwise outlive them.
-        self._store.write(writes, sync=True)
+            self._put(writes, key, read, only_work)
+        # The other lists will not see these declarations' posts change, so they must be told.
+        deferred = dict.fromkeys(key for key in self._carried if only_work and key not in self._waiting)
+        writes.update({WAITING + key.encode(): b"" for key in deferred})
+        if writes:
+            # Synced: later writes are differences from these rows, and could otherwise outlive them.
+            self._store.write(writes, sync=True)
+        self._waiting.update(deferred)
         if len(self._rows) + len(self._changed) > RECORD_CACHE_SIZE:
             self._rows.clear()
         self._rows.update(self._changed)
 
-    def _put(self, writes: dict[bytes, bytes | None], key: str) -> None:
-        """Replace a record's old rows and totals with its current ones."""
-        raw = self._chain.state.get(key)
-        record = None if raw is None else cached_record(raw) or read_record(key.partition("/")[0], raw)[1]
-        decides = None if key.startswith(DECLARED) else row_inputs(record)
+    def _value(self, key: str) -> bytes | None:
+        return self._values[key] if key in self._values else self._chain.state.get(key)
+
+    def _put(
+        self, writes: dict[bytes, bytes | None], key: str, read: Callable[[str], bytes | None], only_work: bool
+    ) -> None:
+        """Replace a record's old rows and totals with its current ones: all, or those that the work list needs."""
+        raw, contract = read(key), _family(key)
+        record = None if raw is None else cached_record(raw) or read_record(contract, raw)[1]
+        inputs = None if key.startswith(DECLARED) else row_inputs(record)
         known = self._rows.get(key)
-        if known is not None and decides is not None and known[0] == decides:
+        if known is not None and inputs is not None and known.inputs == inputs and (only_work or not known.only_work):
             return
         posts = self._posts(writes, key) if key.startswith(DECLARED) else []
-        if key.startswith((DECLARED, _MOVEMENT)):
-            self._add_up(writes, key, totals.totals_of(record, posts))
-        before = known[1] if known is not None else self._stored_rows(key)
-        state = TrackedState(self._chain.state.get)
-        rows = rows_of(record, self._declarant, WorkingSet(state), posts)
+        before = known.rows if known is not None else self._stored_rows(key)
+        state = TrackedState(read)
+        rows: Iterable[Row]
+        if only_work:
+            carried = totals.carried_totals(record)
+            if key.startswith(_MOVEMENT) and (known is None or known.carried != carried):
+                self._add_up(writes, key, carried, _CARRIED)
+            rows = () if record is None else _work_rows(contract, record, WorkingSet(state), posts)
+            kept = [row for row in before if not row.startswith(_OF_WORK)]
+        else:
+            added = list(totals.totals_of(record, posts))
+            carried = [each for each in added if each.group[0] == totals.CARRIED]
+            if key.startswith((DECLARED, _MOVEMENT)):
+                self._add_up(writes, key, added)
+            rows, kept = rows_of(record, self._declarant, WorkingSet(state), posts), []
+        current = {_row_key(row, key) for row in rows}
         self._tracked_families.update(map(_family, state.read))
-        dependencies = [DEPENDENCY + f"{read}\x00{key}".encode() for read in state.read]
-        after = tuple(sorted([_row_key(row, key) for row in rows] + dependencies))
-        self._changed[key] = (decides, after)
+        dependencies = [DEPENDENCY + f"{each}\x00{key}".encode() for each in state.read]
+        after = tuple(sorted([*kept, *current, *dependencies]))
+        self._changed[key] = _Listed(inputs, after, only_work, carried)
         if after == before:
             return
         for row in set(before).symmetric_difference(after):
             writes[row] = b"" if row in after else None
         writes[ROWS_OF + key.encode()] = cbor.encode(after) if after else None
 
-    def _add_up(self, writes: dict[bytes, bytes | None], key: str, added: Iterable[Total]) -> None:
-        """Replace a record's old contribution to the totals with its current one."""
+    def _add_up(self, writes: dict[bytes, bytes | None], key: str, added: Iterable[Total], prefix: bytes = b"") -> None:
+        """Replace a record's old contribution to the totals whose groups begin with `prefix`."""
         place = SHARES_OF + key.encode()
         stored = self._store.get(place)
         before: list[Any] = [] if stored is None else cast(Any, cbor.decode(stored, max_bytes=MAX_ROWS_BYTES))
         after: list[Any] = [[_group_key(each.group), *each.amounts] for each in added]
+        after += (each for each in before if not each[0].startswith(prefix))
+        after.sort()
         if after == before:
             return
         writes[place] = cbor.encode(after) if after else None
@@ -333,6 +394,12 @@ class StateLists:
         records = groupby(merge(*(self._rows_in(group, b"", False) for group in groups)))
         return sum(1 for _ in islice(records, min(count_to, COUNT_MAX)))
 
+    def _dependencies(self, key: str) -> list[str]:
+        """Return the state keys from which a listed record's tasks and priority were derived."""
+        known = self._rows.get(key)
+        rows = self._stored_rows(key) if known is None else known.rows
+        return [row[len(DEPENDENCY) :].partition(_NUL)[0].decode() for row in rows if row.startswith(DEPENDENCY)]
+
     def trade(self, first_month: str, last_month: str) -> list[TradeTotal]:
         """Return the bilateral trade of these months (as `2026-12`). Raises IndexIncomplete."""
         self._begin_read()
@@ -365,16 +432,16 @@ class StateLists:
             yield next(self._totals(shared, shared, reverse=True), found)
             first = shared + b"\x01"
 
-    def _begin_read(self) -> None:
+    def _begin_read(self, *, only_work: bool = False) -> None:
         """Raise IndexIncomplete unless the lists match the state."""
         if not self.complete:
             raise IndexIncomplete(self.covered, self._chain.size)
         # Check in this order: the executing thread moves records from the first to the second.
-        if self._deferring or self._waiting:
+        if self._deferring or (self._waiting_work if only_work else self._waiting):
             raise RecordsDeferred(self.covered, self._chain.size)
 
     def _checked_groups(self, name: str, facets: Sequence[Sequence[str]]) -> Iterator[bytes]:
-        self._begin_read()
+        self._begin_read(only_work=name == WORK)
         if name not in FACETS or len(facets) != len(FACETS[name]):
             raise Misuse(f"list {name[:40]!r}: expected one of {', '.join(FACETS)}, with all of its facets")
         return self._groups(ROW + name.encode() + _NUL, [[each.encode() for each in values] for values in facets])

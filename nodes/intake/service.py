@@ -19,6 +19,7 @@ import structlog
 from comity.api.gateway.upstream.submit_results import MAX_PROOFS, NOT_CONFIRMED
 from comity.api.proto import validator_pb2, validator_pb2_grpc
 from comity.contracts.queries import dwell
+from comity.contracts.queries.lists import WORK
 from comity.contracts.queries.mentions import LOOKUP_KINDS
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, Misuse
@@ -118,9 +119,11 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         reading: Executor,
         state_lists: StateLists,
         list_waiting: Callable[[], Awaitable[None]],
+        _list_work: Callable[[], Awaitable[None]] | None = None,
     ) -> None:
         """Create the service. `reading` is a thread for slow reads; shut it down before closing the ledger."""
         self._list_waiting = list_waiting
+        self._list_work = _list_work or list_waiting
         self._state_lists = state_lists
         self._chain = chain
         self._reading = reading
@@ -347,14 +350,14 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
     async def List(self, request: validator_pb2.ListedQuery, context: Any) -> validator_pb2.ListedReply:
         await self._admit(context)
         try:
-            return await self._from_lists(lambda: self._listed(request), context)
+            return await self._from_lists(lambda: self._listed(request), context, only_work=request.list == WORK)
         except IndexIncomplete as error:
             return validator_pb2.ListedReply(size=error.size, complete=False, covered=error.covered)
         except Misuse as error:
             await context.abort(grpc.StatusCode.INVALID_ARGUMENT, str(error))
             raise
 
-    async def _from_lists(self, read: Callable[[], T], context: Any) -> T:
+    async def _from_lists(self, read: Callable[[], T], context: Any, *, only_work: bool = False) -> T:
         """Call `read` on up-to-date lists, listing deferred records first if necessary. Raises IndexIncomplete."""
         deadline_s = asyncio.get_running_loop().time() + _LISTING_TIMEOUT_S
         while True:
@@ -363,7 +366,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             except RecordsDeferred as deferred:
                 try:
                     async with asyncio.timeout_at(deadline_s):
-                        await self._list_waiting()
+                        await (self._list_work() if only_work else self._list_waiting())
                 except TimeoutError:
                     raise deferred from None
 
@@ -388,7 +391,22 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
                 reply.more = True
                 break
             reply.records.append(validator_pb2.ListedRecord(key=each.key, value=value, position=each.position))
+        if request.with_dependencies:
+            self._add_dependencies(reply, PAGE_MAX_BYTES - size_bytes)
         return reply
+
+    def _add_dependencies(self, reply: validator_pb2.ListedReply, room_bytes: int) -> None:
+        """Add as many as fit. The gateway asks for the others."""
+        keys = dict.fromkeys(key for each in reply.records for key in self._state_lists._dependencies(each.key))
+        for key in list(keys)[:MAX_KEYS]:
+            value = self._chain.state.get(key)
+            room_bytes -= len(key) + len(value or b"")
+            if room_bytes < 0:
+                return
+            if value is None:
+                reply.absent_dependencies.append(key)
+            else:
+                reply.dependencies.add(key=key, value=value)
 
     async def GetTrade(self, request: validator_pb2.TradeQuery, context: Any) -> validator_pb2.TradeReply:
         await self._admit(context)

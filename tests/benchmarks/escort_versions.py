@@ -82,7 +82,7 @@ def size_of(version):
     }
 
 
-def main(rounds=300, old=5, new=6):
+def main(rounds=300, old=6, new=7):
     versions = (old, new)
     ledgers, took_us, sizes = {}, {version: defaultdict(list) for version in versions}, {}
     for version in versions:

@@ -19,6 +19,7 @@ from statistics import median
 from comity.api.proto import validator_pb2
 from comity.api.tokens import sign_token
 from comity.ledger.algorithms import PrivateKey
+from comity.ledger.tlog.entry import Genesis
 from comity.nodes.provisioning.rehearsal_network import init_network
 from tests.benchmarks import cometbft, line
 from tests.benchmarks.machine import describe_commit, describe_machine
@@ -92,6 +93,7 @@ async def measure(directory, lanes, steps, turns, store_s):
         cometbft.Peers(directory / "executor", network=other) as peers,
     ):
         ours, theirs = Ours(ledger.network, lanes), Workload(other, lanes, seed=1)
+        contracts = dict(Genesis.decode(ledger.network.genesis.read_bytes()).contracts)
         await set_up(ours.workload, ours.send)
         await set_up(theirs, peers.send)
         contenders = [
@@ -110,8 +112,9 @@ async def measure(directory, lanes, steps, turns, store_s):
                 await send(signed)
                 spent[name].append(time.perf_counter() - began_s)
     rates = {name: turns * lanes * steps / sum(seconds) for name, seconds in spent.items()}
-    async with cometbft.Peers(directory / "store") as peers:
-        rates["CometBFT's key-value store"] = await cometbft.saturated(peers, STATEMENT_BYTES, store_s)
+    if store_s:
+        async with cometbft.Peers(directory / "store") as peers:
+            rates["CometBFT's key-value store"] = await cometbft.saturated(peers, STATEMENT_BYTES, store_s)
     systems = {
         name: {
             "per_s": round(rate),
@@ -121,7 +124,7 @@ async def measure(directory, lanes, steps, turns, store_s):
         for name, rate in rates.items()
     }
     reads = {status: {"count": len(times), "p50_ms": round(median(times))} for status, times in ours.read_ms.items()}
-    return {"systems": systems, "reads_by_status": reads}
+    return {"contracts": contracts, "systems": systems, "reads_by_status": reads}
 
 
 def main():
@@ -129,7 +132,7 @@ def main():
     parser.add_argument("--lanes", type=int, default=1000, help="trucks that cross at a time")
     parser.add_argument("--steps", type=int, default=8, help="statements of each truck in a turn")
     parser.add_argument("--turns", type=int, default=4)
-    parser.add_argument("--seconds", type=int, default=20, help="of the key-value store")
+    parser.add_argument("--seconds", type=int, default=20, help="of the key-value store; 0 leaves it out")
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="comity-bench-") as folder:
         found = asyncio.run(measure(Path(folder), arguments.lanes, arguments.steps, arguments.turns, arguments.seconds))

@@ -129,11 +129,16 @@ class _LocalPool(ValidatorPool):
             while border.lists.list_waiting():
                 pass
 
+        async def list_work():
+            while border.lists._list_work():
+                pass
+
         status = SimpleNamespace(latest_final=lambda: (border.chain.size, b""))
         directory = SimpleNamespace(identify=lambda _: None)
         indexes = (border.records, border.index)
+        lists = (border.lists, list_waiting, list_work)
         self._service = ValidatorService(
-            border.chain, None, None, *indexes, status, directory, None, None, None, None, border.lists, list_waiting
+            border.chain, None, None, *indexes, status, directory, None, None, None, None, *lists
         )
 
     async def _query(self, method, request, reply_type, age):

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway.core import Gateway
 from comity.contracts.catalogue import read_record
 from comity.contracts.kernel.machine import DECLARANT, TERMINAL
-from comity.contracts.queries.lists import ALL, all_terminals
+from comity.contracts.queries.lists import ALL, WORK, all_terminals
 from comity.contracts.registry.succession import MAX_SUCCESSIONS, successor_in_row, successor_key
 
 # Problems that mean the validators have no lists: they are still building them, or run an older release.
@@ -36,6 +36,8 @@ class ListedRecords:
 
     found: list[tuple[str, Any, dict[str, Any]]]
     next: str | None
+    # For the work list: state that the records' tasks depend on, which saves the queries for it.
+    dependencies: dict[str, bytes | None] = field(default_factory=dict)
 
 
 async def viewers_of(gateway: Gateway, caller: Principal) -> tuple[str, ...]:
@@ -76,7 +78,11 @@ async def listed_records(
     found: list[tuple[str, Any, dict[str, Any]]] = []
     scanned, at, batch_size = 0, after.encode("latin-1"), limit
     while True:
-        reply = await gateway.pool.listed(name, facets, after=at, limit=batch_size, newest_first=newest_first)
+        reply = await gateway.pool.listed(
+            name, facets, after=at, limit=batch_size, newest_first=newest_first, _with_dependencies=name == WORK
+        )
+        # Not those of an earlier batch, which may be older than this one's records.
+        dependencies = dict.fromkeys(reply.absent_dependencies) | {each.key: each.value for each in reply.dependencies}
         for position, listed in enumerate(reply.records, 1):
             at = listed.position
             contract = listed.key.partition("/")[0]
@@ -85,12 +91,12 @@ async def listed_records(
                 found.append((listed.key, record, record_type.view(record)))
                 if len(found) == limit:
                     more = reply.more or position < len(reply.records)
-                    return ListedRecords(found, at.decode("latin-1") if more else None)
+                    return ListedRecords(found, at.decode("latin-1") if more else None, dependencies)
         scanned += len(reply.records)
         if not reply.more:
-            return ListedRecords(found, None)
+            return ListedRecords(found, None, dependencies)
         if scanned >= SCAN_MAX_RECORDS:
-            return ListedRecords(found, at.decode("latin-1"))
+            return ListedRecords(found, at.decode("latin-1"), dependencies)
         batch_size = min(2 * batch_size, BATCH_MAX_RECORDS)
 
 

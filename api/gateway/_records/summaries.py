@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict
 from typing import Any, TypeVar
 
@@ -31,9 +31,14 @@ class _FetchedState:
         return self.values[key]
 
 
-async def evaluate_on_state(source: RecordSource, functions: Sequence[Callable[[WorkingSet], T]]) -> list[T]:
+async def evaluate_on_state(
+    source: RecordSource,
+    functions: Sequence[Callable[[WorkingSet], T]],
+    known: Mapping[str, bytes | None] | None = None,
+) -> list[T]:
     """Evaluate functions that read the state. Each round fetches, in one query, the keys at which they stopped."""
     state = _FetchedState()
+    state.values |= known or {}
     results: dict[int, T] = {}
     while True:
         missing: set[str] = set()
@@ -58,13 +63,15 @@ async def visible_to(gateway: Gateway, caller: Principal, found: Sequence[Found]
     return [each for each in found if viewers[each[0]].include(caller)]
 
 
-async def describe(gateway: Gateway, caller: Principal, found: Sequence[Found]) -> list[dict[str, Any]]:
-    """Return the JSON description of each record."""
+async def describe(
+    gateway: Gateway, caller: Principal, found: Sequence[Found], known: Mapping[str, bytes | None] | None = None
+) -> list[dict[str, Any]]:
+    """Return the JSON description of each record. `known` is state that need not be fetched."""
 
     def work(key: str, record: Any) -> Callable[[WorkingSet], Work]:
         return lambda working: work_of(key.partition("/")[0], record, working)
 
-    works = await evaluate_on_state(gateway.pool, [work(key, record) for key, record, _ in found])
+    works = await evaluate_on_state(gateway.pool, [work(key, record) for key, record, _ in found], known)
     return [_list_row(each, work, caller) for each, work in zip(found, works, strict=True)]
 
 

@@ -386,6 +386,7 @@ class ValidatorPool:
         limit: int = 0,
         newest_first: bool = False,
         count_to: int = 0,
+        _with_dependencies: bool = False,
     ) -> wire.ListedReply:
         """Return a page of a list from `contracts.queries.lists`. `facets` gives the allowed values of each facet; an
         empty one allows any.
@@ -397,6 +398,7 @@ class ValidatorPool:
             limit=limit,
             newest_first=newest_first,
             count_to=count_to,
+            with_dependencies=_with_dependencies,
         )
         return await self._ask_index("List", query, wire.ListedReply, lambda reply, known: reply.size >= known)
 

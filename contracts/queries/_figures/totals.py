@@ -52,10 +52,14 @@ def totals_of(record: object, posts: Iterable[str] = ()) -> Iterator[Total]:
             yield Total((TRADE, post, line.flow, line.month, line.heading, line.home, line.partner), line.sums)
 
 
+def carried_totals(record: object) -> list[Total]:
+    """Return what a record adds to `carried`, from which the posts of declarations follow."""
+    return [Total((CARRIED, *each), (1,)) for each in carried_through(record)] if isinstance(record, Movement) else []
+
+
 def _of_movement(record: Movement) -> Iterator[Total]:
     yield Total((ROUTES, *route_of(record)), (1,))
-    for ucr, post in carried_through(record):
-        yield Total((CARRIED, ucr, post), (1,))
+    yield from carried_totals(record)
     if not (traffic := [*traffic_of([record])]):
         return
     for each in traffic:

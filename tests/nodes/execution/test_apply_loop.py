@@ -146,3 +146,35 @@ async def test_without_a_reader_everything_is_listed_in_the_end(monkeypatch) -> 
         task = asyncio.create_task(applying.list_deferred_records(lists))
         await until(lambda: not lists.waiting, what="the listing")
         task.cancel()
+
+
+async def test_without_a_reader_busy_blocks_do_not_enlarge_a_slice(monkeypatch) -> None:
+    monkeypatch.setattr("comity.nodes.execution.apply_loop._UNREAD_INTERVAL_S", 0.001)
+    unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "halted", "hand_over"))
+    with ThreadPoolExecutor(1) as thread:
+        applying, slices = ApplyLoop(None, None, None, None, thread=thread, **unused), []
+        lists = SimpleNamespace(list_waiting=slices.append, waiting=1)
+        async with applying.executing:
+            task = asyncio.create_task(applying.list_deferred_records(lists))
+            await until(lambda: applying.executing._waiters, what="the listing's wait for the block")
+            lists.waiting += 1000
+        await until(lambda: slices, what="the listing")
+        task.cancel()
+    assert slices[0] == 16
+
+
+async def test_a_reader_of_the_work_list_does_not_wait_for_the_other_lists() -> None:
+    unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "halted", "hand_over"))
+    with ThreadPoolExecutor(1) as thread:
+        applying, slices = ApplyLoop(None, None, None, None, thread=thread, **unused), [False, True]
+        lists = SimpleNamespace(
+            list_waiting=lambda most: True, waiting=1, _list_work=lambda most: slices.pop(), _waiting_work={}
+        )
+        other = asyncio.create_task(applying.list_waiting())
+        tasks = [
+            *map(asyncio.create_task, (applying.list_deferred_records(lists), applying._list_deferred_work(lists)))
+        ]
+        await asyncio.wait_for(applying._list_work(), PATIENCE_S)
+        assert (slices, other.done()) == ([], False)
+        for task in (other, *tasks):
+            task.cancel()

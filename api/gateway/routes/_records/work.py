@@ -6,6 +6,7 @@ A statement that is listed as possible can still be rejected because of its cont
 
 from __future__ import annotations
 
+import asyncio
 import time
 from collections.abc import Mapping
 from functools import partial
@@ -254,12 +255,13 @@ async def get_work(
     require_one_of("contract", contract or "", LISTINGS)
     filters = "\n".join((gateway.config.origin, caller.id, WORK, "ranked", f"{contract}{post}", *sorted(caller.roles)))
     after = position_of(cursor, filters, gateway.cursors)
-    page = await listed_records(
-        gateway, WORK, _work_facets(caller, contract, post), after, limit, partial(concerns_post, post=post)
+    facets = _work_facets(caller, contract, post)
+    page, actions = await asyncio.gather(
+        listed_records(gateway, WORK, facets, after, limit, partial(concerns_post, post=post)),
+        _AllowedActions.of(gateway, caller),
     )
     found = await visible_to(gateway, caller, page.found)
-    actions = await _AllowedActions.of(gateway, caller)
-    work = await describe(gateway, caller, found)
+    work = await describe(gateway, caller, found, page.dependencies)
     await add_obstacles(gateway, caller, work, found)
     for item, (_, record, _) in zip(work, found, strict=True):
         item["possible"] = actions.possible(item["contract"], record)
