@@ -12,7 +12,7 @@ from hypothesis import HealthCheck, settings
 from tests.ports import own_block
 from tests.waiting import scaled
 
-pytest_plugins = ["tests.policy"]
+pytest_plugins = ["tests.policy", "tests.temporary_files"]
 
 # Shared machines stall for seconds: a deadline per example would test the machine, not the code.
 # Examples are seeded, so that a run can be repeated. `make soak` searches with fresh ones.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import os
+import re
 from pathlib import Path
 
 import pytest
@@ -20,7 +21,7 @@ def read_list(name):
 
 def is_listed(node_id, entries):
     """An entry is a folder, a file, or a test with all its parameters."""
-    return any(node_id == entry or node_id.startswith((f"{entry}/", f"{entry}::", f"{entry}[")) for entry in entries)
+    return any(node_id[: end.start()] in entries for end in re.finditer(r"/|::|\[|$", node_id))
 
 
 @functools.cache
@@ -41,7 +42,7 @@ def pytest_ignore_collect(collection_path, config):
 
 @pytest.hookimpl(tryfirst=True)  # before `-m` selects
 def pytest_collection_modifyitems(items):
-    slow = read_list("slow.txt")
+    slow = set(read_list("slow.txt"))
     for item in items:
         if item.get_closest_marker("processes") or is_listed(item.nodeid, slow):
             item.add_marker(pytest.mark.slow)

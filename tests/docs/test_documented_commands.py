@@ -32,6 +32,7 @@ def test_an_operator_stops_a_validator_and_verifies_a_backup(tmp_path):
 
 
 @pytest.mark.soak
+@pytest.mark.on_disk
 @pytest.mark.processes
 def test_the_operators_pages_can_be_followed_command_by_command(tmp_path, processes):
     operator = border(tmp_path, processes)

@@ -65,9 +65,10 @@ def test_the_clerks_can_be_left_out_and_the_traffic_goes_on(monkeypatch, options
     @asynccontextmanager
     async def demonstration(*_, validators, **__):
         started.append(validators)
-        yield SimpleNamespace(clients={}, traffic=task("traffic"))
+        yield SimpleNamespace(clients={}, traffic=task("traffic"), scenario=None, running=None)
 
     monkeypatch.setattr(up, "demonstration", demonstration)
+    monkeypatch.setattr(up, "write_contexts", lambda *_: "contexts")
     monkeypatch.setattr(up, "Clerks", lambda *_: task("clerks"))
     result = run_command("up", *options)
     assert (result.exit_code, started) == (0, expected), result.output
