@@ -108,11 +108,12 @@ def test_a_stop_that_would_stop_nothing_is_an_error(tmp_path: Path) -> None:
     run_command("bridge", "stop", "all", file, "--reason", "a tip", status=3)
     (tmp_path / "lane").mkdir()
     run_command("bridge", "stop", "778ABC18", file, "--reason", "a tip", status=2)
+    run_command("bridge", "stop", "all", file, "--reason", " ", status=2)
     for truck in ("kz/778 abc 18", f"ucr:{c.UCR}"):
         run_command("bridge", "stop", truck, file, "--reason", "a tip", status=0)
     run_command("bridge", "lift", "KZ/779ABC18", file, status=1)
     shown = run_command("bridge", "passes", file, status=1).stdout
-    assert all(each in shown for each in ("NOT ready", "stops KZ/778ABC18: a tip", f"stops {c.UCR}"))
+    assert all(each in shown for each in ("NOT ready", "stops KZ/778ABC18: a tip", f"stops ucr:{c.UCR}"))
 
 
 @pytest.mark.parametrize("line", ['exit_lanes = ["cn/lane"]', 'offers_to = "lane:80"', 'offers_listen = "127.0.0.1:2"'])

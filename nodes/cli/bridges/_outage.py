@@ -60,6 +60,14 @@ def _identifier(text: str) -> str:
     raise click.UsageError(f"expected a plate such as KZ/778ABC18, an MRN, a container, ucr:UCR or all, got {text!r}")
 
 
+def _as_argument(identifier: str) -> str:
+    """Return a stored identifier as `lift` takes it."""
+    with suppress(click.UsageError):
+        if _identifier(identifier) == identifier:
+            return identifier
+    return f"ucr:{identifier}"
+
+
 @click.command("stop")
 @_truck
 @_files
@@ -73,17 +81,19 @@ def stop_truck(truck: str, files: tuple[Path, ...], reason: str) -> None:
     from comity.api.bridge._lane.pass_store import PassStore
     from comity.api.bridge._lane.stops import EVERY_TRUCK, Stops
 
+    if not reason.strip():
+        raise click.UsageError("--reason: expected why the truck is stopped and who decided it, got no text")
     identifier, lanes = _identifier(truck), [*map(_lane, files)]
     for config in lanes:
         with _using(config):
             Stops(config.data).add(identifier, reason)
-        click.echo(f"lane {config.rules.name}: stops {identifier}")
+        click.echo(f"lane {config.rules.name}: stops {_as_argument(identifier)}")
     with suppress(OSError):  # the stop stands even if the passes cannot be read
         stores = [PassStore(each.data, int(time.time()), lambda _: None) for each in lanes if each.rules.border_step]
         known = {name for store in stores for each in store.trucks.values() for name in each.names}
         if stores and identifier not in (EVERY_TRUCK, *known):
             advice = "check the spelling with `comity bridge passes`"
-            click.echo(f"warning: no pass at these lanes has {identifier}; {advice}", err=True)
+            click.echo(f"warning: no pass at these lanes has {_as_argument(identifier)}; {advice}", err=True)
 
 
 @click.command()
@@ -102,9 +112,9 @@ def lift(truck: str, files: tuple[Path, ...]) -> None:
             if identifier in (stops := Stops(config.data)).reasons():
                 stops.lift(identifier)
                 was_stopped = True
-                click.echo(f"lane {config.rules.name}: no longer stops {identifier}")
+                click.echo(f"lane {config.rules.name}: no longer stops {_as_argument(identifier)}")
     if not was_stopped:
-        stop(f"{identifier} is not stopped; `comity bridge passes` lists the stops", EXIT_FAILED)
+        stop(f"{_as_argument(identifier)} is not stopped; `comity bridge passes` lists the stops", EXIT_FAILED)
 
 
 def _trucks(store: PassStore, stops: Stops, now_s: int) -> Iterator[dict[str, Any]]:
@@ -137,7 +147,7 @@ def passes(file: Path, as_json: bool) -> None:
     config, now_s = _lane(file), int(time.time())
     with _using(config):
         store = PassStore(config.data, now_s, lambda text: click.echo(text, err=True))
-        stops = Stops(config.data).reasons()
+        stops = {_as_argument(name): reason for name, reason in Stops(config.data).reasons().items()}
         rules, trucks = config.rules, [*_trucks(store, Stops(config.data), now_s)]
     unknown = ", ".join(each for each in rules.exit_lanes if each not in store.lanes)
     faults = {
