@@ -354,6 +354,86 @@ async def test_an_entry_lane_that_is_the_destination_also_reports_the_arrival(x)
     assert x.p.movement(mrn).state == "arrived"
 
 
+async def signs_as_the_link_fails(x, place, **rules):
+    """Return a lane whose crossing statement waits in its outbox, and the movement of the truck in it."""
+    signs = {"exit": EXIT, "destination": ("accept", "arrive")}.get(place, ENTRY)
+    gate, tonnes = x.gate(signs, "late", **rules), 15 if place == "empty" else 45
+    if place == "empty":
+        mrn = x.p.trip([], "planned", vehicle=PLATE, tare_g=grams(15), **EMPTY)
+        x.p.do("start", KZ_SYSTEM, mrn)
+    else:
+        mrn = trip(x.p, "started")
+    if place == "exit":
+        x.p.do("reach_border", gate.who, mrn)
+    else:
+        assert await drives_in(x.exit, mrn, tonnes)
+    await gate.renew()
+    trailer, seals = x.p.view(mrn)["trailer"], [*x.p.movement(mrn).seals_in_force()]
+    marks = {"trailer": trailer and [trailer], "seals": seals, "containers": x.p.view(mrn)["containers"]}
+    gate.enter(grams(tonnes), plate=[PLATE], **marks)
+    x.p.now_ms += 5000
+    x.p.is_cut = True
+    await gate.lane.step()
+    assert gate.device.waits(f"escort.{gate.rules.border_step}", mrn)
+    return gate, mrn
+
+
+EVERY_CROSSING = pytest.mark.parametrize("place", ["exit", "entry", "empty", "destination"])
+
+
+@EVERY_CROSSING
+@pytest.mark.parametrize("why", ["stopped", "stopped and gone", "expired and gone", "stuck and gone"])
+async def test_a_crossing_that_is_recorded_behind_a_shut_barrier_reaches_an_officer(x, place, why):
+    gate, mrn = await signs_as_the_link_fails(x, place)
+    if "stopped" in why:
+        Stops(gate.folder).add(PLATE, "a tip")
+    x.p.now_ms += 181 * MINUTE * 1000 if "expired" in why else 0
+    gate.barrier.stuck = "stuck" in why
+    assert not await opens(gate)
+    if "gone" in why:
+        gate.leave()
+    gate.start()
+    x.p.is_cut = False
+    assert not await opens(gate)
+    assert x.queues(mrn) == ({"kz"} if place == "exit" else {"kz", "cn"})
+    for each in x.p.movement(mrn).timeline.open_findings():
+        assert "the barrier did not open" in each.seen
+        officer = KZ if each.authority[:2] == "kz" else CN
+        x.p.do("answer", officer, mrn, {"findings": [each.number], "verdict": "confirmed", **WHY})
+
+    gate.start()
+    assert (await opens(gate), x.p.open(mrn)) == (False, [])
+    Stops(gate.folder).lift(PLATE)
+    gate.barrier.stuck = False
+    assert await (drives_in(gate, mrn, 15 if place == "empty" else 45) if "gone" in why else opens(gate)), gate.why()
+
+
+@EVERY_CROSSING
+@pytest.mark.parametrize("until", ["its pass counts", "the link is back", "the barrier is mended"])
+async def test_a_truck_that_waits_after_the_lane_has_signed_and_then_passes_needs_nobody(x, place, until):
+    gate, mrn = await signs_as_the_link_fails(x, place, opens_offline=until != "the link is back")
+    gate.barrier.stuck = until == "the barrier is mended"
+    assert await opens(gate) == (until == "its pass counts")
+    x.p.now_ms += 20 * MINUTE * 1000
+    x.p.is_cut = False
+    assert await opens(gate) != gate.barrier.stuck
+    gate.barrier.stuck = False
+    assert await opens(gate)
+    gate.leave()
+    gate.start()
+    await opens(gate)
+    assert (gate.device.waiting, x.p.movement(mrn).timeline.findings, x.queues(mrn)) == (0, (), set())
+
+
+async def test_a_truck_that_pulls_aside_for_a_finding_gets_no_second_one(x):
+    mrn = trip(x.p, "started")
+    assert not await drives_in(x.exit, mrn, 35)
+    before = x.p.movement(mrn)
+    x.exit.leave()
+    await opens(x.exit)
+    assert (x.exit.link.said[-1], x.p.movement(mrn)) == (("read", False), before)
+
+
 def test_form_3_is_issued_on_request_and_parsed_strictly():
     old, p = PassLedger(6), PassLedger()
     mrn = trip(p, "offered")

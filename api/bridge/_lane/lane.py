@@ -16,6 +16,9 @@ The barrier opens once, when a proof that both authorities have cosigned shows
   officer can then sign instead, and the barrier opens.
 - **After a rejection**, the lane tries again on a new reading, or after a minute.
 - **An officer's `comity bridge stop`** keeps the barrier shut until it is lifted, online and [offline](#offline).
+- **A truck that a border lane has signed for, and not let through**, is
+  [reported to the ledger](docs/reference/border-rules.md#a-barrier-that-stayed-shut) once an officer has stopped it, or
+  it has been out of the lane for `patience_s`. The report follows the lane's other statements, also after a restart.
 - **After an outage**, the lane sends what it has signed. An acceptance counts as of its signing, even if the offer has
   lapsed since. Rejected statements show in the console for a day. `let-through.jsonl` lists the vehicles that passed.
 - **After a restart**, the lane continues with the same vehicle. After more than two minutes, it must first see the
@@ -53,6 +56,7 @@ from comity.api.bridge._lane.passage import (
     next_event,
     reads_seals,
 )
+from comity.api.bridge._lane.pending_openings import PendingOpenings
 from comity.api.bridge._lane.pictures import PhotoStore
 from comity.api.bridge._lane.presence import Passage, VehicleTracker
 from comity.api.bridge._lane.readings import DeviceReading
@@ -141,6 +145,7 @@ class Lane:
         self._let_through = OfflinePassageLog(folder / "let-through.jsonl", clock_ms())
         self._blocked = BlockedMovements(folder / "blocked.json")
         self._stops = Stops(folder)
+        self._pending = PendingOpenings(folder, clock_ms())
         # A dry run fetches no passes, so it never needs more of its signer.
         signer = cast(OnboardDevice, device)
         self.offline = OfflineGate(rules, signer, self._pictures, self._trust, folder, say, clock_ms)
@@ -205,9 +210,11 @@ class Lane:
         self._save_passage()
         self._changed.set()
 
-    def _sign(self, event: str, mrn: str, fields: Mapping[str, Any]) -> None:
+    def _sign(self, event: str, passage: Passage, fields: Mapping[str, Any]) -> None:
         """Sign one event. Raises PayloadError, OSError or KeyUnavailable."""
-        self._pictures.sign(f"escort.{event}", mrn, fields)
+        if self._rules.border_step and self._has_clearances:  # a mere reading can obtain the clearance too
+            self._pending.note_waiting(passage.movement, passage.ticket, self._clock_ms())
+        self._pictures.sign(f"escort.{event}", passage.movement, fields)
 
     def weighed(self, mass_g: int, tare_g: int | None = None) -> None:
         """Record a stable mass from the weighbridge (0 if empty), and the tare that it includes. Raises OSError."""
@@ -267,6 +274,8 @@ class Lane:
             self._accounted_ms = self._clock_ms()
             if self._device.waiting:  # statements about vehicles that were let through offline
                 await self._send_backlog()
+        with suppress(KeyUnavailable):  # the visits stay on disk until the token is back
+            self._report_kept_back()
         if self._background is None or self._background.done():
             self._background = asyncio.create_task(self._run_background_work())
             await asyncio.sleep(0)
@@ -274,6 +283,25 @@ class Lane:
             return QUERY_INTERVAL_S
         is_urgent = self._awaits_proof and self._clock_ms() - self._accounted_ms < OFFLINE_AFTER_S * 1000
         return _PROOF_INTERVAL_S if is_urgent else POLL_INTERVAL_S
+
+    def _has_backlog(self, mrn: str) -> bool:
+        return any(self._device.waits(f"escort.{event}", mrn) for event in (*self._rules.signs, READ))
+
+    def _report_kept_back(self) -> None:
+        """Report the visits that ended behind a shut barrier. The contract decides whether the record is wrong."""
+        passage, now_ms = self._presence.passage, self._clock_ms()
+        for (mrn, ticket), waited_ms in [*self._pending.waited_ms.items()]:
+            if passage is not None and (passage.movement, passage.ticket) == (mrn, ticket):
+                self._pending.note_waiting(mrn, ticket, now_ms)
+                is_over = self._stop_for(passage) is not None
+            else:  # it may only have backed off the scale
+                is_over = not 0 <= now_ms - waited_ms < self._rules.patience_s * 1000
+            # While its statements wait for the link, the truck may still cross on its pass.
+            if is_over and self._rules.border_step and not self._has_backlog(mrn):
+                about = {"step": self._rules.border_step, "ticket": ticket, "opened": False, "kept_back": True}
+                self._device.sign(f"escort.{READ}", mrn, {"passage": about})
+                self._pending.forget(mrn, ticket)
+                self._log(f"{mrn}: reporting that the barrier stayed shut")
 
     async def _alert_if_waiting(self, passage: Passage, halt: Halt | None) -> None:
         now_ms = self._clock_ms()
@@ -417,7 +445,7 @@ class Lane:
             return Halt("no_movement", passage.seen.vehicle) if identifiers_read(passage) else _NOTHING_READ
         _note_names(passage, views[0])
         self._note_movement(passage, MovementStatus.of_view(views[0]))
-        if any(self._device.waits(f"escort.{event}", passage.movement) for event in (*self._rules.signs, READ)):
+        if self._has_backlog(passage.movement):
             return Action.WAIT  # the record does not show yet what the contract makes of it
         decision = self._visit(passage, views[0]).decide()
         lets_out = decision is Action.OPEN or (isinstance(decision, Statement) and decision.event == "offer")
@@ -458,7 +486,7 @@ class Lane:
         if self._device.waits(f"escort.{statement.event}", passage.movement):
             return None if unsent is None else Halt("no_answer", str(unsent))
         try:
-            self._sign(statement.event, passage.movement, statement.payload)
+            self._sign(statement.event, passage, statement.payload)
         except PayloadError as error:
             return Halt("refused", f"{statement.event}: {error}")
         passage.signed_before, passage.signed = passage.signed, (*passage.signed, *statement.marks)
@@ -488,7 +516,7 @@ class Lane:
             self.offline.note_opened_online(passage)
         return halt
 
-    async def _open(self, passage: Passage) -> Halt | None:
+    async def _open(self, passage: Passage, *, is_offline: bool = False) -> Halt | None:
         if self._presence.passage is not passage:
             return None  # the vehicle left during the request
         self._presence.opening = True
@@ -503,10 +531,12 @@ class Lane:
             return Halt("barrier", str(error))
         finally:
             self._presence.opening = False
+        self._pending.forget(passage.movement)
         self._save_passage()
         took_s = (passage.opened_ms - passage.began_ms) / 1000
         vehicle = passage.recorded_vehicle or passage.seen.vehicle
-        self._log(f"{vehicle}: opened after {took_s:.1f} s; movement {passage.movement}")
+        how = "; offline, on its pass" if is_offline else ""
+        self._log(f"{vehicle}: opened after {took_s:.1f} s; movement {passage.movement}{how}")
         self._barrier_fault = ""
         await self._alerter.only_for(None)
         return None
@@ -528,7 +558,7 @@ class Lane:
         passage.movement = visit.view["mrn"]
         findings = self._blocked.findings(passage.movement)
         held = self._stop_for(passage) or (Halt("finding", findings) if findings else None)
-        halt = await self.offline.decide(visit, held, lambda: self._open(passage))
+        halt = await self.offline.decide(visit, held, lambda: self._open(passage, is_offline=True))
         if passage.opened_ms:
             self._let_through.add(passage, self._clock_ms())
         return halt
@@ -568,7 +598,7 @@ class Lane:
             if not has_passed:
                 self._sign_offline(passage, standing)
             self._let_through.add(passage, self._clock_ms())
-        return await self._open(passage)
+        return await self._open(passage, is_offline=True)
 
     def _sign_offline(self, passage: Passage, standing: MovementStatus) -> None:
         """Sign the events whose readings are complete. The ledger validates them when it is reachable again."""
@@ -583,4 +613,4 @@ class Lane:
             else:
                 fields = superseded.fields_of(event, self._rules, passage.seen, standing, self._escort_version)
             with suppress(PayloadError):
-                self._sign(event, standing.mrn, fields)
+                self._sign(event, passage, fields)

@@ -49,6 +49,7 @@ class Passage(TypedDict):
     - `net`: true: the scale has already subtracted the vehicle
     - `opened`: from an offline lane: whether its barrier has opened on the crossing pass
     - `offer`: from an offline entry lane: the id of the offer on which it has opened
+    - `kept_back`: true, in `read`: the lane signed for this visit, and never opened
     """
 
     step: Literal["weigh_in", "load", "seal", "reach_border", "offer", "accept", "arrive", "weigh_out"]
@@ -60,6 +61,7 @@ class Passage(TypedDict):
     net: NotRequired[bool]
     opened: NotRequired[bool]
     offer: NotRequired[bytes]
+    kept_back: NotRequired[bool]
 
 
 NewSeal = TypedDict(

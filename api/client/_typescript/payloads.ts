@@ -48,6 +48,8 @@ export interface Passage {
   opened?: boolean;
   /** from an offline entry lane: the id of the offer on which it has opened */
   offer?: Uint8Array;
+  /** true, in `read`: the lane signed for this visit, and never opened */
+  kept_back?: boolean;
 }
 
 export interface NewSeal {

@@ -169,6 +169,8 @@ class _EventBuilder:
         self, name: str, before: tuple[str, str, str, tuple[str, ...]], seals: Mapping[str, str]
     ) -> Iterable[Event]:
         """Yield the events. `before` is custody, liability, vehicle and containers before this entry, as is `seals`."""
+        if name == "read" and self._payload.get("passage", {}).get("kept_back") and not self._findings:
+            return  # nothing was observed, and the disposition of a held truck stands
         row = ROWS.get(name, OTHER)
         custody, liable, vehicle, containers = before
         step, disposition = self._step(name, row)

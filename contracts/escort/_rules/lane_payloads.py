@@ -28,6 +28,7 @@ _PASSAGE = Schema(
         Field("net", boolean(), False, "true: the scale has already subtracted the vehicle"),
         Field("opened", boolean(), False, "from an offline lane: whether its barrier has opened on the crossing pass"),
         Field("offer", sha256(), False, "from an offline entry lane: the id of the offer on which it has opened"),
+        Field("kept_back", boolean(), False, "true, in `read`: the lane signed for this visit, and never opened"),
     )
 )
 _OF_A_LANE = (

@@ -11,6 +11,13 @@ offer, and has not withdrawn it. Otherwise the acceptance is the finding `out_of
 
 **Nothing else keeps the crossing off the record.** After a suspension, a hold or a difference that the lanes did not
 know of, each side gets a finding to answer. So it does when a second barrier has opened for the same step.
+
+### A barrier that stayed shut
+
+Online, a lane signs before it opens. If the truck then does not pass, a border lane signs a `read` with
+`passage.kept_back`, and no readings. If that visit has a clearance, or has passed custody without one, the clearance
+ends and the finding `reported` opens: for the departure side, and after the handover for both, even if the movement is
+discharged. Custody stays as recorded until a joint ruling. For any other visit, the report changes nothing.
 """
 
 from __future__ import annotations
@@ -46,6 +53,22 @@ def is_overtaken(draft: MovementDraft) -> bool:
     """Return whether the lane has let the truck out since this reading, and the entry lane has reported that first."""
     offers = (each for each in draft.timeline.readings if (each.event, each.by) == ("offer", draft.by))
     return "opened" in draft.passage and any(each.happened_ms >= draft.signed_s * 1000 for each in offers)
+
+
+def note_kept_back(draft: MovementDraft) -> None:
+    """Call the officers if the record has a truck through a barrier that never opened for it."""
+    clearances, visit = draft.additions.clearances, (draft.by, draft.passage["ticket"])
+    others = tuple(each for each in clearances if (each.lane, each.ticket) != visit)
+    # A lane that is also the destination takes custody with `accept`, and is cleared only with `arrive`.
+    handovers = (each for each in draft.timeline.steps if each.what == StepKind.HANDED_OVER and not each.void)
+    was_admitted = any(each.step in ("accept", "arrive") for each in others)
+    if others == clearances and (was_admitted or all(each.by != draft.by for each in handovers)):
+        return
+    draft.amend_additions(clearances=others)
+    draft.undoable = False
+    seen = f"the step {draft.passage['step']} is on record, but the barrier did not open for the truck"
+    for side in (draft.plan.departure, draft.custodian):
+        open_finding(draft, FindingKind.REPORTED, seen=seen, authority=side)
 
 
 def was_let_out(draft: MovementDraft) -> bool:

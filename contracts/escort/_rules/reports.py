@@ -17,7 +17,7 @@ from comity.contracts.escort._rules.destination import record_discrepancy, recov
 from comity.contracts.escort._rules.draft import MovementDraft
 from comity.contracts.escort._rules.findings import open_finding
 from comity.contracts.escort._rules.kinds import FindingKind
-from comity.contracts.escort._rules.outage import is_overtaken, note_arrival
+from comity.contracts.escort._rules.outage import is_overtaken, note_arrival, note_kept_back
 from comity.contracts.escort._rules.readings import append_reading, record_non_custodian_reading, record_reading
 from comity.contracts.escort._special_cases import RECOVERY_NOTE
 from comity.contracts.escort.record import Movement
@@ -32,6 +32,9 @@ _OF_A_DISCREPANCY = frozenset(("found", "by_line", "by_declaration"))
 
 def read(ctx: Context, draft: MovementDraft) -> None:
     """Record a reading, with what it says of where the vehicle is and of what differed at the unloading."""
+    if draft.passage.get("kept_back"):
+        note_kept_back(draft)
+        return
     if is_overtaken(draft):
         draft.happened_ms = max(draft.signed_s * 1000, draft.plan.planned_ms)
         append_reading(draft, None)
