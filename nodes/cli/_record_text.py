@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterator, Mapping
+from decimal import Decimal
 from typing import Any
 
 from comity.api._assessment_text import remark_text
 from comity.api._messages.formatting import word
+from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity.contracts.escort._summary.remark import Remark, Severity
 from comity.contracts.escort._summary.table import TOPICS
 from comity.contracts.escort.timeline import FINDING_KINDS
@@ -20,6 +23,8 @@ KID_DIGITS = 12
 def fields_text(value: Any, name: str = "") -> str:
     """Describe a payload in one line, in kilograms and local time."""
     if isinstance(value, Mapping):
+        if isinstance(value.get("amount"), int) and value.get("currency"):
+            value = {**value, "amount": money_text(value), "currency": None}
         shown = ((key, each) for key, each in value.items() if each not in (None, "", [], {}))
         text = ", ".join(f"{_label(key)} {fields_text(each, key)}" for key, each in shown)
         return f"({text})" if name else text
@@ -34,6 +39,11 @@ def fields_text(value: Any, name: str = "") -> str:
     if name.endswith("_post"):
         return str(value).partition("@")[0]
     return f"{value:.{KID_DIGITS}}…" if name.endswith(("sha256", "kid")) else str(value)
+
+
+def money_text(money: View) -> str:
+    digits = MINOR_UNIT_DIGITS.get(money["currency"], USUAL_MINOR_UNIT_DIGITS)
+    return f"{Decimal(money['amount']).scaleb(-digits):,f} {money['currency']}"
 
 
 def _label(name: str) -> str:
@@ -139,13 +149,25 @@ def _declaration(record: View) -> _Facts:
         yield from ((f"  {name}", text) for name, text in _content(amendment["content"]))
 
 
+def key_state(key: View) -> str:
+    """Word a key's state by this machine's clock. The record says `active` even outside its period of validity."""
+    now_ms = time.time() * 1000
+    if key["state"] != "active":
+        return str(key["state"])
+    if key["valid_until_ms"] is not None and now_ms >= key["valid_until_ms"]:
+        return "expired"
+    # A key that was valid when it was recorded has begun, even if this clock is behind the ledger's.
+    return "not yet valid" if key["valid_from_ms"] > max(now_ms, key["since_ms"]) else "active"
+
+
 def _participant(record: View) -> _Facts:
     yield from ((name, record.get(name)) for name in ("description", "authority", "post"))
     yield "roles", ", ".join(record["roles"])
     yield "documents", ", ".join(record.get("document_kinds", ()))
     for key in record["keys"]:
         until = f" until {local_time(key['valid_until_ms'])}" if key["valid_until_ms"] else ""
-        yield "key", f"{key['kid']:.{KID_DIGITS}}: {key['state']}; from {local_time(key['valid_from_ms'])}{until}"
+        state = key_state(key) + ("" if key["state"] == "active" else f" since {local_time(key['since_ms'])}")
+        yield "key", f"{key['kid']:.{KID_DIGITS}}: {state}; valid from {local_time(key['valid_from_ms'])}{until}"
 
 
 def _request(record: View) -> _Facts:
@@ -159,6 +181,16 @@ _FACTS: dict[str, Callable[[View], _Facts]] = {
     "registry": _participant,
     "trip": _request,
 }
+
+
+def state_text(described: View) -> str:
+    """Word a record's state and when it began. `since_ms` also moves with a recognition, or with a new key."""
+    state, since_ms = described["summary"]["state"], described["since_ms"]
+    if described["contract"] == "registry":
+        return f"{state}, last changed {local_time(since_ms)}"
+    if described["contract"] == "declaration":
+        since_ms = described["record"]["since"]["time_ms"]
+    return f"{state} since {local_time(since_ms)}"
 
 
 def fact_lines(described: View) -> Iterator[str]:

@@ -14,6 +14,7 @@ from comity.nodes.cli._record_text import (
     View,
     cause_text,
     fields_text,
+    key_state,
     obstacle_text,
     recognition_text,
     task_text,
@@ -158,7 +159,7 @@ def declarations(
 
 def _keys(participant: View) -> str:
     return ", ".join(
-        f"{count} {state}" for state, count in Counter(key["state"] for key in participant["keys"]).items()
+        f"{count} {state}" for state, count in Counter(key_state(key) for key in participant["keys"]).items()
     )
 
 

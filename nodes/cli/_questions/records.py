@@ -9,7 +9,7 @@ from typing import Any
 
 import click
 
-from comity.nodes.cli._record_text import View, fact_lines, fields_text, flattened
+from comity.nodes.cli._record_text import View, fact_lines, fields_text, flattened, state_text
 from comity.nodes.cli._session import Session, with_session
 from comity.nodes.cli._subjects import NOUNS, subject_of
 from comity.nodes.cli._text import local_time, table
@@ -59,7 +59,7 @@ def show_command(contract: str) -> click.Command:
             session.show(record, flattened(record))
             return
         view = _view(session, contract, subject)
-        heading = f"{subject}: {view['summary']['state']} since {local_time(view['since_ms'])}"
+        heading = f"{subject}: {state_text(view)}"
         session.show(view, [heading, *fact_lines(view)])
 
     return command

@@ -15,7 +15,7 @@ from comity.contracts.kernel.identifiers import parse_mrn
 from comity.contracts.kernel.machine import Contract
 from comity.contracts.kernel.schema import Schema
 from comity.nodes.cli._dry_run import is_dry_run
-from comity.nodes.cli._record_text import awaited_rulings, fact_lines
+from comity.nodes.cli._record_text import awaited_rulings, fact_lines, money_text
 from comity.nodes.cli._sending import send_one
 from comity.nodes.cli._session import Session, with_decision
 from comity.nodes.cli._statements import defaults
@@ -78,6 +78,11 @@ def decide(session: Session, kind: str, subject: str, payload: dict[str, Any], *
     """Sign a statement, wait until it is final, and print what follows. `is_new` says that we made its subject."""
     contract = kind.partition(".")[0]
     check_complete(schema_of(kind), payload)
+    if kind == _PLAN and not payload.keys() & {"truck", "manned"}:
+        raise click.UsageError("missing: --truck, or for a vehicle without a computer --manned or --no-manned")
+    if kind == _PLAN and "guarantee" in payload and not session.as_json:
+        amount = money_text(payload["guarantee"])
+        click.echo(f"the guarantee is {amount}: its amount is given in the currency's smallest unit", err=True)
     key, fields = private_key(session.key), dict[str | int, Any](payload.items())
     statement = signed_statement(key, kind, session.participant, subject, fields, client=session.client)
     try:

@@ -203,6 +203,8 @@ def _help(schema: Schema, field: Field, *, required: bool) -> str:
     if kind.schema is not None:
         optional = [_spelling(each.name, each.type) for each in kind.schema.fields if not each.required]
         sentences += [f"may add {', '.join(f'{each.name}={each.metavar}' for each in optional)}"] if optional else []
+        members = {each.name: each.meaning for each in kind.schema.fields}
+        sentences += [f"AMOUNT is {members['amount']}"] if members.keys() >= {"amount", "currency"} else []
         choices = ((each.name, each.type.json_schema.get("enum")) for each in kind.schema.fields)
         sentences += [f"{name}: {', '.join(words)}" for name, words in choices if words]
     elif "enum" in kind.json_schema:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -10,7 +11,7 @@ import click
 
 from comity.contracts.kernel.identifiers import parse_container, parse_hs, parse_ucr
 from comity.nodes.cli._questions.records import record_of
-from comity.nodes.cli._record_text import KID_DIGITS
+from comity.nodes.cli._record_text import KID_DIGITS, key_state
 from comity.nodes.cli._session import FILE, Session, with_decision, with_session
 from comity.nodes.cli._statements.commands import decide, schema_of
 from comity.nodes.cli._statements.options import options_of, payload_of
@@ -45,7 +46,7 @@ def _with_fields(kind: str, *names: str) -> Callable[[click.Command], click.Comm
 def hold(session: Session, truck: str, reason: str | None, **given: Any) -> None:
     """Stop a truck, until an officer signs `resume`.
 
-    While the link between the authorities is down, use `comity bridge stop`.
+    The trip must have started. While the link between the authorities is down, use `comity bridge stop`.
     """
     kind = "escort.incident"
     payload = payload_of(schema_of(kind), given) | {"code": "customs_hold"} | ({"note": reason} if reason else {})
@@ -64,6 +65,9 @@ def seize(session: Session, truck: str, mass_g: int, declaration: str | None, **
     """Record that customs have seized goods from a truck, which goes on with the rest.
 
     If the load was opened, name all seals that are on it now.
+
+    If at least this mass is on record as lost, the seizure explains that loss, and the load stays as it is. To take it
+    from the load, use `amend` with --removed and a new --mass.
     """
     kind, mrn = "escort.amend", mrn_of(session.client, truck, "decision")
     record, payload = record_of(session, "escort", mrn), payload_of(schema_of(kind), given)
@@ -84,13 +88,11 @@ def seize(session: Session, truck: str, mass_g: int, declaration: str | None, **
 
 @click.command()
 @_truck
-@click.option(
-    "--out", type=click.Path(path_type=Path), default=".", help="A file or a folder. Default: ./MRN.crossing."
-)
+@click.option("--out", "place", type=click.Path(), default=".", help="A file or a folder. Default: ./MRN.crossing.")
 @click.option("--without-declarations", is_flag=True, help="Omit them, for readers who may not see them.")
 @policy_option
 @with_session
-def certificate(session: Session, truck: str, out: Path, without_declarations: bool, policy_path: Path) -> None:
+def certificate(session: Session, truck: str, place: str, without_declarations: bool, policy_path: Path) -> None:
     """Fetch a crossing certificate, verify it, and say whether the crossing was in order.
 
     A plate means the vehicle's latest trip that has ended. No file is overwritten.
@@ -100,6 +102,9 @@ def certificate(session: Session, truck: str, out: Path, without_declarations: b
 
     policy, mrn = read_policy(policy_path), mrn_of(session.client, truck, "certificate")
     raw = crossing._from_gateway(session.client, policy, mrn, not without_declarations)
+    out = Path(place)
+    if place.endswith(("/", os.sep)):
+        out.mkdir(parents=True, exist_ok=True)
     if out.is_dir():
         out = _save_certificate(out, mrn, raw)
     else:
@@ -115,7 +120,7 @@ def _kid(session: Session, subject: str, typed: str | None, option: str) -> byte
     # Revoked keys count too. Otherwise, repeating a revocation would revoke the replacement.
     meant = [each["kid"] for each in keys if each["kid"].startswith((typed or "").lower())]
     if len(meant) != 1 or (typed is not None and len(typed) < _MIN_KID_DIGITS):
-        listed = ", ".join(f"{each['kid']:.{KID_DIGITS}} ({each['state']})" for each in keys) or "it has none"
+        listed = ", ".join(f"{each['kid']:.{KID_DIGITS}} ({key_state(each)})" for each in keys) or "it has none"
         raise click.UsageError(f"{option}: expected one of the keys of {subject}: {listed}")
     return bytes.fromhex(meant[0])
 

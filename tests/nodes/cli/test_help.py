@@ -32,6 +32,18 @@ def test_the_help_names_real_commands_and_cuts_no_summary():
             assert "..." not in run_command(path, "--help").stdout.partition("Options:")[2], path
 
 
+@pytest.mark.parametrize(
+    ("group", "typed", "meant"),
+    [
+        ("membership", "remove", "propose"),
+        ("movement", "inspect", "read"),
+        ("declaration", "withdraw", "request-invalidation"),
+    ],
+)
+def test_a_task_under_another_name_is_among_the_suggestions(group, typed, meant):
+    assert f"comity {group} {meant}: " in run_command(group, typed, status=2).stderr
+
+
 def test_the_help_imports_no_command():
     program = "from comity.nodes.cli import comity; comity(['-h'], standalone_mode=False); print(*sys.modules)"
     loaded = subprocess.check_output([sys.executable, "-c", f"import sys; {program}"], text=True).split()

@@ -61,6 +61,8 @@ def test_a_held_truck_is_found_by_its_plate_and_says_what_stops_it(world):
     assert data(f"movement show {mrn}")["balance"]["seized_g"] == 1_500_000
     assert "seized, 1,500" in run("movement certificate 102ABC18")
     run(f"verify {mrn}.crossing")
+    run("movement certificate 102ABC18 --out new/")
+    assert (world.folder / "new" / f"{mrn}.crossing").is_file()
 
 
 def test_a_dry_run_names_the_trucks_that_it_would_stop_and_records_nothing(world):
@@ -99,6 +101,15 @@ def test_a_plan_takes_a_requests_terms_and_a_plate_with_two_trips_decides_nothin
     assert (record["carrier"], record["trailer"], record["empty"]) == (PEOPLE["carrier"], "KZ/04T18", True)
     refusal = run("movement start 104ABC18", 1)
     assert all(mrn in refusal and world.kinds(mrn) == ["plan"] for mrn in plans)
+
+
+def test_a_plan_asks_who_drives_and_says_what_its_guarantee_is_worth(world):
+    request = data("movement request --vehicle KZ/105ABC18 --empty -c carrier")["subject"]
+    plan = f"movement plan --request {request} --corridor-m 200 --limit-to-border 2h --guarantee G1,100,USD"
+    assert "--manned" in run(plan, 2)
+    assert "the guarantee is 1.00 USD" in run(f"{plan} --manned")
+    assert "amount 1.00 USD" in run("movement history 105ABC18")
+    assert "smallest" in run("movement plan --help")
 
 
 def test_repeating_a_revocation_spares_the_replacement(world):
