@@ -120,6 +120,7 @@ INTERNAL = """
     ledger.state.* ledger.store.* ledger.tlog.attestation ledger.tlog.multiproof ledger.tlog.tiles
     ledger.tlog.witness_protocol nodes.cli.archives.* nodes.cli.declarations._import_run
     nodes.cli.declarations._inbound_recorder nodes.cli.files.attachments nodes.cli.files.documents
+    nodes._contexts nodes.cli._help.suggestions nodes.cli._subjects
     nodes.cli.proofs.evidence nodes.demo.* nodes.docgen.* nodes.execution.* nodes.finality.* nodes.intake.*
     api.formats.tabular._rows api.bridge.config
     nodes.membership.* nodes.monitoring.* nodes.ordering.* nodes.protocol_versions nodes.statesync.* nodes.storage.*

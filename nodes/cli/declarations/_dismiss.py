@@ -79,7 +79,7 @@ def _submit(
     from comity.api.client.http import ProblemError
     from comity.ledger.statement import CTI_BYTES, sign_statement
 
-    ledger = command_ledger(client)
+    ledger = command_ledger(client) if decisions else None
     failures: dict[_Decision, Any] = {}
     for first in range(0, len(decisions), _BATCH_STATEMENTS):
         batch = decisions[first : first + _BATCH_STATEMENTS]

@@ -43,6 +43,7 @@ ADMINISTRATION = [
     ("back_up", "lose_a_file"),
     ("drill", "restore"),
 ]
+pytestmark = pytest.mark.on_disk
 
 
 async def eventually_listed(side, subject):

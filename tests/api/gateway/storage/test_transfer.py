@@ -49,6 +49,7 @@ from tests.ports import free_port
 
 PAGE = Path(__file__).resolve().parents[4] / "docs" / "guides/gateways.md"
 CONFIG = Path("border/gateways/kz-kgd-gateway-1/gateway.toml")
+pytestmark = pytest.mark.on_disk
 
 
 @contextmanager
