@@ -7,7 +7,6 @@ every process.
 from __future__ import annotations
 
 import json
-import socket
 import time
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
@@ -22,6 +21,7 @@ from comity.api.bridge._fleet.synthetic import SyntheticVehicle
 from comity.api.bridge.report import Place
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
+from comity.nodes.demo._ports import free_port
 from comity.nodes.demo.broker import mosquitto_program
 from comity.nodes.demo.delivery import TemporaryFailure
 from comity.nodes.demo.processes import NodeProcess, NodeProcesses, Port, comity_command, is_listening
@@ -137,7 +137,7 @@ def bridge(
     if program is None:
         raise CheckFailed("--bridge needs an MQTT broker: apt-get install mosquitto")
     folder.mkdir(parents=True, exist_ok=True, mode=0o700)
-    port = _free_port()
+    port = free_port()
     (folder / "mosquitto.conf").write_text(f"listener {port} 127.0.0.1\nallow_anonymous true\n", encoding="utf-8")
     file = _write_file(folder, keys, f"127.0.0.1:{port}", gateway, authority, log, batch_s)
     processes = [
@@ -168,11 +168,6 @@ def _wait(condition: Callable[[], bool], running: NodeProcesses) -> None:
         running.check_running(name for name, process in running.processes.items() if process.pids)
         require(time.monotonic() < until_s, f"the bridge does not start: {running[BRIDGE].log_tail()}")
         time.sleep(POLL_S)
-
-
-def _free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as found:
-        return int(found.getsockname()[1])
 
 
 def _write_file(

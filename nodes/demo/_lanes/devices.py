@@ -12,7 +12,7 @@ from typing import Final
 import httpx
 
 from comity.nodes.demo._participants import Participants, eventually
-from comity.nodes.demo.bridged_trucks import _free_port
+from comity.nodes.demo._ports import free_port
 from comity.nodes.demo.pictures import picture
 from comity.nodes.demo.processes import NodeProcess, NodeProcesses, comity_command
 
@@ -93,7 +93,7 @@ async def running_lane(
             "key": "lane.key",
             "lane": folder.name,
             "signs": signs,
-            "listen": f"{_HOST}:{_free_port()}",
+            "listen": f"{_HOST}:{free_port()}",
             "reread_s": 1,
             "weighbridge.lines": scale,
             "barrier.url": f"http://{barrier}/open",
