@@ -62,7 +62,10 @@ def mrn_of(client: Client, typed: str, purpose: Purpose) -> str:
         listed = "".join(f"\n  {_trip_text(each)}" for each in (fitting or trips)[:5])
         stop(f"{vehicles[0]} has {len(fitting) or 'no'} open trips: name one by its MRN{listed}", EXIT_FAILED)
     chosen = (fitting or trips)[0]
-    if len(trips) > 1 and purpose != "decision":
+    if chosen is not trips[0] and purpose != "decision":
+        later = f"its latest is {_trip_text(trips[0])}"
+        click.echo(f"warning: {chosen['subject']} is an earlier trip of {vehicles[0]}; {later}", err=True)
+    elif len(trips) > 1 and purpose != "decision":
         click.echo(f"{vehicles[0]} has other trips too, which `comity find` lists", err=True)
     return str(chosen["subject"])
 

@@ -132,10 +132,15 @@ def _consignment(timeline: Timeline, ucr: str, entries: list[Entry]) -> Consignm
 
 def _stopped_by(record: Movement, timeline: Timeline) -> str | None:
     state = record.state
-    # An incident explains a stop only if it began that stop.
-    incidents = [each.code for each in record.incidents if state == "held" and each.statement == record.since_statement]
-    if causes := incidents or [each.kind for each in timeline.open_findings()]:
-        return causes[-1]
+    # An incident explains a stop if it began that stop, or would have stopped the truck since.
+    incidents = [
+        each.code
+        for each in (record.incidents if state == "held" else ())
+        if each.statement == record.since_statement or (each.consequence == "held" and each.time_ms > record.since_ms)
+    ]
+    if causes := [*(each.kind for each in timeline.open_findings()), *incidents]:
+        # Resuming accepts them all, so an officer's own hold must not hide the others.
+        return next((each for each in reversed(causes) if each != "customs_hold"), "customs_hold")
     if state in _STOPPED:
         return state
     offers = (

@@ -101,6 +101,8 @@ def test_a_plan_takes_a_requests_terms_and_a_plate_with_two_trips_decides_nothin
     assert (record["carrier"], record["trailer"], record["empty"]) == (PEOPLE["carrier"], "KZ/04T18", True)
     refusal = run("movement start 104ABC18", 1)
     assert all(mrn in refusal and world.kinds(mrn) == ["plan"] for mrn in plans)
+    run(f"movement end {plans[0]} --result cancelled --reason-code data_error")
+    assert f"its latest is {plans[1]}: planned" in run("movement certificate 104ABC18")
 
 
 def test_a_plan_asks_who_drives_and_says_what_its_guarantee_is_worth(world):

@@ -27,3 +27,14 @@ def test_a_request_to_invalidate_is_remarked_on(p):
     p.do("declaration.request_invalidation", AGRO, ucr, {"reason": "The sale was cancelled."})
     remarks = summarise(p.movement(mrn), [p.declaration(ucr)]).remarks
     assert ("request", "invalidation") in [(each.topic, each.value) for each in remarks]
+
+
+@pytest.mark.parametrize("codes", [("customs_hold", "accident"), ("accident", "customs_hold")])
+def test_an_officers_hold_hides_no_other_cause_of_the_same_stop(p, codes):
+    mrn = p.trip(p.declare(), "started")
+    for code in codes:
+        p.do("incident", KZ, mrn, {"code": code})
+    assert summarise(p.movement(mrn)).stopped_by == "accident"
+    p.do("resume", KZ, mrn, {"reason_code": "checked"})
+    p.do("incident", KZ, mrn, {"code": "customs_hold"})
+    assert summarise(p.movement(mrn)).stopped_by == "customs_hold"
