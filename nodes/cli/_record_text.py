@@ -64,10 +64,16 @@ def task_text(task: View) -> str:
 
 
 def awaited_rulings(record: View) -> Iterator[str]:
-    for each in record.get("proposed_rulings", ()):
+    proposed = record.get("proposed_rulings", ())
+    for each in proposed:
         other = next(side for side in (record["departure"], record["destination"]) if side != each["authority"])
         terms = fields_text(each["terms"])
         yield f"a second signature is awaited: {each['by']} has signed, and {other} must sign the same: {terms}"
+    if len(proposed) == 2:
+        first, second = (each["terms"] for each in proposed)
+        names = (name for name in first | second if first.get(name) != second.get(name))
+        if differing := ", ".join(name.removesuffix("_ms").removesuffix("_g").replace("_", " ") for name in names):
+            yield f"neither ruling is in effect, because they differ in: {differing}"
 
 
 def _masses(masses_g: Mapping[str, int]) -> str:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Literal
 
 import click
 
+from comity.api.formats._names import plain_key
 from comity.contracts.catalogue import CONTRACTS, newest_versions
 from comity.contracts.kernel.identifiers import parse_mrn
 from comity.contracts.official_documents.ids import ID_PATTERN, document_id, parse_document_id
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
 NOUNS = {"declaration": "UCR", "escort": "MRN|PLATE", "registry": "ID", "document": "DOCUMENT", "trip": "REQUEST"}
 # A shuttle has thousands of trips, and only its latest ones can be meant.
 MAX_TRIPS_COMPARED = 100
+_NOT_STARTED = ("planned", "loaded", "sealed", "refused")
 _resembles_mrn = re.compile(r"\d\d[A-Z]{2}[A-Z0-9]{10,}").fullmatch
 Purpose = Literal["question", "decision", "certificate"]
 
@@ -61,6 +63,9 @@ def mrn_of(client: Client, typed: str, purpose: Purpose) -> str:
     if purpose == "decision" and len(fitting) != 1:
         listed = "".join(f"\n  {_trip_text(each)}" for each in (fitting or trips)[:5])
         stop(f"{vehicles[0]} has {len(fitting) or 'no'} open trips: name one by its MRN{listed}", EXIT_FAILED)
+    if purpose == "certificate":
+        # A cancelled plan has ended too, but it must not hide a crossing, even one that is still open.
+        fitting = [each for each in fitting + trips if each["state"] not in _NOT_STARTED] or fitting
     chosen = (fitting or trips)[0]
     if chosen is not trips[0] and purpose != "decision":
         later = f"its latest is {_trip_text(trips[0])}"
@@ -73,7 +78,7 @@ def mrn_of(client: Client, typed: str, purpose: Purpose) -> str:
 def _has_plate(found: dict[str, Any], typed: str) -> bool:
     """The search also finds parts of plates and former vehicles, and neither names a truck for certain."""
     vehicle = found["identifiers"]["vehicle"] if found["contract"] == "escort" else ""
-    return _compact(typed) in (_compact(vehicle), _compact(vehicle.partition("/")[2]))
+    return plain_key(typed) in (plain_key(vehicle), plain_key(vehicle.partition("/")[2]))
 
 
 def _trip_text(found: dict[str, Any]) -> str:

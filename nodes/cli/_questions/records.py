@@ -73,6 +73,14 @@ def _statements(session: Session, contract: str, subject: str) -> Iterator[View]
         first = page["history_next"]
 
 
+def statement_at(session: Session, contract: str, subject: str, entry: int) -> bytes:
+    """Return the id of the statement that `history` lists under an entry number."""
+    for each in _statements(session, contract, subject):
+        if each["index"] == entry:
+            return bytes.fromhex(each["id"])
+    raise click.UsageError(f"--entry: the history of {subject} has no entry {entry}")
+
+
 def _history_row(statement: View) -> tuple[str, ...]:
     event = statement["kind"].partition(".")[2].replace("_", "-")
     details = fields_text({name: each for name, each in statement["payload"].items() if name not in _LONG_FIELDS})

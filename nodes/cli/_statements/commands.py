@@ -15,6 +15,7 @@ from comity.contracts.kernel.identifiers import parse_mrn
 from comity.contracts.kernel.machine import Contract
 from comity.contracts.kernel.schema import Schema
 from comity.nodes.cli._dry_run import is_dry_run
+from comity.nodes.cli._questions.records import statement_at
 from comity.nodes.cli._record_text import awaited_rulings, fact_lines, money_text
 from comity.nodes.cli._sending import send_one
 from comity.nodes.cli._session import Session, with_decision
@@ -25,7 +26,7 @@ from comity.nodes.cli.connection import signed_statement
 from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.offline import canonical_identifier
 
-_PLAN, _REQUEST = "escort.plan", "trip.request"
+_PLAN, _REQUEST, _UNDO = "escort.plan", "trip.request", "escort.undo"
 _MORE_HELP = {
     _PLAN: "Without MRN, a new one is made and printed. --request gives what the carrier asked for. The declarations "
     "give the carrier, who stays liable unless you name --receiver, and the container if they have at most one. The "
@@ -122,8 +123,12 @@ def event_command(kind: str, name: str = "") -> click.Command:
     @click.command(name or event.replace("_", "-"), help="\n\n".join(text), hidden=bool(schema.superseded_by))
     @click.argument("subject", metavar=optional or NOUNS[contract], required=not optional)
     @with_decision
-    def command(session: Session, subject: str | None, **given: Any) -> None:
+    def command(session: Session, subject: str | None, entry: int | None = None, **given: Any) -> None:
         meant, payload = _subject(session, kind, subject), payload_of(schema, given)
+        if kind == _UNDO and (entry is not None) == ("statement" in payload):
+            raise click.UsageError("expected either --entry, as `comity movement history` shows it, or --statement")
+        if entry is not None:
+            payload["statement"] = statement_at(session, contract, meant, entry)
         defaults.complete(session, kind, meant, payload)
         decide(session, kind, meant, payload, is_new=subject is None)
 
@@ -131,6 +136,9 @@ def event_command(kind: str, name: str = "") -> click.Command:
     fields = filter(is_typeable, schema.fields)
     options = (options_of(schema, field, has_default=field.name in defaulted) for field in fields)
     command.params[1:1] = chain.from_iterable(options)
+    if kind == _UNDO:
+        about = "The decision's entry number, as `history` shows it. Required without --statement."
+        command.params.insert(1, click.Option(["--entry"], type=int, metavar="NUMBER", help=about))
     return command
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import datetime
 import secrets
+from collections import Counter
 from collections.abc import Sequence
 from typing import Any
 
@@ -35,6 +36,7 @@ DEFAULTED = {
         "receiver",
         "containers",
     ),
+    "escort.undo": ("statement",),
     "trip.request": ("departure",),
 }
 
@@ -53,6 +55,8 @@ def complete(session: Session, kind: str, subject: str, payload: Payload) -> Non
     contract, _, event = kind.partition(".")
     if kind == "escort.plan":
         _complete_load(session, payload)
+    if kind == "escort.rule" and "account" in payload:
+        _order_account(session, subject, payload)
     if kind == "trip.request" and "departure" not in payload:
         homes = [each["home"] for each in _declarations(session, payload.get("declarations", ())[:1])]
         payload["departure"] = homes[0] if homes else session.authority()[0]
@@ -64,6 +68,17 @@ def complete(session: Session, kind: str, subject: str, payload: Payload) -> Non
         for name in payload.keys() & {*_POSTS, "post"}:
             option = f"--{name.replace('_', '-')}"
             payload[name] = place_of_post(corridor_in_force(session.client), payload[name], option)
+
+
+def _order_account(session: Session, mrn: str, payload: Payload) -> None:
+    """Take the order of the other side's account if it has the same lines, because the ledger compares that too."""
+
+    def lines(terms: Payload) -> Counter[frozenset[tuple[str, Any]]]:
+        return Counter(frozenset(each.items()) for each in terms.get("account", ()))
+
+    for each in record_of(session, "escort", mrn).get("proposed_rulings", ()):
+        if lines(each["terms"]) == lines(payload) and each["authority"] != session.authority()[0]:
+            payload["account"] = each["terms"]["account"]
 
 
 def _declarations(session: Session, ucrs: Sequence[str]) -> list[dict[str, Any]]:

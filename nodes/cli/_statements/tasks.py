@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -16,6 +17,7 @@ from comity.nodes.cli._session import FILE, Session, with_decision, with_session
 from comity.nodes.cli._statements.commands import decide, schema_of
 from comity.nodes.cli._statements.options import options_of, payload_of
 from comity.nodes.cli._subjects import NOUNS, mrn_of, subject_of
+from comity.nodes.cli._text import local_time
 from comity.nodes.cli._units import MASS_G
 from comity.nodes.cli.keys import read_public_key, write_new
 from comity.nodes.cli.offline import canonical_identifier, policy_option, read_policy
@@ -95,7 +97,7 @@ def seize(session: Session, truck: str, mass_g: int, declaration: str | None, **
 def certificate(session: Session, truck: str, place: str, without_declarations: bool, policy_path: Path) -> None:
     """Fetch a crossing certificate, verify it, and say whether the crossing was in order.
 
-    A plate means the vehicle's latest trip that has ended. No file is overwritten.
+    A plate means the vehicle's latest trip that has ended, preferring one that started. No file is overwritten.
     """
     from comity.nodes.cli.archives.lookup import _save_certificate
     from comity.nodes.cli.proofs import crossing
@@ -159,9 +161,16 @@ resume = _key_command("resume", "Make a suspended key valid again.")
 )
 @with_decision
 def rotate(session: Session, subject: str, public_key: Path, replaces: str | None, **given: Any) -> None:
-    """Add a key to a participant, or replace one."""
+    """Add a key to a participant, or replace one.
+
+    --overlap counts from now, and not from --valid-from.
+    """
     kind, subject = "registry.rotate", subject_of(session.client, "registry", subject)
     payload = payload_of(schema_of(kind), given) | {"key": read_public_key(public_key).cose_key}
     if replaces is not None:
         payload["replaces"] = _kid(session, subject, replaces, "--replaces")
+        ends_ms = int((time.time() + payload.get("overlap_s", 0)) * 1000)
+        if payload.get("valid_from_ms", 0) > ends_ms and not session.as_json:
+            gap = f"from {local_time(ends_ms)} until {local_time(payload['valid_from_ms'])}"
+            click.echo(f"warning: neither key is valid {gap}, because --overlap counts from now", err=True)
     decide(session, kind, subject, payload)

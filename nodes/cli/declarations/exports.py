@@ -315,6 +315,9 @@ def _export_archive(
         click.echo(json.dumps(shown, indent=2))
     else:
         click.echo(f"{directory}: {done.checkpoint.size} entries, {done.written} files written, {done.kept} kept")
+        if directory.name.lower() in ("tables", "csv", "xlsx", "parquet", "epcis", "wco", "draft"):
+            advice = "for tables, repeat the command with --format csv --out FOLDER; --help lists the other formats"
+            click.echo(f"the folder {directory} holds an archive of the ledger: {advice}", err=True)
     with progress_bar("entries") as progress:
         add_due_state(directory, policy, progress)
 

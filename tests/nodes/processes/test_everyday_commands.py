@@ -2,6 +2,7 @@
 
 import json
 import shlex
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
@@ -121,6 +122,52 @@ def test_repeating_a_revocation_spares_the_replacement(world):
     run("participant rotate kz/auditor --public-key auditor.key.pub -c registrar")
     assert "--kid: expected one of" in run(revoke, 2)
     assert "1 revoked, 1 active" in run("participant list --role auditor")
+
+
+def started_trip(world, serial):
+    """Start a trip with a truck of its own, because other tests leave theirs under way."""
+    truck = f"kz/truck/own-{serial}"
+    run(f"keys new {serial}.key")
+    run(f"enrol --participant {truck} --role truck --public-key {serial}.key.pub -c registrar")
+    return world.trip(serial, "start", vehicle=f"KZ/10{serial}ABC18", truck=truck)
+
+
+def test_a_decision_is_undone_by_its_entry_and_a_plate_may_be_typed_in_cyrillic(world):
+    mrn = started_trip(world, 6)
+    entry = data("movement hold 106\u0430\u0412\u042118")["index"]
+    undo = f"movement undo {mrn} --reason mistake"
+    assert "--entry" in run(undo, 2)
+    assert "either" in run(f"{undo} --entry {entry} --statement {'0' * 64}", 2)
+    assert "has no entry 0" in run(f"{undo} --entry 0", 2)
+    assert data(f"{undo} --entry {entry}")["state"] == "started"
+
+
+def test_accounts_agree_in_any_order_and_a_cancelled_plan_does_not_hide_the_crossing(world):
+    mrn = started_trip(world, 7)
+    ucr = data(f"movement show {mrn}")["declarations"][0]["ucr"]
+    now = datetime.now(UTC).isoformat(timespec="milliseconds")
+    rule = f"movement rule {mrn} --result delivered --happened {now} --reason-code outage --loaded 3t"
+    run(f"{rule} --account {ucr},2t,crossed --account {ucr},1t,seized")
+    assert "differ in: account\n" in run(f"{rule} --account {ucr},2t,seized --account {ucr},1t,crossed -c cn")
+    assert "awaited" not in run(f"{rule} --account {ucr},1t,seized --account {ucr},2t,crossed -c cn")
+
+    terms = f"--carrier {PEOPLE['carrier']} --corridor-m 200 --limit-to-border 2h"
+    cancelled = data(f"movement plan --vehicle KZ/107ABC18 --empty --manned {terms}")["subject"]
+    run(f"movement end {cancelled} --result cancelled --reason mistake")
+    assert f"{mrn}.crossing" in run("movement certificate 107ABC18")
+
+
+def test_a_rotation_warns_of_a_time_in_which_neither_key_is_valid(world):
+    run("keys new later.key")
+    who, start = PEOPLE["carrier"], (datetime.now(UTC) + timedelta(days=2)).isoformat(timespec="seconds")
+    kid = data(f"participant show {who}")["keys"][0]["kid"]
+    rotate = f"participant rotate {who} --public-key later.key.pub --replaces {kid} --valid-from {start} -c registrar"
+    assert "neither key is valid" in run(f"{rotate} --overlap 2h --dry-run")
+    assert "neither key is valid" not in run(f"{rotate} --overlap 3d --dry-run")
+
+
+def test_an_archive_named_tables_points_to_the_format_option(world):
+    assert "--format csv" in run("export tables -c kz")
 
 
 def test_a_context_signs_nothing_for_another_ledger(world):
