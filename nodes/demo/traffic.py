@@ -47,7 +47,7 @@ WAITING_MAX: Final = 3
 BROKEN, DIFFERS, WAITS = 1, 3, 5
 _TARE_G: Final = 14_600_000  # of a simulated truck with its empty container
 DISPUTED_MASS_SHARE: Final = 0.97  # the shortfall exceeds every tolerance
-_OF_TRAFFIC: Final = re.compile(r"[A-Z]{2}26-[A-Z]+-[0-9]+")  # the UCRs and trip requests that are not a visitor's
+_OF_TRAFFIC: Final = re.compile(r"[A-Z]{2}26-[A-Z-]+-[0-9]+")  # the UCRs and trip requests that are not a visitor's
 UNDER_WAY: Final = (
     "planned",
     "loaded",

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Mapping
+from types import SimpleNamespace
 from typing import Any, cast
 
 import pytest
 
 from comity.api.client.http import AsyncClient
 from comity.nodes.demo import traffic as module
+from comity.nodes.demo._clerks import is_left_to_routine
 from comity.nodes.demo.authoring.scenario import shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
 from comity.nodes.demo.traffic import TrafficGenerator, TrafficTiming, Trip
@@ -88,3 +90,16 @@ async def test_a_movement_planned_by_a_visitor_does_not_prevent_a_restart() -> N
 
     traffic = TrafficGenerator(scenario, {}, {KZ: cast(AsyncClient, cast(Any, Gateway()))}, TrafficTiming())
     assert [trip.mrn for trip in await traffic._left_on_the_road()] == ["26KZ000000000001J9"]
+
+
+def test_the_connector_plans_simulated_trips_with_any_goods_even_without_clerks() -> None:
+    traffic = _Told()
+
+    def is_planned(subject: str) -> bool:
+        request = cast(Any, SimpleNamespace(subject=subject, since_ms=0))
+        return is_left_to_routine(traffic=traffic, has_clerks=False, authority=KZ, record=request)
+
+    numbers = [traffic.next_number() for _ in traffic.scenario.declarations]
+    ucrs = {Trip(traffic, truck, number, 0).ucr for truck in traffic.scenario.trucks.values() for number in numbers}
+    assert [ucr for ucr in ucrs if not is_planned(ucr)] == []
+    assert not is_planned("TRIP-901")
