@@ -5,11 +5,24 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-_NOT_IN_A_PLAN = ("departure", "wanted_ms", "note")
+# The connector signs these unseen, so a new field of a request must not reach a plan by default.
+_AS_REQUESTED = (
+    "vehicle",
+    "truck",
+    "trailer",
+    "manned",
+    "empty",
+    "priority",
+    "declarations",
+    "containers",
+    "receiver",
+    "exit_post",
+    "entry_post",
+)
 
 
 def requested_fields(carrier: str, terms: Mapping[str, Any]) -> dict[str, Any]:
-    return {"carrier": carrier} | {name: value for name, value in terms.items() if name not in _NOT_IN_A_PLAN}
+    return {"carrier": carrier} | {name: value for name, value in terms.items() if name in _AS_REQUESTED}
 
 
 def implied_containers(declared: Iterable[Iterable[str]]) -> list[str] | None:

@@ -6,11 +6,13 @@ import datetime
 import json
 import unicodedata
 from collections.abc import Iterator, Sequence
-from decimal import Decimal
+
+from comity.api._messages.formatting import mass
 
 
 def kilograms(mass_g: int) -> str:
-    return f"{Decimal(mass_g) / 1000:,f} kg"
+    text = mass(abs(mass_g)).replace("\N{NO-BREAK SPACE}", " ")  # so that a search of the output finds it
+    return f"-{text}" if mass_g < 0 else text
 
 
 def local_time(at_ms: int) -> str:

@@ -409,10 +409,10 @@ async def test_a_crossing_that_is_recorded_behind_a_shut_barrier_reaches_an_offi
 
 
 @EVERY_CROSSING
-@pytest.mark.parametrize("until", ["its pass counts", "the link is back", "the barrier is mended"])
+@pytest.mark.parametrize("until", ["its pass counts", "the link is back", "the barrier is repaired"])
 async def test_a_truck_that_waits_after_the_lane_has_signed_and_then_passes_needs_nobody(x, place, until):
     gate, mrn = await signs_as_the_link_fails(x, place, opens_offline=until != "the link is back")
-    gate.barrier.stuck = until == "the barrier is mended"
+    gate.barrier.stuck = until == "the barrier is repaired"
     assert await opens(gate) == (until == "its pass counts")
     x.p.now_ms += 20 * MINUTE * 1000
     x.p.is_cut = False

@@ -1,6 +1,6 @@
 """Remembers the visits for which a border lane has signed, until its barrier opens or it reports that it did not.
 
-Online, a lane signs before it opens, and a statement that may have reached a gateway cannot be taken back. Each visit
+Online, a lane signs before it opens, and a statement that may have reached a gateway cannot be withdrawn. Each visit
 is an empty file, so that it survives a restart and has no content that could be damaged.
 """
 

@@ -64,7 +64,7 @@ def hold(session: Session, truck: str, reason: str | None, **given: Any) -> None
 @click.option("--hs", metavar="CODE", help="Their tariff code, if the truck carries several.")
 @with_decision
 def seize(session: Session, truck: str, mass_g: int, declaration: str | None, **given: Any) -> None:
-    """Record that customs have seized goods from a truck, which goes on with the rest.
+    """Record that customs have seized goods from a truck, which continues with the rest.
 
     If the load was opened, name all seals that are on it now.
 

@@ -6,6 +6,9 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from comity.api.client.http import Client
+from comity.ledger.keys.loader import private_key
+from comity.nodes.cli import connection
 from comity.nodes.provisioning.rehearsal_network import init_network
 from tests.api.connect.world_support import World, side_of
 from tests.commands import run_command
@@ -175,3 +178,16 @@ def test_a_context_signs_nothing_for_another_ledger(world):
     signer = f"--as {PEOPLE['kz']} --key {world.key(PEOPLE['kz'])} --gateway {world.urls['kz-kgd']}"
     run(f"context add other {signer} --policy {other.directory}/policy/kz-kgd.trust")
     assert "serves another ledger" in run(f"declaration register {world.lodged()[0]} -c other", 1)
+
+
+def test_a_dry_run_uploads_nothing_and_makes_no_valid_signature(world, monkeypatch):
+    run("keys new t-020.key")
+    run("enrol --participant kz/truck/t-020 --role truck --public-key t-020.key.pub -c registrar")
+    mrn, uploads, keys = world.trip(20, "load", vehicle="KZ/120ABC18", truck="kz/truck/t-020"), [], []
+    sign = connection.sign_statement
+    monkeypatch.setattr(connection, "sign_statement", lambda key, **rest: keys.append(key) or sign(key, **rest))
+    monkeypatch.setattr(Client, "put_attachment", lambda *arguments: uploads.append(arguments))
+    (world.folder / "scan.txt").write_text("a scan")
+    run(f"document issue inspection S-20 --mrn {mrn} --method scan --result conforms --file scan.txt --dry-run")
+    assert uploads == []
+    assert [each.public.kid == private_key(world.key(PEOPLE["kz"])).public.kid for each in keys] == [False]
