@@ -81,10 +81,11 @@ class UpgradingBorder(Border):
             ("--from", self.url, "--wait", f"{PATIENCE_S:.0f}", "--json"),
         )
         ours = json.loads(await self.new("trust", "update", self.trust, *source, "--out", copy, "--max-age", 3600))
+        # An end that 0.3.0 has dated by a clock cannot be derived again, and at first only one validator has it.
+        # The gateway may ask another one next, and the command of 0.3.0 does not wait for a missing end.
+        await until(self.all_have_the_history, what="every validator has the latest key history")
         theirs = json.loads(await self.released("trust", "update", self.trust, *source))
         assert (ours["membership"], ours["pins"]) == (self.operators.register.number, theirs["pins"])
-        # An end that 0.3.0 has dated by a clock cannot be derived again, and at first only one validator has it.
-        await until(self.all_have_the_history, what="every validator has the latest key history")
         return ours["pins"]
 
     async def signed(self, name: str, *steps: object) -> Path:
