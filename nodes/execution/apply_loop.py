@@ -38,6 +38,9 @@ _UNREAD_INTERVAL_S = 1.0
 _REST_FACTOR = 4
 # Listing a key for the work list alone costs a fraction, and its reader waits for a block between any two slices.
 _WORK_SLICE_RECORDS = 2048
+# For this long after a reader has waited for the work list, its backlog is checked at this interval.
+_READER_EXPECTED_S = 10.0
+_BACKLOG_POLL_S = 0.1
 _SUMMARY_INTERVAL_S = 60.0
 
 
@@ -201,12 +204,24 @@ class ApplyLoop:
                     await self._list_slice(self._readers, lambda: lists.list_waiting(_UNREAD_RECORDS))
 
     async def _list_deferred_work(self, lists: StateLists) -> None:
-        """Bring the work list up to date on request, however far behind the other lists are."""
+        """Bring the work list up to date on request, however far behind the other lists are.
+
+        A console asks again within seconds, so for a while a large backlog is listed before the next request.
+        """
+        loop, readers = asyncio.get_running_loop(), self._work_readers
+        expected_until_s = loop.time()
         while True:
-            await self._work_readers.present.wait()
-            await self._list_slices(
-                self._work_readers, lists._list_work, lambda: len(lists._waiting_work), _WORK_SLICE_RECORDS
-            )
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(_BACKLOG_POLL_S if loop.time() < expected_until_s else None):
+                    await readers.present.wait()
+            if readers.present.is_set():
+                expected_until_s = loop.time() + _READER_EXPECTED_S
+                await self._list_slices(
+                    readers, lists._list_work, lambda: len(lists._waiting_work), _WORK_SLICE_RECORDS
+                )
+            elif len(lists._waiting_work) >= SLICE_RECORDS and not self.is_catching_up():
+                with contextlib.suppress(StoreUnavailable):  # the keys stay deferred
+                    await self._list_slice(readers, partial(lists._list_work, _WORK_SLICE_RECORDS))
 
     async def _list_slices(
         self, readers: _Readers, list_some: Callable[[int], bool], waiting: Callable[[], int], most: int

@@ -135,7 +135,7 @@ class StateLists:
         self._tracked_families = set(_families_with_dependents(store))
         # The changes that the block in progress defers.
         self._deferring: Mapping[str, bytes | None] = {}
-        # The values of keys that the work list lacks. Reading them back from the store took a fifth of its time.
+        # A cache of state values. It holds only keys whose changes are deferred, so `added` keeps it current.
         self._values: dict[str, bytes | None] = {}
         stored = store.get(AT)
         size, after = (-1, "") if stored is None else _decode_at(stored)
@@ -167,13 +167,12 @@ class StateLists:
 
     def additions(self, changes: Mapping[str, bytes | None], size: int) -> dict[bytes, bytes | None]:
         """Return the writes to store with the next block, which extends the log to `size`."""
-        self._deferring = {
-            key: value
-            for key, value in changes.items()
-            if key.startswith(LISTED_PREFIXES) or _family(key) in self._tracked_families
-        }
+        self._deferring = {key: value for key, value in changes.items() if self._affects_lists(key)}
         marks = {WAITING + key.encode(): b"" for key in self._deferring if key not in self._waiting}
         return {AT: _encode_at(size, self._after), **marks}
+
+    def _affects_lists(self, key: str) -> bool:
+        return key.startswith(LISTED_PREFIXES) or _family(key) in self._tracked_families
 
     def added(self) -> None:
         """Record that the block has been written with its additions."""
@@ -226,7 +225,6 @@ class StateLists:
         self._waiting_work.update(unfinished)
         for key in finished:
             self._waiting_work.pop(key, None)
-            self._values.pop(key, None)
         for key in unmarked:
             del self._waiting[key]
 
@@ -259,7 +257,12 @@ class StateLists:
         self._rows.update(self._changed)
 
     def _value(self, key: str) -> bytes | None:
-        return self._values[key] if key in self._values else self._chain.state.get(key)
+        if key in self._values:
+            return self._values[key]
+        value = self._chain.state.get(key)
+        if len(self._values) < RECORD_CACHE_SIZE and self._affects_lists(key):
+            self._values[key] = value
+        return value
 
     def _put(
         self, writes: dict[bytes, bytes | None], key: str, read: Callable[[str], bytes | None], only_work: bool

@@ -178,3 +178,33 @@ async def test_a_reader_of_the_work_list_does_not_wait_for_the_other_lists() -> 
         assert (slices, other.done()) == ([], False)
         for task in (other, *tasks):
             task.cancel()
+
+
+@pytest.mark.parametrize(
+    ("read_s_ago", "backlog", "blocks_behind", "listed"),
+    [(3, 1000, 0, True), (None, 1000, 0, False), (60, 1000, 0, False), (3, 10, 0, False), (3, 1000, 100, False)],
+)
+async def test_only_a_large_backlog_is_listed_ahead_of_a_recent_reader(
+    clock, read_s_ago, backlog, blocks_behind, listed
+) -> None:
+    unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "hand_over"))
+    ordering, waiting = SimpleNamespace(waiting=lambda applied: blocks_behind), set()
+    lists = SimpleNamespace(_list_work=lambda most: waiting.clear(), _waiting_work=waiting)
+
+    async def pass_time(seconds):
+        until_s = clock.time() + seconds
+        await clock.advance_until(lambda: clock.time() >= until_s, step_s=1)
+
+    with ThreadPoolExecutor(1) as thread:
+        applying = ApplyLoop(
+            ordering, SimpleNamespace(applied=0), None, None, thread=thread, halted=lambda: False, **unused
+        )
+        task = asyncio.create_task(applying._list_deferred_work(lists))
+        if read_s_ago is not None:
+            await applying._list_work()
+            await pass_time(read_s_ago)
+        waiting.update(range(backlog))
+        await pass_time(1)
+        assert not task.done()
+        task.cancel()
+    assert len(waiting) == (0 if listed else backlog)
