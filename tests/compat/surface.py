@@ -96,6 +96,7 @@ def commands(command, path="comity"):
 
 
 @functools.cache
+@functools.cache
 def openapi():
     from comity.api.gateway.http import create_app
 

@@ -11,11 +11,7 @@ import pytest
 from openapi_spec_validator import OpenAPIV31SpecValidator
 
 from comity.api.gateway._models.network import Health, NetworkStatus
-from comity.api.gateway._server.http import create_app
-from comity.api.gateway.config import GatewayConfig
-from comity.api.gateway.core import Gateway
 from comity.api.gateway.routes._network.status import redact_state
-from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import (
     CONTENT_TYPE,
     OUTCOME_PROBLEMS,
@@ -27,16 +23,16 @@ from comity.api.problems import (
 )
 from comity.contracts.kernel.outcome import Outcome
 from tests.api.conftest import Running
-from tests.api.fakes import ORIGIN, signed_statement
+from tests.api.fakes import signed_statement
 from tests.api.gateway.schema_support import closed
 from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
+from tests.compat.surface import openapi
 from tests.waiting import until
 
 
 @pytest.fixture
-async def description() -> dict[str, Any]:
-    config = GatewayConfig("kz-kgd-gateway-1", "kz-kgd", ORIGIN, ())
-    return closed(create_app(Gateway(config, ValidatorPool((), None))).openapi())
+def description() -> dict[str, Any]:
+    return closed(openapi())
 
 
 def operations(description: dict[str, Any]) -> list[tuple[str, str, dict[str, Any]]]:

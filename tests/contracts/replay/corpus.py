@@ -34,8 +34,8 @@ FOLDER = Path(__file__).parents[1] / "released"
 RELEASES = sorted(
     path.name.removeprefix("replay-").removesuffix(".cbor.xz") for path in FOLDER.glob("replay-*.cbor.xz")
 )
-# About a second of work. Smaller parts would spend more of their time on the beginnings that days share.
-PART_STEPS = 2_000
+# A few seconds of work. Smaller parts would spend more of their time on the beginnings that days share.
+PART_STEPS = 5_000
 
 
 def path_of(release: str) -> Path:
