@@ -24,7 +24,7 @@ import time
 from collections.abc import Mapping
 from itertools import cycle
 from pathlib import Path
-from typing import Any, NamedTuple, cast
+from typing import Any, NamedTuple
 
 from playwright.sync_api import CDPSession, Page
 
@@ -32,7 +32,7 @@ from comity.api.client.http import ProblemError
 from comity.nodes.demo.authoring.story import positions_along
 from comity.nodes.demo.traffic import TrafficGenerator, Trip
 from tests.browser.console_support import Computers, browsing, go, settled
-from tests.browser.corridor import CN, KZ, Corridor
+from tests.browser.corridor import KZ, Corridor
 
 TARGET_MS = 100
 AT_ONCE = 250
@@ -92,17 +92,18 @@ class _Visits(NamedTuple):
     repeated: list[_Click]
 
 
-class _Collector:
-    """Stands in for a gateway, and keeps what is sent to it."""
+class _Collector(TrafficGenerator):
+    """Keeps the statements instead of sending them, and uploads no photos."""
 
-    def __init__(self) -> None:
+    def __init__(self, *arguments: Any) -> None:
+        super().__init__(*arguments)
         self.raws: list[bytes] = []
 
-    async def submit(self, raw: bytes, *, wait: str) -> None:
-        self.raws.append(raw)
+    async def say(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
+        statement = self.sign(who, kind, subject, payload)
+        self.raws.append(statement.raw)
+        return statement.id_hex
 
-
-class _WithoutPhotos(TrafficGenerator):
     async def photographed(
         self, name: str, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]
     ) -> None:
@@ -117,9 +118,7 @@ async def _set_out(corridor: Corridor, trips: list[Trip]) -> None:
     """Put trucks on the road: first the first statement of each, in one request, then the second of each, and so on."""
     traffic, stories = corridor.running.traffic, []
     for trip in trips:
-        collector = _Collector()
-        clients = dict.fromkeys((KZ, CN), cast(Any, collector))
-        trip.traffic = _WithoutPhotos(traffic.scenario, corridor.running.keys, clients, type(traffic.pace)(step_s=0))
+        trip.traffic = collector = _Collector(traffic.scenario, corridor.running.keys, {}, type(traffic.pace)(step_s=0))
         await corridor.enrol_truck(trip)
         for step in (trip.declare, trip.plan, trip.load, trip.seal, trip.start):
             await step()
