@@ -17,7 +17,10 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE, sync
 FORMAT = 1
 _BUSY_S = 60.0
 # Recording that something was sent needs space before it frees any. This file is given up when the disk is full.
-_RESERVE_NAME, _RESERVE_BYTES = "outbox.reserve", 1024 * 1024
+# It grows with the outbox, because the statements of one request are then spread over more pages.
+_RESERVE_NAME, _RESERVE_STEP_BYTES, _RESERVE_MAX_STEPS = "outbox.reserve", 1024 * 1024, 16
+# The second is how SQLite reports a full disk while it opens the file.
+_DISK_FULL = (sqlite3.SQLITE_FULL, sqlite3.SQLITE_IOERR_SHMSIZE)
 # The states are those of `queue.State`. `id` stays that of the first signing. A head is its subject's next statement.
 _SCHEMA = f"""
 BEGIN IMMEDIATE;
@@ -62,7 +65,10 @@ class Database:
                 sync(path.parent)
                 with suppress(OSError):
                     sync(path.absolute().parent.parent)
-        self.rows("SELECT size FROM seen")
+        try:
+            self.rows("SELECT size FROM seen")
+        except OSError:  # on a full disk, the first attempt has given up the reserve
+            self.rows("SELECT size FROM seen")
 
     def _open(self) -> sqlite3.Connection:
         connection = sqlite3.connect(self.path or ":memory:", _BUSY_S, isolation_level=None, check_same_thread=False)
@@ -85,7 +91,10 @@ class Database:
         self._connection = connection
         return connection
 
-    def _translated(self, error: sqlite3.DatabaseError) -> Exception:
+    def _handle_error(self, error: sqlite3.DatabaseError) -> Exception:
+        """Give up the reserve if the disk is full, and return the error to raise."""
+        if self.path is not None and getattr(error, "sqlite_errorcode", 0) in _DISK_FULL:
+            self.path.with_name(_RESERVE_NAME).unlink(missing_ok=True)
         if isinstance(error, sqlite3.OperationalError):
             return OSError(f"{self.path}: {error}")
         return OutboxDamaged(f"{self.path}: {error}: keep the folder for repair, and continue with another")
@@ -95,7 +104,7 @@ class Database:
             try:
                 return (self._connection or self._open()).execute(query, values).fetchall()
             except sqlite3.DatabaseError as error:
-                raise self._translated(error) from error
+                raise self._handle_error(error) from error
 
     @contextmanager
     def transaction(self, *, durable: bool = True) -> Iterator[sqlite3.Connection]:
@@ -112,18 +121,22 @@ class Database:
                     connection.execute("BEGIN IMMEDIATE")
                     yield connection
             except sqlite3.DatabaseError as error:
-                if self.path is not None and getattr(error, "sqlite_errorcode", 0) == sqlite3.SQLITE_FULL:
-                    self.path.with_name(_RESERVE_NAME).unlink(missing_ok=True)
-                raise self._translated(error) from error
+                raise self._handle_error(error) from error
 
     def reserve_space(self) -> None:
         """Raise OSError unless space is set aside with which the queue can still drain on a full disk."""
-        if self.path is not None and not (reserve := self.path.with_name(_RESERVE_NAME)).exists():
-            try:
-                reserve.write_bytes(os.urandom(_RESERVE_BYTES))
-            except OSError:
-                reserve.unlink(missing_ok=True)
-                raise
+        if self.path is None:
+            return
+        ((size_bytes,),) = self.rows("SELECT page_count * page_size FROM pragma_page_count, pragma_page_size")
+        steps = min(1 + 2 * size_bytes // _RESERVE_STEP_BYTES, _RESERVE_MAX_STEPS)
+        reserve = self.path.with_name(_RESERVE_NAME)
+        try:
+            with reserve.open("ab") as file:
+                while file.tell() < steps * _RESERVE_STEP_BYTES:
+                    file.write(os.urandom(_RESERVE_STEP_BYTES))
+        except OSError:
+            reserve.unlink(missing_ok=True)
+            raise
 
     def close(self) -> None:
         """Close the file. The next use opens it again."""

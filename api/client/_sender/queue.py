@@ -28,6 +28,8 @@ POSITION, INCIDENT = "escort.position", "escort.incident"
 SUFFIX = ".outbox"
 # Finished statements are kept for a while, so that a repeated idempotency key is recognised without a network.
 KEPT_STATEMENTS = 2_000
+# This is twice the largest wave, and few enough for the transaction to fit into the space reserved for a full disk.
+_DELETED_AT_ONCE = 1_024
 WAVE_MAX_BYTES = 512 * 1024
 # The `seq` of a file whose statement is not in the queue.
 NO_STATEMENT = 0
@@ -262,7 +264,8 @@ class Queue(Database):
             if done := [(entry.seq,) for entry, state, _ in results if state == State.DONE]:
                 db.executemany("DELETE FROM files WHERE seq = ? AND +state = 3", done)
                 oldest = min(done)[0] - KEPT_STATEMENTS
-                db.execute("DELETE FROM statements WHERE state = 3 AND is_head = 0 AND seq < ?", (oldest,))
+                expired = "SELECT seq FROM statements WHERE state = 3 AND is_head = 0 AND seq < ? ORDER BY seq LIMIT ?"
+                db.execute(f"DELETE FROM statements WHERE seq IN ({expired})", (oldest, _DELETED_AT_ONCE))
 
     def _elect_heads(self, subjects: Iterable[str]) -> None:
         with self.transaction() as db:

@@ -207,6 +207,31 @@ def test_a_statement_whose_photo_does_not_fit_is_not_stored_and_the_reserve_is_g
     assert (queue.is_empty(), (tmp_path / "outbox.reserve").exists()) == (True, False)
 
 
+def test_the_reserve_has_room_to_record_a_wave_of_a_large_backlog(tmp_path):
+    queue = Queue(tmp_path / "a.outbox")
+    queue.add_new(b"%400d" % number for number in range(5_000))
+    queue.add(signed_statement())
+    queue.close()
+    wave = [entry for seq in range(1, 5_000, 10) for entry in queue.if_queued(seq)]
+    queue.advance([(entry, queue_module.State.DONE, None) for entry in wave])
+    assert 2**20 < (tmp_path / "a.outbox-wal").stat().st_size < (tmp_path / "outbox.reserve").stat().st_size
+
+
+def test_an_outbox_opens_after_a_restart_on_a_full_disk(tmp_path, monkeypatch):
+    with closing(Queue(tmp_path / "a.outbox")) as queue:
+        queue.add(signed_statement())
+
+    def connect(*arguments, connect=sqlite3.connect, **options):
+        if (tmp_path / "outbox.reserve").exists():
+            error = sqlite3.OperationalError("disk I/O error")
+            error.sqlite_errorcode = sqlite3.SQLITE_IOERR_SHMSIZE
+            raise error
+        return connect(*arguments, **options)
+
+    monkeypatch.setattr(sqlite3, "connect", connect)
+    assert not Queue(tmp_path / "a.outbox").is_empty()
+
+
 def test_a_damaged_or_later_outbox_is_refused_and_left_alone(tmp_path):
     (tmp_path / "a.outbox").write_bytes(b"not a database" * 100)
     with closing(sqlite3.connect(tmp_path / "b.outbox")) as later:
