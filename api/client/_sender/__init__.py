@@ -13,6 +13,7 @@ queue is in memory, and ends with the program.
 `waiting` counts statements and files. `flush` returns True when nothing waits, even if something was refused, so read
 `refused` too. A refusal stays there until you `discard` it, or `send` its statement again.
 
+The folder reserves 1 to 16 MiB, depending on the backlog, so that the outbox can still drain on a full disk.
 A damaged outbox raises `OutboxDamaged`, and a damaged statement or photo goes to `refused`. An outbox file that was
 deleted or emptied looks like a new one.
 
