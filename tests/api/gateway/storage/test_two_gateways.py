@@ -244,6 +244,9 @@ async def test_the_metrics_tell_a_copy_of_the_database_from_the_original(corrido
     async with sharing(corridor, original, 1) as one, sharing(corridor, original, 2) as two:
         number = await reported(one)
         assert await reported(two) == number > 0
+    # A template must have no sessions. These gateways have stopped, but their process lives on and may still hold one.
+    sessions = f"pg_stat_activity WHERE datname = 'postgres_{shared.schema}'"
+    await run_on_server(f"SELECT pg_terminate_backend(pid) FROM {sessions}")
     await run_on_server(f"CREATE DATABASE postgres_{shared.schema}_copy TEMPLATE postgres_{shared.schema}")
     async with sharing(corridor, copy, 2) as two:
         assert await reported(two) not in (number, 0)
