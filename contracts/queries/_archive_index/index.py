@@ -81,6 +81,16 @@ class ArchiveIndex(ArchivedState):
         indexed = Checkpoint(checkpoint.origin, self.size, Frontier(self.size, hashes).root())
         return not self.size or is_prefix(source, checkpoint.size, indexed, checkpoint)
 
+    @property
+    def trusted_keys(self) -> set[bytes]:
+        """The public keys of all the policies under which this history was read."""
+        return set(table.load(self._store, table.TRUSTED_KEYS) or ())
+
+    def add_trusted_keys(self, keys: set[bytes]) -> None:
+        """Remember the keys of a policy. The next `extend` commits them."""
+        if not keys <= self.trusted_keys:
+            table.save(self._store, table.TRUSTED_KEYS, sorted(keys | self.trusted_keys))
+
     def extend(
         self, source: TileSource, checkpoint: Checkpoint, until: int, progress: Callable[[int, int], None]
     ) -> None:

@@ -10,6 +10,7 @@ from comity.ledger.archive._checked_store import CheckedStore
 
 HEAD = b"h"
 STATE = b"s"
+TRUSTED_KEYS = b"k"
 # What `figures` keeps.
 CROSSINGS, DURATIONS, TRADE, GOODS, VALUES, LOADS, POSTS, MEASURED_POSTS = (bytes((each,)) for each in b"cdtgvlpq")
 SHARE, PASSAGE, TALLY = b"o", b"a", b"y"

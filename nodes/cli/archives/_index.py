@@ -12,7 +12,8 @@ later ones read only new entries. The index is built anew if it is damaged, or f
 ledger data, so delete it with the archive.
 
 An archive that is shorter than its index, or has another history, is refused with exit status 1. To read an older copy
-on purpose, pass `--no-index`.
+on purpose, pass `--no-index`. If your policy shares no key with the earlier ones, the folder now holds another ledger,
+and the index is built anew.
 """
 
 from __future__ import annotations
@@ -36,7 +37,7 @@ from comity.ledger.archive.proofs import ArchiveFolder
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, write_new_file
 from comity.ledger.errors import LedgerError, Malformed, Untrue
 from comity.ledger.store.interface import StoreUnavailable
-from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
+from comity.ledger.tlog.policy import Policy, parse_policy, verify_checkpoint
 from comity.nodes.cli.archives.audit import program_id
 from comity.nodes.cli.offline import progress_bar, read_policy, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -63,6 +64,13 @@ def _secret() -> bytes:
         with suppress(FileExistsError):
             write_new_file(path, secrets.token_bytes(_SECRET_BYTES), PRIVATE_FILE_MODE)
     return hmac.digest(path.read_bytes(), program_id().encode(), sha256)
+
+
+def _public_keys(policy: Policy) -> set[bytes]:
+    """Return the keys of a policy, including those that a trust file has retired."""
+    periods = policy.periods()
+    logs = {log.key.public_key for period in periods for log in period.logs}
+    return logs | {witness.key.public_key for period in periods for witness in period.witnesses}
 
 
 class IndexedArchive:
@@ -133,8 +141,13 @@ class IndexedArchive:
             index = ArchiveIndex(store)
             if index.size > self.checkpoint.size:  # the command that had the index before may have read a newer one
                 self._read_checkpoint()
+            # The reader's policy identifies the ledger. The archive cannot: a forger could replace its genesis too.
+            keys = _public_keys(self._policy)
             if not index.is_part_of(self.source, self.checkpoint):
+                if keys.isdisjoint(index.trusted_keys):
+                    raise StoreDamaged(f"{self._directory}: another ledger, with other keys, was read here before")
                 raise self._other_history(index.size)
+            index.add_trusted_keys(keys)
         except BaseException:
             store.close()
             raise

@@ -17,6 +17,7 @@ from comity.ledger.archive._checked_store import CheckedStore
 from comity.ledger.archive.export import export_archive
 from comity.ledger.archive.proofs import ArchiveFolder
 from comity.ledger.tlog.checkpoint import Checkpoint
+from comity.ledger.tlog.note import NoteSigner
 from comity.nodes.cli.archives import _index
 from comity.nodes.cli.archives._index import IndexedArchive, index_path
 from comity.nodes.cli.archives.archive_lookup import open_archive
@@ -184,6 +185,22 @@ def test_a_forked_or_shorter_archive_is_refused_until_it_is_read_on_purpose(fold
         refused = run_command("trade", "archive", "--policy", "a.policy", status=1)
         assert (refused.stdout, "pass --no-index" in refused.stderr) == ("", True)
     assert answers(post.mrn, "--no-index") == expected
+
+
+@pytest.mark.parametrize("mishap", [other_history, longer_history])
+@pytest.mark.parametrize("kept", [None, "cn-gacc-1", "kz"])
+def test_a_folder_is_taken_for_another_ledger_only_if_the_policy_shares_no_key(folder, post, monkeypatch, mishap, kept):
+    expected = answers(post.mrn, "--no-index")
+    checkpoint = Checkpoint(corridor.ORIGIN, post.book.size, post.book.chain.root)
+    mishap(folder, post)
+    for signers in (corridor.LOG_KEYS, corridor.COSIGNERS):
+        for name in signers.keys() - {kept}:
+            monkeypatch.setitem(signers, name, NoteSigner(corridor.seed(f"another {name}")))
+    (folder / "a.policy").write_bytes(corridor.policy_text("kz"))
+    (folder / "archive/checkpoint").write_bytes(corridor.cosigned(checkpoint, *COSIGNERS))
+    result = run_command("trade", "archive", "--policy", "a.policy", status=1 if kept else 0)
+    assert ("history_differs" if kept else "another ledger") in result.stderr
+    assert kept or answers(post.mrn) == expected
 
 
 def test_another_release_builds_its_own_index(post, monkeypatch):
