@@ -62,7 +62,7 @@ def no_saved_settings(tmp_path_factory):
     """Keep a developer's own contexts, and settings of `comity import`, out of the tests."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("COMITY_CONTEXTS", str(tmp_path_factory.mktemp("contexts")))
-        for name in ("CONTEXT", "GATEWAY", "AS", "KEY", "POLICY"):
+        for name in ("CONTEXT", "GATEWAY", "AS", "KEY", "POLICY", "LEDGER", "MAPPINGS"):
             patch.delenv(f"COMITY_{name}", raising=False)
         patch.setenv("COMITY_SETTINGS", "no-such-settings.toml")
         yield

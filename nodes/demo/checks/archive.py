@@ -6,6 +6,7 @@ Proofs and the audit are checked as a user would: with the `comity` command in a
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import subprocess
 from collections import Counter
@@ -51,6 +52,14 @@ class CommandResult:
         return (self.errors.strip() or self.output.strip())[-1500:]
 
 
+def _child_environment() -> dict[str, str]:
+    """Return the environment without the user's own settings, which are for another ledger than the demo's."""
+    dropped = {f"COMITY_{each}" for each in ("AS", "CONTEXT", "GATEWAY", "KEY", "LEDGER", "MAPPINGS", "POLICY")}
+    kept = {name: value for name, value in os.environ.items() if name not in dropped}
+    # Unless they are set, these two default to files in the user's home. Nothing can exist under the null device.
+    return kept | dict.fromkeys(("COMITY_CONTEXTS", "COMITY_SETTINGS"), os.path.join(os.devnull, "none"))
+
+
 def run_comity(*arguments: str) -> CommandResult:
     """Run `comity` with these arguments and wait for it to exit."""
     try:
@@ -58,6 +67,7 @@ def run_comity(*arguments: str) -> CommandResult:
             comity_command(*arguments),
             stdin=subprocess.DEVNULL,
             capture_output=True,
+            env=_child_environment(),
             timeout=COMMAND_TIMEOUT_S,
             check=False,
         )

@@ -64,7 +64,15 @@ async def compare_dwell_times(run: DemoRun, running: RunningNetwork) -> None:
         home = run.scenario.authorities[0].name
         policy = str(run.places.policy(home))
         ended = await asyncio.to_thread(
-            run_comity, "dwell", str(run.places.archive), "--policy", policy, "--size", str(size), "--json"
+            run_comity,
+            "dwell",
+            str(run.places.archive),
+            "--policy",
+            policy,
+            "--size",
+            str(size),
+            "--no-index",
+            "--json",
         )
         if ended.status != 0:
             raise CheckFailed(f"comity dwell exited with status {ended.status}: {ended.said()}")
