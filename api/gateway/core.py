@@ -15,7 +15,6 @@ from collections import Counter
 from collections.abc import AsyncIterator, Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
-from functools import partial
 from hashlib import sha256
 
 from nacl.secret import SecretBox
@@ -505,7 +504,11 @@ def _open_store(config: GatewayConfig, record: StoreRecord | None = None) -> Att
     from comity.api.gateway.files._transfer.preconditions import check_preconditions
     from comity.api.gateway.files._transfer.shared_state import SharedState
 
-    check = partial(check_preconditions, SharedState(limits.shared), limits.directory, config.authority, record)
+    storage = limits.shared
+
+    def check() -> None:
+        check_preconditions(SharedState(storage), limits.directory, config.authority, record)
+
     return AttachmentStore(limits, time.time, check)
 
 

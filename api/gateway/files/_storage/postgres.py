@@ -84,8 +84,14 @@ class PostgresDatabase:
         self._idle: list[psycopg.Connection[Any]] = []
         self._active: dict[int, psycopg.Connection[Any]] = {}  # by thread
         self._identity: str | None = None  # of the database that has been prepared
+        self._is_closed = False
 
     def close(self) -> None:
+        """Keep no more connections. The thread of a cancelled task may still run a transaction, which completes."""
+        self._is_closed = True
+        self._close_idle()
+
+    def _close_idle(self) -> None:
         while (connection := self._take_idle()) is not None:
             connection.close()
 
@@ -137,7 +143,7 @@ class PostgresDatabase:
             # A new connection finds the primary. The idle ones are probably as useless, and slow to show it.
             if (active := self._active.get(threading.get_ident())) is not None:
                 active.close()
-            self.close()
+            self._close_idle()
             raise self._breaker.trip(str(error)) from error
         except psycopg.Error as error:
             raise self._breaker.report(error.diag.message_primary or str(error)) from error
@@ -149,7 +155,7 @@ class PostgresDatabase:
                 is_prepared = self._start(connection)
             except psycopg.OperationalError:  # the server may have restarted since the last transaction
                 connection.close()
-                self.close()
+                self._close_idle()
         if connection is None or connection.closed:
             connection = self._active[thread] = psycopg.connect(prepare_threshold=None, **self._options)
             # A statement after a lock must see what the lock's last holder wrote.
@@ -177,6 +183,8 @@ class PostgresDatabase:
             connection.close()
         else:
             self._idle.append(connection)
+            if self._is_closed:  # checked after appending, so that a concurrent `close` cannot miss the connection
+                self._close_idle()
 
     def _locked(self, connection: psycopg.Connection[Any], lock: str) -> Transaction:
         if lock:

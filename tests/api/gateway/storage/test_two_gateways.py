@@ -19,6 +19,7 @@ from comity.api.gateway._server import maintenance, serve
 from comity.api.gateway.config import CopySettings, CopySource
 from comity.api.gateway.files import _journals, copying, erasures, legal_holds, service
 from comity.api.gateway.files._storage import leases, threads
+from comity.api.gateway.files._storage.postgres import PostgresDatabase
 from comity.api.gateway.files._storage.retention import announced_retentions
 from comity.api.gateway.files._transfer.move_in import move_in
 from comity.api.gateway.files._transfer.shared_state import SharedState
@@ -42,7 +43,7 @@ from tests.api.gateway.document_support import (
 from tests.api.gateway.storage.administration_support import cluster
 from tests.api.gateway.storage.relay_support import relay_to
 from tests.api.people import MRNS, OTHER_UCR, UCR, movement, put_movement
-from tests.waiting import PATIENCE_S, until
+from tests.waiting import PATIENCE_S, until, wait_until
 
 __all__ = ["cluster", "corridor", "home"]  # fixtures
 COSE = {"content-type": "application/cose"}
@@ -228,6 +229,23 @@ async def test_every_gateway_announces_its_retention_times(corridor, shared):
     assert found == {f"{KZ}-gateway-1": (400, 1830), "second": (400, 3650)}
 
 
+def test_a_transaction_that_outlives_its_gateway_leaves_no_session_open(shared):
+    def session_of(transaction):
+        return transaction.execute("SELECT pg_backend_pid()").fetchone()[0]
+
+    database = PostgresDatabase(shared.database, shared.schema, shared.owner)
+    with database.transaction() as earlier:
+        sessions = [session_of(earlier)]
+    with database.transaction() as running:
+        assert [session_of(running)] == sessions, "an open database reuses its connection"
+        database.close()
+    with database.transaction() as late:
+        sessions.append(session_of(late))
+    with psycopg.connect(shared.database, autocommit=True) as server:
+        question = "SELECT pid FROM pg_stat_activity WHERE pid = ANY(%s)"
+        wait_until(lambda: not server.execute(question, [sessions]).fetchall(), "the sessions to end")
+
+
 async def test_the_metrics_tell_a_copy_of_the_database_from_the_original(corridor, shared, postgres):
     async def reported(side):
         await asyncio.to_thread(side.gateway.metrics.exposition)
@@ -244,9 +262,6 @@ async def test_the_metrics_tell_a_copy_of_the_database_from_the_original(corrido
     async with sharing(corridor, original, 1) as one, sharing(corridor, original, 2) as two:
         number = await reported(one)
         assert await reported(two) == number > 0
-    # A template must have no sessions. These gateways have stopped, but their process lives on and may still hold one.
-    sessions = f"pg_stat_activity WHERE datname = 'postgres_{shared.schema}'"
-    await run_on_server(f"SELECT pg_terminate_backend(pid) FROM {sessions}")
     await run_on_server(f"CREATE DATABASE postgres_{shared.schema}_copy TEMPLATE postgres_{shared.schema}")
     async with sharing(corridor, copy, 2) as two:
         assert await reported(two) not in (number, 0)
