@@ -144,6 +144,8 @@ def audit(
     from comity.ledger.store.interface import StoreUnavailable
     from comity.nodes.cli.archives._later_release import later_release_needed
 
+    if html_path is not None:
+        _warn_unless_replaced(html_path)
     policy = read_policy(policy_path)
     if not directory.is_dir():
         stop(f"{directory}: there is no such directory", EXIT_UNAVAILABLE)
@@ -236,6 +238,20 @@ def audit(
         coverage.require(allow_partial)
     held = EXIT_UNAVAILABLE if unwritten else EXIT_OK
     raise SystemExit(held if report.holds else EXIT_FAILED)
+
+
+def _warn_unless_replaced(page: Path) -> None:
+    """When the command ends, point out a page that an earlier audit wrote. It is kept, because it may be evidence."""
+
+    def written_at() -> int | None:
+        return page.stat().st_mtime_ns if os.path.isfile(page) else None
+
+    def warn() -> None:
+        if written_at() == before:
+            click.echo(f"warning: {page} was not replaced, so it does not show the result of this audit", err=True)
+
+    if (before := written_at()) is not None and (context := click.get_current_context(silent=True)) is not None:
+        context.call_on_close(warn)
 
 
 def _has_its_entries(directory: Path, policy: bytes) -> bool:

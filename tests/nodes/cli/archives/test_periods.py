@@ -200,6 +200,16 @@ def test_the_page_calls_a_period_valid_only_if_it_is_covered(quarter):
         assert verdict in Path(f"{month}.html").read_text()
 
 
+def test_an_audit_that_stops_early_points_out_the_page_of_an_earlier_one(quarter):
+    options = "--to", quarter.months[0], "--html", "page.html"
+    for _ in range(2):
+        assert "not replaced" not in audit(*options).stderr
+    page = Path("page.html").read_bytes()
+    edit(min(each for each in Path("archive/tile/entries").rglob("*") if each.is_file()), lambda data: data[:-1])
+    assert "page.html was not replaced" in audit(*options, exit_code=1).stderr
+    assert Path("page.html").read_bytes() == page
+
+
 def test_a_bundle_that_was_cut_short_is_named(quarter):
     bundle = min(each for each in Path("archive/tile/entries").rglob("*") if each.is_file())
     bundle.write_bytes(bundle.read_bytes()[:-1])
