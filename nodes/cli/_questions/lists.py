@@ -39,6 +39,24 @@ def _print(session: Session, name: str, items: Iterable[View], limit: int, colum
     session.show({name: found[:limit], "more": bool(more)}, lines + more)
 
 
+def _warn_if_unknown(session: Session, participant: str | None, items: Iterable[View]) -> Iterable[View]:
+    """Yield the items that were filtered by a participant. If there are none, its id may have been mistyped."""
+    from comity.api.client.http import ProblemError
+
+    is_empty = True
+    for item in items:
+        is_empty = False
+        yield item
+    if is_empty and participant:
+        try:
+            session.client.participant(participant.lower())
+        except ProblemError as error:
+            if error.code not in ("not_found", "bad_identifier"):
+                raise
+            advice = "check the spelling of its whole id"
+            click.echo(f"warning: {participant!r} is not enrolled, or you may not see its record: {advice}", err=True)
+
+
 def _to_do(item: View) -> str:
     tasks = [task_text(each) for each in item["tasks"] if each["mine"]]
     cause = item["record"].get("summary", {}).get("stopped_by")
@@ -108,7 +126,7 @@ def movements(
                     yield each
 
     trips = _under_way(session, query) if is_open else session.client._listed("trips", query)
-    _print(session, "movements", matching(trips), limit, columns)
+    _print(session, "movements", _warn_if_unknown(session, carrier, matching(trips)), limit, columns)
 
 
 def _under_way(session: Session, query: Mapping[str, object]) -> list[View]:
@@ -154,7 +172,8 @@ def declarations(
         "RECOGNITION": recognition_text,
     }
     query = {"status": state, "recognition": recognition, "declarant": declarant and declarant.lower()}
-    _print(session, "declarations", session.client._listed("declarations", query | {"order": "newest"}), limit, columns)
+    listed = session.client._listed("declarations", query | {"order": "newest"})
+    _print(session, "declarations", _warn_if_unknown(session, declarant, listed), limit, columns)
 
 
 def _keys(participant: View) -> str:

@@ -59,7 +59,7 @@ async def _post(
     try:
         code = dwell.parse_post(post) if post else ""
     except IdentifierError as error:
-        raise Problem("bad_identifier", f"post: {error}") from error
+        raise Problem("bad_identifier", f"post: {error}{suggestion(post, await all_posts(gateway))}") from error
     if code and code not in await agreed_posts(gateway) and code not in (known := await all_posts(gateway)):
         raise Problem("bad_request", f"post: expected one of {', '.join(known)}, got {code}{suggestion(code, known)}")
     return code
