@@ -217,6 +217,17 @@ def test_the_reserve_has_room_to_record_a_wave_of_a_large_backlog(tmp_path):
     assert 2**20 < (tmp_path / "a.outbox-wal").stat().st_size < (tmp_path / "outbox.reserve").stat().st_size
 
 
+def test_finished_statements_are_deleted_in_bounded_steps_and_a_waiting_one_stays(tmp_path):
+    queue = Queue(tmp_path / "a.outbox")
+    queue.add_new(b"%d" % number for number in range(3_500))
+    deleted = []
+    for wave in (range(2, 3_499), [3_499], [3_500]):
+        queue.advance([(entry, queue_module.State.DONE, None) for seq in wave for entry in queue.if_queued(seq)])
+        deleted.append(3_500 - queue.rows("SELECT count(*) FROM statements")[0][0])
+    assert deleted == [0, 1_024, 1_498]
+    assert list(queue.if_queued(1))
+
+
 def test_an_outbox_opens_after_a_restart_on_a_full_disk(tmp_path, monkeypatch):
     with closing(Queue(tmp_path / "a.outbox")) as queue:
         queue.add(signed_statement())

@@ -48,7 +48,7 @@ def test_an_empty_list_warns_of_a_mistyped_participant_and_an_unknown_post_names
         assert "'kz/carrier/stepe' is not enrolled" in run(f"{line} kz/carrier/stepe")
         assert "warning" not in run(f"{line} KZ-KGD/registrar")
     assert "'Steppe Ltd' is not enrolled" in run("movement list --carrier 'Steppe Ltd'")
-    assert "KZ/BAKHTY" in run("queue --post bakhty", 1)
+    assert "did you mean KZ/BAKHTY?" in run("queue --post bakhty", 1)
 
 
 def test_a_held_truck_is_found_by_its_plate_and_says_what_stops_it(world):

@@ -26,6 +26,7 @@ from tests.contracts.crossings import COSIGNERS, POLICY, crossed
 from tests.contracts.timelines_support import ChainedPost, eventful_day
 from tests.ledger import corridor
 from tests.ledger.archives import edit, flip
+from tests.ledger.periods import Periods
 from tests.ledger.reading_support import counted_reads
 from tests.nodes.cli.archives.lookup_support import Validators
 
@@ -155,6 +156,15 @@ def longer_history(folder, post):
     (folder / "older").rename(folder / "archive")
 
 
+def sign_again(folder, monkeypatch, checkpoint, keys, kept=None):
+    """Replace all keys but the `kept` one, in both the policy and the checkpoint of the archive."""
+    for signers in (corridor.LOG_KEYS, corridor.COSIGNERS):
+        for name in signers.keys() - {kept}:
+            monkeypatch.setitem(signers, name, NoteSigner(corridor.seed(f"{keys} {name}")))
+    (folder / "a.policy").write_bytes(corridor.policy_text("kz"))
+    (folder / "archive/checkpoint").write_bytes(corridor.cosigned(checkpoint, *COSIGNERS))
+
+
 def edited(change):
     return lambda folder, post: edit(index_path(folder / "archive"), lambda data: change(data, post))
 
@@ -193,14 +203,39 @@ def test_a_folder_is_taken_for_another_ledger_only_if_the_policy_shares_no_key(f
     expected = answers(post.mrn, "--no-index")
     checkpoint = Checkpoint(corridor.ORIGIN, post.book.size, post.book.chain.root)
     mishap(folder, post)
-    for signers in (corridor.LOG_KEYS, corridor.COSIGNERS):
-        for name in signers.keys() - {kept}:
-            monkeypatch.setitem(signers, name, NoteSigner(corridor.seed(f"another {name}")))
-    (folder / "a.policy").write_bytes(corridor.policy_text("kz"))
-    (folder / "archive/checkpoint").write_bytes(corridor.cosigned(checkpoint, *COSIGNERS))
+    sign_again(folder, monkeypatch, checkpoint, "another", kept)
     result = run_command("trade", "archive", "--policy", "a.policy", status=1 if kept else 0)
     assert ("history_differs" if kept else "another ledger") in result.stderr
     assert kept or answers(post.mrn) == expected
+
+
+@pytest.mark.parametrize("forgers", ["first", "second"])
+def test_a_rollback_is_refused_under_every_set_of_keys_that_has_signed_the_history(folder, post, monkeypatch, forgers):
+    older = Checkpoint(corridor.ORIGIN, post.book.size, post.book.chain.root)
+    shutil.copytree(folder / "archive", folder / "older")
+    post.declare()
+    post.book.export(folder / "archive")
+    for keys in ("first", "second"):
+        sign_again(folder, monkeypatch, Checkpoint(corridor.ORIGIN, post.book.size, post.book.chain.root), keys)
+        assert "anew" not in ask("trade").stderr
+    shutil.rmtree(folder / "archive")
+    (folder / "older").rename(folder / "archive")
+    sign_again(folder, monkeypatch, older, forgers)
+    assert "history_differs" in run_command("trade", "archive", "--policy", "a.policy", status=1).stderr
+
+
+def test_a_fork_is_refused_although_the_trust_file_has_retired_every_key_since_the_last_reading(folder):
+    seen, fork = Periods("kz/truck/seen"), Periods("kz/truck/forged")
+    (folder / "a.policy").write_bytes(seen.trust_file())
+    seen.book.export(folder / "archive")
+    ask("trade")
+    fork.replace_validators()
+    fork.replace_log_keys()
+    fork.grow()
+    shutil.rmtree(folder / "archive")
+    fork.export(folder / "archive")
+    (folder / "a.policy").write_bytes(fork.trust_file())
+    assert "history_differs" in run_command("trade", "archive", "--policy", "a.policy", status=1).stderr
 
 
 def test_another_release_builds_its_own_index(post, monkeypatch):
