@@ -40,7 +40,7 @@ def record(version, commit, folder):
     new_versions = sorted(path.stem for path in contracts.glob("*-[0-9]*.txt") if not (CONTRACTS / path.name).exists())
 
     if new_versions:
-        say(f"recording the replay corpus of {', '.join(new_versions)}, which takes about a quarter of an hour")
+        say(f"recording the replay corpus of {', '.join(new_versions)}, which can take an hour")
         record_corpus(checkout, new_versions, contracts / f"replay-{version}.cbor.xz")
 
 
