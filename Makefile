@@ -100,8 +100,8 @@ check: setup web-check
 	$(BIN)/check-jsonschema --builtin-schema vendor.github-workflows .github/workflows/ci.yml
 
 # The manual as a site, in build/site. It works from the file system, search included. Ruff formats its signatures.
-docs: $(call installed,docs)
-	NO_MKDOCS_2_WARNING=1 $(BIN)/mkdocs build --strict
+docs: $(call installed,demo docs)
+	NO_MKDOCS_2_WARNING=1 $(BIN)/python -m mkdocs build --strict
 	@echo "open build/site/index.html"
 
 # Everything that a machine without internet needs, in build/bundle. make bundle BUNDLE="--python 3.12"

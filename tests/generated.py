@@ -32,10 +32,9 @@ def _protocol_code() -> dict[str, bytes]:
 
 
 def _contract_reference() -> dict[str, bytes]:
-    from comity._nodes.docgen.pages import _earlier_text, outcomes_text, text
+    from tests.contract_pages import COMMITTED
 
-    pages = {"contracts": text, "earlier-contracts": _earlier_text, "outcomes": outcomes_text}
-    return {f"docs/reference/{name}.md": render().encode() for name, render in pages.items()}
+    return {f"docs/{name}": render().encode() for name, render in COMMITTED.items()}
 
 
 def _payload_schemas() -> dict[str, bytes]:
@@ -54,18 +53,6 @@ def _lane_message() -> dict[str, bytes]:
     return {
         f"docs/schemas/{name}-message.json": (json.dumps(schema, indent=2) + "\n").encode()
         for name, schema in (("lane", message.SCHEMA), ("fleet", trackers.SCHEMA))
-    }
-
-
-def _diagrams() -> dict[str, bytes]:
-    from comity._contracts.catalogue import CONTRACTS
-    from comity._nodes.docgen.diagram import diagram
-    from comity._nodes.docgen.pages import diagram_name
-
-    return {
-        f"docs/diagrams/{diagram_name(contract, machine)}.svg": diagram(contract, machine).encode()
-        for contract in CONTRACTS.values()
-        for machine in contract.machines
     }
 
 
@@ -178,7 +165,6 @@ GENERATORS: tuple[Callable[[], dict[str, bytes]], ...] = (
     _contract_reference,
     _payload_schemas,
     _lane_message,
-    _diagrams,
     _command_reference,
     _metrics_reference,
     _http_reference,

@@ -1,10 +1,14 @@
-"""MkDocs hooks: links to files that the site does not contain, and redirects from the addresses of earlier releases."""
+"""MkDocs hooks: pages that only the site has, links to files that it lacks, and redirects from earlier addresses."""
 
 import json
 import posixpath
 import re
 import tomllib
 from pathlib import Path
+
+from mkdocs.structure.files import File
+
+from tests.contract_pages import SITE_ONLY
 
 _LINK = re.compile(r"(?<!!)\[([^\]]+)\]\(([^)\s#:]+)(#[^)\s]*)?\)")
 # A server never sees the part after `#`, and the site also works from the file system, so a script redirects.
@@ -18,12 +22,18 @@ _REDIRECT = """<!doctype html>
 """
 
 
+def on_files(files, config, **_):
+    for name, render in SITE_ONLY.items():
+        files.append(File.generated(config, name, content=render()))
+
+
 def on_page_markdown(markdown, page, config, **_):
     """Replace each link to an existing source file or folder by its text and path. Broken links stay, and fail."""
     docs = Path(config.docs_dir).resolve()
 
     def unlink(match):
-        text, target = match[1], (Path(page.file.abs_src_path).parent / match[2]).resolve()
+        text = match[1]
+        target = ((docs / page.file.src_uri).parent / match[2]).resolve()
         if not target.exists() or (target.is_file() and target.is_relative_to(docs)):
             return match[0]
         path = target.relative_to(docs.parent).as_posix()

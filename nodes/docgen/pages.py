@@ -3,7 +3,7 @@
 Everything on these pages is read from the contract definitions, so a new contract appears automatically.
 
 `python -m comity._nodes.docgen.pages` prints the first page, and with the argument `outcomes` the last; `make
-generate` writes all of them.
+generate` writes both. `make docs` builds the second with the site.
 """
 
 from __future__ import annotations
@@ -24,7 +24,8 @@ from comity._contracts.reference.json_schema import payload_schemas
 _INTRODUCTION = """# Contracts
 
 Who may do what, and in which state, under the versions that a new network runs. A network that has not upgraded runs
-[earlier versions](earlier-contracts.md). `make generate` writes this page from the contracts; do not edit it by hand.
+[earlier versions](earlier-contracts.md), whose page is only in the site that `make docs` builds. `make generate` writes
+this page from the contracts; do not edit it by hand.
 
 A statement is either accepted, and becomes an entry of the ledger, or rejected with one outcome, and changes nothing.
 Validators check it in this order, and the first fault is the outcome: kind, subject and payload; issuer; key;
@@ -40,7 +41,6 @@ _EARLIER_INTRODUCTION = """# Earlier contract versions
 
 How each earlier version differs from [today's](contracts.md). A network runs a version until both authorities
 [upgrade it](../guides/upgrade.md#contract-versions), and an audit executes every block under the version of its time.
-`make generate` writes this page; do not edit it by hand.
 
 ## What each version brought
 
@@ -356,7 +356,7 @@ def lines() -> Iterator[str]:
         yield f"| {outcome.value} | {_link(outcome)} |"
 
 
-def _earlier_text() -> str:
+def earlier_text() -> str:
     contracts = [each for each in CONTRACTS.values() if not _is_newest(each)]
     sections = (line for contract in contracts for line in _contract(contract))
     return "\n".join((_EARLIER_INTRODUCTION, *sections, "## Payloads", "", *_payloads(contracts)))

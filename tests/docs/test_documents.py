@@ -8,19 +8,23 @@ from pathlib import Path
 
 import pytest
 
+from tests.contract_pages import SITE_ONLY
 from tests.docs.documents_support import anchors
 
 ROOT = Path(__file__).resolve().parents[2]
 # Chapters are checked as parts of the reference pages that include them.
 MANUAL = [page for page in (ROOT / "docs").rglob("*.md") if page.parent.name != "chapters"]
 PAGES = sorted([ROOT / "README.md", ROOT / "CONTRIBUTING.md", *MANUAL])
+# `make docs` checks the links and headings of these.
+BUILT = {ROOT / "docs" / name for name in SITE_ONLY if name.endswith(".md")}
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
 def test_every_relative_link_leads_to_a_file_or_folder(page: Path) -> None:
     targets = re.findall(r"\]\(([^)\s]+)\)", page.read_text())
     relative = [target.partition("#")[0] for target in targets if "://" not in target and not target.startswith("#")]
-    assert [target for target in relative if not (page.parent / target).exists()] == []
+    paths = {(page.parent / target).resolve() for target in relative}
+    assert [path for path in paths - BUILT if not path.exists()] == []
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
@@ -51,7 +55,7 @@ def test_every_test_that_a_page_mentions_exists() -> None:
     asked = {asked for page in PAGES for asked in re.findall(r'make test TESTS="?([^"`\n]+)', page.read_text())}
     assert asked
     for each in asked:
-        files, _, name = each.partition(" -k ")
+        files, _, name = re.sub(r" --\S+", "", each).partition(" -k ")
         assert [file for file in files.split() if not (ROOT / file).exists()] == []
         if name:
             assert any(re.search(rf"def test_\w*{name}", (ROOT / file).read_text()) for file in files.split())
@@ -59,7 +63,7 @@ def test_every_test_that_a_page_mentions_exists() -> None:
 
 def test_every_page_is_in_the_navigation_of_the_site() -> None:
     listed = set(re.findall(r"[\w/-]+\.md", (ROOT / "mkdocs.yml").read_text()))
-    assert listed == {page.relative_to(ROOT / "docs").as_posix() for page in MANUAL}
+    assert listed == {page.relative_to(ROOT / "docs").as_posix() for page in (*MANUAL, *BUILT)}
 
 
 def test_every_chapter_is_part_of_a_reference_page() -> None:
@@ -72,4 +76,4 @@ def test_every_redirect_leads_from_a_page_that_is_gone_to_one_that_exists() -> N
     for old, targets in tomllib.loads((docs / "redirects.toml").read_text()).items():
         assert not (docs / old.partition("#")[0]).exists(), "the redirect would overwrite this page"
         for page, _, anchor in (target.partition("#") for target in targets):
-            assert anchor in {"", *anchors(docs / page)}, old
+            assert docs / page in BUILT or anchor in {"", *anchors(docs / page)}, old

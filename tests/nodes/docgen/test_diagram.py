@@ -1,10 +1,9 @@
-"""The state diagrams are complete, well-formed and deterministic."""
+"""The state diagrams are complete and well-formed."""
 
 from __future__ import annotations
 
 import re
 from functools import cache
-from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
@@ -12,10 +11,8 @@ import pytest
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.kernel.machine import ABSENT, Contract, Machine
 from comity._nodes.docgen.diagram import AMBER, SOFT, diagram
-from comity._nodes.docgen.pages import diagram_name
 
 SVG = "{http://www.w3.org/2000/svg}"
-DOCS = Path(__file__).parents[3] / "docs"
 MACHINES = [(contract, machine) for contract in CONTRACTS.values() for machine in contract.machines]
 IDS = [f"{contract.name}-{contract.version}-{machine.name}" for contract, machine in MACHINES]
 
@@ -76,10 +73,8 @@ def test_a_diagram_has_an_edge_for_every_transition_and_an_arrow_into_every_stat
 
 
 @pytest.mark.parametrize(("contract", "machine"), MACHINES, ids=IDS)
-def test_a_diagram_equals_the_one_in_docs_and_is_self_contained(contract: Contract, machine: Machine) -> None:
+def test_a_diagram_is_self_contained(contract: Contract, machine: Machine) -> None:
     text = _drawn(contract.name, contract.version, machine.name)
-    path = DOCS / "diagrams" / f"{diagram_name(contract, machine)}.svg"
-    assert path.read_text(encoding="utf-8") == text, "run: make generate"
     assert "href" not in text
     assert "<script" not in text
     assert re.findall(r"https?://[^\"' ]+", text) == ["http://www.w3.org/2000/svg"]

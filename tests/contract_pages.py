@@ -1,0 +1,26 @@
+"""The generated pages and diagrams of the contracts, by their paths in `docs`.
+
+Those of superseded versions are most of the text and rarely read, so they are built with the site and not committed.
+"""
+
+from functools import partial
+
+from comity._contracts.catalogue import CONTRACTS, newest_versions
+from comity._nodes.docgen.diagram import diagram
+from comity._nodes.docgen.pages import diagram_name, earlier_text, outcomes_text, text
+
+# "Writing a contract" builds the first version of the example, and shows its diagram.
+_CURRENT = {*newest_versions().items(), ("phytosanitary", 1)}
+
+
+def _diagrams(versions):
+    return {
+        f"diagrams/{diagram_name(CONTRACTS[version], machine)}.svg": partial(diagram, CONTRACTS[version], machine)
+        for version in sorted(versions)
+        for machine in CONTRACTS[version].machines
+    }
+
+
+# Each value is the function that returns the file's text.
+COMMITTED = {"reference/contracts.md": text, "reference/outcomes.md": outcomes_text, **_diagrams(_CURRENT)}
+SITE_ONLY = {"reference/earlier-contracts.md": earlier_text, **_diagrams(CONTRACTS.keys() - _CURRENT)}
