@@ -14,6 +14,7 @@ from pathlib import Path
 
 from comity._consensus.messages import Entry, HardState, SnapshotMetadata
 from comity._contracts.execute import genesis_state
+from comity._contracts.phytosanitary.v1 import Certificate
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.chain.chain import Chain
 from comity._ledger.statement import Statement, sign_statement
@@ -31,7 +32,6 @@ from comity._nodes.validator.ordering.raft_store import RaftStore
 from comity._nodes.validator.storage.open_stores import FIRST_START
 
 BLOCK_STATEMENTS = 200
-RECORD_BYTES = 180
 # From one block to the next: less than it takes to make one, since nobody takes part in a ledger ahead of its clock.
 BLOCK_MS = 1
 TERM = 3
@@ -80,7 +80,6 @@ def make_long_ledger(
     key = PrivateKey(EDDSA, _Unsigned())
     blocks = entries // (BLOCK_STATEMENTS + 1)
     time_ms, made = identity.genesis.time_ms, 0
-    value = sha256(name.encode()).digest() * 6
     for block in range(blocks):
         if copy is not None and block == copy_at // (BLOCK_STATEMENTS + 1):
             make_final(network, chain)
@@ -91,9 +90,8 @@ def make_long_ledger(
         time_ms += BLOCK_MS
         statements = [_statement(key, block * BLOCK_STATEMENTS + number) for number in range(BLOCK_STATEMENTS)]
         wanted = records * (block + 1) // blocks
-        changes: dict[str, bytes | None] = {
-            f"phytosanitary/{number:012d}": value[number % 12 :][:RECORD_BYTES] for number in range(made, wanted)
-        }
+        certificates = [_certificate(network, number, time_ms) for number in range(made, wanted)]
+        changes = {Certificate.key(record.subject): record.encode() for record in certificates}
         made = wanted
         names = index.additions(changes)
         chain.append_block(block + 1, time_ms, name, statements, changes, names)
@@ -106,6 +104,25 @@ def make_long_ledger(
     _make_order(environment, config.data, identity, name, blocks)
     DataFiles().remove(config.data / FIRST_START)
     return config.data
+
+
+def _certificate(network: Network, number: int, time_ms: int) -> Certificate:
+    """Return a closed record. It must be well-formed, because a validator decodes every record to list it."""
+    exporting, importing = (authority.name for authority in network.authorities[:2])
+    digest = sha256(number.to_bytes(8, "big")).digest()
+    return Certificate(
+        subject=f"KZ/{number:012d}",
+        state="withdrawn",
+        since_ms=time_ms,
+        by=f"{exporting}/officer",
+        statement=digest,
+        exporting=exporting,
+        importing=importing,
+        declarant="kz/declarant/agro",
+        ucr=f"KZ26-{number:06d}",
+        ephyto_sha256=digest,
+        plants=(("Triticum", 30_000_000),),
+    )
 
 
 def _statement(key: PrivateKey, number: int) -> Statement:
