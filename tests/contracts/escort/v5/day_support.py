@@ -11,7 +11,6 @@ from datetime import UTC, datetime, timedelta, timezone
 from functools import cache
 from types import MappingProxyType
 
-from comity._contracts.escort.record import movement_key
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import (
     AGRO,
@@ -78,7 +77,8 @@ class Day:
         self.offline, self.backlog = set(), []
         self.misreadings = set()  # ids of statements
         self.acknowledged = set()  # trucks that a gate let through without objection, once it has uploaded that
-        self.log, self.broken, self._views = [f"seed {seed}, careless: {self.careless}"], [], {}
+        self.log = [f"seed {seed}, careless: {self.careless}"]
+        self.broken = []
 
     def chance(self, probability, careless=None):
         return careless in (None, self.careless) and self.random.random() < probability
@@ -88,8 +88,7 @@ class Day:
         return self.random.choice(found) if found else None
 
     def view(self, truck):
-        raw = self.post.state.records[movement_key(truck.mrn)]
-        return self._views.get(raw) or self._views.setdefault(raw, self.post.view(truck.mrn))
+        return self.post.view(truck.mrn)
 
     def recorded_crossing_ms(self, truck):
         abroad_ms = (
@@ -255,7 +254,9 @@ class Day:
         if self.escort > 4 and min(truck.aboard.values()) > 10 and self.chance(0.5):
             terms["removed"] = [{"ucr": ucr, "mass_g": 5 * T, "fate": "destroyed"} for ucr in spoilt]
             truck.aboard, truck.destroyed = truck.aboard - spoilt, truck.destroyed + spoilt
-        self.decide_on(truck, "amend", terms)
+        if self.decide_on(truck, "amend", terms) == "removal_repeated":
+            # The officer does what the refusal says, because these are further goods.
+            self.say("amend", KZ, truck.mrn, {**terms, "removals_before": self.view(truck)["removals"]})
         truck.seal, truck.is_inspected = seal, False
         if "removed" in terms and self.chance(0.5):  # a scale that was offline reports what it weighed before
             payload = {"mass_g": (TARE + truck.aboard.total() + 5) * T}
@@ -273,6 +274,7 @@ class Day:
         if is_abroad and self.view(truck)["milestone"] != "handed_over":
             return
         before, wrong = self.view(truck)["account"], {"ucr": next(iter(truck.aboard)), "mass_g": 5 * T}
+        was_lawful = not self.post.breaches(truck.mrn)
         self.say("amend", CN if is_abroad else KZ, truck.mrn, {"removed": [{**wrong, "fate": "destroyed"}], **WHY})
         if len(truck.aboard) == 1 and self.chance(0.5):
             self.weigh("read", FAR if is_abroad else GATE, truck)
@@ -280,7 +282,9 @@ class Day:
         self.post.wait(MINUTE)
         true = [{"ucr": u, "mass_g": n * T, "fate": "destroyed", "abroad": False} for u, n in truck.destroyed.items()]
         result, times = ("handed_over", {"happened_ms": truck.crossed_ms}) if is_abroad else ("departing", {})
-        self.rule(truck, result, removed=true, goods_g=truck.aboard.total() * T, **times)
+        # The removal and the weighing add up to more than crossed. A breach for that stays unless it is lifted.
+        lifting = {"lift_breaches": True} if was_lawful and self.post.breaches(truck.mrn) else {}
+        self.rule(truck, result, removed=true, goods_g=truck.aboard.total() * T, **times, **lifting)
         truck.is_inspected &= is_abroad
         self.expect("corrected", by_status(self.view(truck)["account"]) == by_status(before), truck.mrn)
 
