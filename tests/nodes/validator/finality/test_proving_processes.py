@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import secrets
 import time
 from pathlib import Path
 from typing import Any
@@ -13,57 +12,13 @@ import pytest
 from comity._api.client.http import AsyncClient, ProblemError, Retry, TokenSigner
 from comity._contracts.proofs.crossing_pass import parse_pass
 from comity._contracts.proofs.file_verifier import Context, Verification, verify_file
-from comity._ledger.algorithms import PrivateKey
-from comity._ledger.statement import Statement, sign_statement
+from comity._ledger.statement import Statement
 from comity._ledger.tlog.proof_check import Verdict
 from comity._ledger.tlog.receipt import parse_receipt
 from tests.commands import run_command
 from tests.contracts import corridor as c
-from tests.nodes.network import Client, Processes, all_final, gateway_of, running
-
-
-class Cast:
-    """Everybody of the contract tests' corridor, on a real network: each signs with a key of its own."""
-
-    def __init__(self, processes: Processes) -> None:
-        self.network = processes.network
-        self.keys = {name: PrivateKey.generate() for name in c.CAST}
-        for authority in self.network.authorities:
-            registrar = PrivateKey.from_pem(authority.key("registrar").read_bytes())
-            self.keys[f"{authority.name}/registrar"] = registrar
-
-    def sign(self, kind: str, iss: str, sub: str, payload: Any) -> Statement:
-        return sign_statement(
-            self.keys[iss],
-            kind=kind,
-            iss=iss,
-            sub=sub,
-            iat_s=int(time.time()),
-            cti=secrets.token_bytes(16),
-            payload=payload,
-        )
-
-    async def play(self, *statements: Statement) -> None:
-        """Hand them in one after the other, and wait until all are final."""
-        async with Client(self.network, "kz-kgd-1") as client:
-            for statement in statements:
-                (result,) = await client.submit([statement.raw])
-                assert result.WhichOneof("outcome") == "accepted", (statement.kind, result)
-        for name in ("kz-kgd-1", "cn-gacc-1"):
-            await all_final(self.network, name, [statement.id for statement in statements])
-
-    async def start_a_movement(self) -> list[Statement]:
-        enrolments = [
-            self.sign("registry.enrol", by, name, {"key": self.keys[name].public.cose_key, "roles": list(roles)})
-            for name, (by, roles) in c.CAST.items()
-        ]
-        declaring = [self.sign(f"declaration.{event}", by, c.UCR, what) for event, by, what in c.DECLARATION_STEPS]
-        escorting = [self.sign(f"escort.{event}", by, c.MRN, what) for _, event, by, what in c.ESCORT_STEPS[:4]]
-        statements = [*enrolments, *declaring, *escorting]
-        await self.play(*statements)
-        # A pass is as of a whole second, and names only the keys that were valid when that second began.
-        await asyncio.sleep(1)
-        return statements
+from tests.nodes.cast_support import Cast
+from tests.nodes.network import gateway_of, running
 
 
 def checked(network: Any, data: bytes, name: str = "") -> Verification:
@@ -80,7 +35,6 @@ def failing(found: Verification) -> str:
     return "; ".join(check.detail for check in found.checks if check.verdict is Verdict.FAILS)
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 async def test_proofs_from_a_real_network_verify_offline(tmp_path: Path) -> None:
     async with running(tmp_path) as processes, gateway_of(processes, "kz-kgd") as url:
