@@ -43,11 +43,6 @@ def versions_with(escort: int) -> dict[str, int]:
     return versions
 
 
-def escort_versions_from(first: int) -> range:
-    """The versions of `escort` from this one to the newest."""
-    return range(first, NEWEST_ESCORT + 1)
-
-
 def ledger(**parameters: int | str) -> Today:
     begun = c.Ledger.of_corridor(**parameters)
     for name, version in newest_versions().items():

@@ -1,9 +1,9 @@
 import pytest
 
-from tests.contracts.escort.v4.post_support import Post, first_and_newest_in_ci
+from tests.contracts.escort.v4.post_support import Post, first_and_newest
 
 
-@pytest.fixture(params=first_and_newest_in_ci(4))
+@pytest.fixture(params=first_and_newest(4))
 def escort(request):
     """Later versions keep the rules of version 4, except in tests that are marked for some versions only."""
     return request.param

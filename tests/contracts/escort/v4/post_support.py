@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import itertools
 
 import pytest
@@ -11,8 +12,7 @@ from comity._contracts.escort.views import movement_view
 from comity._contracts.kernel.deadlines import next_deadline_ms
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts import corridor as c
-from tests.contracts.today import NEWEST_ESCORT, escort_versions_from, versions_with
-from tests.repeats import soak_except
+from tests.contracts.today import NEWEST_ESCORT, versions_with
 
 KZ, CN, KZ_SYSTEM, CN_SYSTEM = "kz-kgd/officer", "cn-gacc/officer", "kz-kgd/system", "cn-gacc/system"
 KZ_REGISTRAR, CN_REGISTRAR = "kz-kgd/registrar", "cn-gacc/registrar"
@@ -28,21 +28,18 @@ only_version_4 = pytest.mark.parametrize("escort", [4])
 # The same for a rule that version 6 replaces, in a test of version 4 and in one of version 5.
 before_version_6 = pytest.mark.parametrize("escort", [4, 5])
 only_version_5 = pytest.mark.parametrize("escort", [5])
+# Marks a long series of random days. The replay corpus has such days under every released version.
+only_newest_version = pytest.mark.parametrize("escort", [NEWEST_ESCORT], indirect=True)
 
 
 def before_version_7(first):
     """Mark a test of a rule that applies from this version, and that version 7 replaces."""
-    return pytest.mark.parametrize("escort", range(first, 7))
+    return pytest.mark.parametrize("escort", sorted({first, 6}))
 
 
-def first_and_newest_in_ci(first):
-    """Return the versions from this one as parameters. The replay corpus protects those that are left to the soak."""
-    return soak_except([first, NEWEST_ESCORT], escort_versions_from(first))
-
-
-def newest_in_ci(first):
-    """Mark a test of random days under each version from this one. The replay corpus protects all but the newest."""
-    return pytest.mark.parametrize("escort", soak_except([NEWEST_ESCORT], escort_versions_from(first)), indirect=True)
+def first_and_newest(first):
+    """Return the versions under which the tests of this one run. The replay corpus protects those in between."""
+    return [first, NEWEST_ESCORT]
 
 
 def grams(tonnes):
@@ -59,6 +56,13 @@ def bolt(name, container=None):
 
 def present(payload):
     return {name: value for name, value in payload.items() if value is not None}
+
+
+@functools.lru_cache(maxsize=32)  # a random day looks at every truck after each step, and few have changed
+def view_of(raw):
+    """Return the view of a stored movement, whose bytes must encode to themselves. Callers must not change it."""
+    assert decode_movement(raw).encode() == raw
+    return movement_view(decode_movement(raw))
 
 
 class Post(c.Ledger):
@@ -177,10 +181,7 @@ class Post(c.Ledger):
         return self.do("unload", CN, mrn, self.weighed(mrn, tonnes, as_declared=True))
 
     def view(self, mrn):
-        """The view of the stored bytes, which must encode to themselves."""
-        raw = self.state.records[movement_key(mrn)]
-        assert decode_movement(raw).encode() == raw
-        return movement_view(decode_movement(raw))
+        return view_of(self.state.records[movement_key(mrn)])
 
     def open(self, mrn):
         """The kinds of the open findings."""

@@ -33,6 +33,7 @@ from tests.contracts.escort.v4.post_support import (
     bolt,
     box,
     intact,
+    only_newest_version,
 )
 from tests.contracts.escort.v5.border_support import CITES, PLANTS, WHEAT, Border
 
@@ -183,7 +184,7 @@ def check_write_offs(post, mrns, certificate):
 
 def wander(seed, taken, escort):
     dice, schemas = random.Random(seed), CONTRACTS["escort", escort].schemas
-    began = dice.choice((3, 5, 6, 6) if escort == 6 else (3, escort))
+    began = dice.choice((3, 5, escort, escort) if escort >= 6 else (3, escort))
     post = Border(began, phytosanitary="10")
     certificate = post.certificate(900)
     ucrs = [post.declare(200, [box(1), box(2)], hs=WHEAT, **CITES) for _ in range(2)]
@@ -201,7 +202,7 @@ def wander(seed, taken, escort):
             if outcome is Outcome.ACCEPTED:
                 taken.add(event)
                 check(post, mrns, ucrs)
-                if began == 6:
+                if began >= 6:
                     check_balances(post, mrns)
                 if began >= 5:
                     check_write_offs(post, mrns, certificate)
@@ -222,13 +223,22 @@ def wander(seed, taken, escort):
     assert not [key for key in post.state.records if key.startswith(("vehicle/", "truck/", "container/", "due"))]
 
 
-@pytest.mark.parametrize("walks", [15, pytest.param(3000, marks=pytest.mark.soak)])
-def test_no_sequence_of_statements_breaks_the_counts_or_leads_to_a_dead_end(walks, escort):
+def wander_with_each(seeds, escort):
     taken = set()
-    for seed in range(walks):
+    for seed in seeds:
         print(f"seed {seed}")  # noqa: T201
         wander(seed, taken, escort)
     assert len(taken) >= 26
+
+
+def test_no_sequence_of_statements_breaks_the_counts_or_leads_to_a_dead_end(escort):
+    wander_with_each(range(15), escort)
+
+
+@only_newest_version
+@pytest.mark.parametrize("first_seed", range(15, 3000, 597))
+def test_the_counts_hold_in_many_more_sequences(escort, first_seed):
+    wander_with_each(range(first_seed, first_seed + 597), escort)
 
 
 @pytest.mark.parametrize("state", STATES[:-1])

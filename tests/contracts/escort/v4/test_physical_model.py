@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule, run_state_machine_as_test
 
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, MINUTE, Post, T, bolt, intact, newest_in_ci
+from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, MINUTE, Post, T, bolt, intact
 from tests.contracts.escort.v8.customs_support import second_answers
 
 TARE_G = 15 * T
@@ -268,12 +268,10 @@ def play(machine, days, steps=30):
     run_state_machine_as_test(machine, settings=options)
 
 
-@newest_in_ci(4)
 def test_the_record_stays_true_on_random_days(escort):
     play(type("CrossingMachine", (CrossingMachine,), {"version": escort}), days=25)
 
 
-@pytest.mark.soak
 def test_the_record_stays_true_on_many_long_days():
     play(CrossingMachine, days=600, steps=60)
 

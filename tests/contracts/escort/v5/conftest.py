@@ -1,10 +1,10 @@
 import pytest
 
-from tests.contracts.escort.v4.post_support import first_and_newest_in_ci
+from tests.contracts.escort.v4.post_support import first_and_newest
 from tests.contracts.escort.v5.border_support import Border
 
 
-@pytest.fixture(autouse=True, params=first_and_newest_in_ci(5))
+@pytest.fixture(autouse=True, params=first_and_newest(5))
 def escort(request, monkeypatch):
     """Later versions keep the rules of version 5, except in tests that are marked `only_version_5`."""
     monkeypatch.setattr(Border, "version", request.param)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import newest_in_ci, only_version_5
+from tests.contracts.escort.v4.post_support import only_newest_version, only_version_5
 from tests.contracts.escort.v5.checks_support import (
     check_totals,
     check_truck,
@@ -34,19 +34,23 @@ def test_the_record_stays_true_on_a_few_days(escort):
     assert_true(escort, range(6))
 
 
-@newest_in_ci(5)
+@pytest.mark.parametrize("seed", [517, 934], ids=["equal goods are removed twice", "a wrong removal causes a breach"])
+def test_the_record_stays_true_on_a_rare_day(escort, seed):
+    assert_true(escort, [seed], steps=70)
+
+
 def test_the_record_stays_true_on_many_days(escort):
     assert_true(escort, range(6, 80))
 
 
-@pytest.mark.soak
 def test_the_record_stays_true_on_more_days(escort):
     assert_true(escort, range(80, 240))
 
 
-@pytest.mark.soak
-def test_the_record_stays_true_on_many_days_that_are_long(escort):
-    assert_true(escort, range(240, 3000), steps=70)
+@only_newest_version
+@pytest.mark.parametrize("first_seed", range(240, 3000, 460))
+def test_the_record_stays_true_on_many_days_that_are_long(escort, first_seed):
+    assert_true(escort, range(first_seed, first_seed + 460), steps=70)
 
 
 @only_version_5

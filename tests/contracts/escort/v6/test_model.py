@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import newest_in_ci
+from tests.contracts.escort.v4.post_support import only_newest_version
 from tests.contracts.escort.v6.day_support import Day
 
 
@@ -27,14 +27,14 @@ def test_the_account_stays_true_on_a_few_days(escort):
     assert_true(escort, range(2))
 
 
-@newest_in_ci(6)
 def test_the_account_stays_true_on_many_days(escort):
     assert_true(escort, range(2, 15))
 
 
-@pytest.mark.soak
-def test_the_account_stays_true_on_very_many_days(escort):
-    assert_true(escort, range(15, 1000))
+@only_newest_version
+@pytest.mark.parametrize("first_seed", range(15, 1000, 197))
+def test_the_account_stays_true_on_very_many_days(escort, first_seed):
+    assert_true(escort, range(first_seed, first_seed + 197))
 
 
 def test_version_5_breaks_the_checks_on_random_days():
