@@ -8,7 +8,7 @@ SOURCES := comity docker/bundle requirements/install.py
 # benchmark compiles everything again, and takes twice as long to start.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup web-tools web-check web-format vendor typescript auditor demo up picture test test-slow test-all coverage check docs bench soak chaos model-checker model fuzz bundle image generate lock release clean
+.PHONY: setup web-tools web-check web-format vendor typescript auditor demo up picture test test-all costs coverage check docs bench soak chaos model-checker model fuzz bundle image generate lock release clean
 
 # $(call installed,NAMES) are the prerequisites that install requirements/NAME.txt. All locks pin the same versions, so
 # they can be added to one environment in any order.
@@ -72,20 +72,25 @@ demo: $(call installed_for,$(DEMO))
 up: $(call installed_for,$(UP))
 	$(BIN)/comity up $(UP)
 
-# The quick tests, of every package. make test TESTS="tests/ledger -k proof"
+# Costly tests often wait for their processes, so runs that have them use a third worker.
+WORKERS ?= $(if $(TESTS),3,2)
+
+# The cheap tests of every package. Whatever is named runs whole: make test TESTS="tests/ledger -k proof"
 test: setup
-	$(BIN)/pytest -q -n 3 --dist worksteal -m 'not slow and not soak' $(TESTS)
+	$(BIN)/pytest -q -n $(WORKERS) --dist worksteal $(TESTS)
 
-# The slow tests: real processes, browsers, long simulations. These mostly wait, so three run at once.
-test-slow: setup
-	$(BIN)/pytest -q -n 3 --dist worksteal -m 'slow and not soak' $(TESTS)
+# Every test, which takes hours. `.ci/run full` does this in parts, and installs their tools.
+test-all:
+	$(MAKE) test TESTS="--run full $(TESTS)"
 
-test-all: test test-slow
+# Update tests/selection/costs.txt from the measurements that `.ci/run` has left in build/ci, or from FILES=.
+costs: setup
+	$(BIN)/python -m tests.selection.costs $(FILES)
 
-# The lines of the whole package that the quick tests run. make coverage TESTS="-m 'not soak'" adds the slow tests.
+# The lines of the whole package that `make test` runs. make coverage TESTS="--run ci" measures the tests of CI.
 coverage: setup
 	rm -rf build/coverage
-	$(BIN)/coverage run -m pytest -q -n 3 --dist worksteal -m 'not slow and not soak' $(TESTS); status=$$?; \
+	$(BIN)/coverage run -m pytest -q -n $(WORKERS) --dist worksteal $(TESTS); status=$$?; \
 	$(BIN)/coverage combine -q && $(BIN)/coverage report --skip-covered --show-missing && exit $$status
 
 check: setup web-check
@@ -97,7 +102,7 @@ check: setup web-check
 	$(BIN)/hadolint -c docker/.hadolint.yaml docker/Dockerfile
 	$(BIN)/yamllint --strict -c docker/.yamllint.yaml docker
 	$(BIN)/check-jsonschema --builtin-schema vendor.compose-spec docker/compose.yaml docker/compose.shared.yaml
-	$(BIN)/check-jsonschema --builtin-schema vendor.github-workflows .github/workflows/ci.yml
+	$(BIN)/check-jsonschema --builtin-schema vendor.github-workflows .github/workflows/*.yml
 
 # The manual as a site, in build/site. It works from the file system, search included. Ruff formats its signatures.
 docs: $(call installed,demo docs)
@@ -122,22 +127,17 @@ bench: setup
 simulate: setup
 	$(BIN)/python -m tests.simulation $(if $(SEED),--seed $(SEED) $(if $(TRACE),--trace $(TRACE)),--seeds $(SEEDS) $(if $(FIRST),--first $(FIRST)) $(if $(WITHIN),--minutes $(WITHIN)) $(if $(ALLOW),--allow $(ALLOW)) $(if $(BASE),--base $(BASE))) $(if $(SHORT),--short) $(if $(SEASON),--season $(SEASON)) $(if $(ROUND_TRIP_MS),--round-trip-ms $(ROUND_TRIP_MS))
 
-# Overnight tests: make soak SOAK_MINUTES=600. Simulates new seeds from a printed start (or FIRST=...), and writes the
-# totals to TALLY (and to the docs with WRITE=docs/contribute/test-results.md). Then runs the long tests, with SEEDS seeds for the
-# Raft core. Failures are saved and the run continues. MORE=1 adds to the earlier totals.
+# Open-ended searches: make soak SOAK_MINUTES=600. Simulates new seeds from a printed start (or FIRST=...), and writes the
+# totals to TALLY (and to the docs with WRITE=docs/contribute/test-results.md). Then gives the Raft core SEEDS new seeds, and
+# the property tests new examples. Failures are saved and the run continues. MORE=1 adds to the earlier totals.
 SOAK_MINUTES ?= 10
 TALLY ?= build/soak.json
 SEEDS ?= 2000
 soak: setup
 	@failed=0; try() { echo "$$*"; "$$@" || failed=1; }; \
 	try $(BIN)/python -m tests.simulation --minutes $(SOAK_MINUTES) $(if $(FIRST),--first $(FIRST)) $(if $(MORE),--more) --json $(TALLY) $(if $(WRITE),--write $(WRITE)); \
-	try $(BIN)/python -m tests.simulation --bugs; \
 	try $(BIN)/python -m tests.consensus.simulation --seeds $(SEEDS); \
-	if unshare --mount --net --pid --fork true 2>/dev/null && [ -e /dev/loop-control ]; then \
-		try $(BIN)/python -m tests.chaos --minutes 0.2 --out build/chaos-planted --plant no-sync --only power-cut-everything,power-cut-authority; \
-	else echo "no namespaces or loop devices here: chaos is not tried on a planted bug"; fi; \
-	try env COMITY_HYPOTHESIS_PROFILE=soak $(BIN)/pytest -q -n 2 -o faulthandler_timeout=0 tests/ledger tests/consensus tests/contracts; \
-	try $(BIN)/pytest -q -m soak -o faulthandler_timeout=0; \
+	try env COMITY_HYPOTHESIS_PROFILE=soak $(BIN)/pytest -q -n 2 -o faulthandler_timeout=0 -m hypothesis tests/ledger tests/consensus tests/contracts; \
 	exit $$failed
 
 # make chaos MINUTES=30 SEED=7 CHAOS="--only kill,loss"; a report in build/chaos

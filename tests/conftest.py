@@ -14,7 +14,13 @@ from tests import once
 from tests.ports import own_block
 from tests.waiting import scaled
 
-pytest_plugins = ["tests.policy", "tests.stop_workers", "tests.temporary_files"]
+pytest_plugins = [
+    "tests.policy",
+    "tests.selection.plugin",
+    "tests.selection.recorder",
+    "tests.stop_workers",
+    "tests.temporary_files",
+]
 
 # Shared machines stall for seconds: a deadline per example would test the machine, not the code.
 # Examples are seeded, so that a run can be repeated. `make soak` searches with fresh ones.
@@ -27,7 +33,7 @@ settings.load_profile(os.environ.get("COMITY_HYPOTHESIS_PROFILE", "default"))
 
 def pytest_addoption(parser):
     """Give pytest's limit for one test a default that scales, which pyproject.toml cannot express."""
-    parser.addini("faulthandler_timeout", "seconds after which a test counts as hanging", default=scaled(480))
+    parser.addini("faulthandler_timeout", "seconds after which a test counts as hanging", default=scaled(1200))
 
 
 @pytest.hookimpl(wrapper=True)

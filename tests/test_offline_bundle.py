@@ -1,4 +1,4 @@
-"""The offline bundle installs and runs with no package index. Building it needs one, so `.ci/run` runs these tests."""
+"""The offline bundle installs and runs with no package index. Building it needs one."""
 
 import hashlib
 import json
@@ -16,7 +16,7 @@ from tests.installed import ROOT
 from tests.unpacking import take_out
 from tests.waiting import scaled
 
-pytestmark = [pytest.mark.soak, pytest.mark.processes]
+pytestmark = pytest.mark.processes
 
 # Any attempt to download fails: the proxy is not a valid address.
 OFFLINE = {"PATH": os.environ["PATH"], "PYTHON": sys.executable, "https_proxy": "http://[", "http_proxy": "http://["}

@@ -7,19 +7,7 @@ import sys
 
 import pytest
 
-from tests.policy import TESTS, is_listed, read_list
-
-
-def test_every_listed_test_exists():
-    for entry in read_list("slow.txt"):
-        path, *names = entry.split("::")
-        assert (TESTS.parent / path).exists(), entry
-        assert all(re.search(rf"(def|class) {each}\b", (TESTS.parent / path).read_text()) for each in names), entry
-
-
-def test_an_entry_does_not_match_a_longer_name():
-    assert is_listed("tests/a/test_b.py::test_c[1]", ["tests/a/test_b.py::test_c"])
-    assert not is_listed("tests/a/test_b.py::test_cd", ["tests/a/test_b.py::test_c", "tests/a/test"])
+from tests.policy import TESTS
 
 
 def run_as_in_ci(folder, source, *options, **variables):

@@ -14,7 +14,6 @@ def test_every_record_is_true_and_every_fraud_is_on_it(tmp_path, fleet):
     assert {place for each in day.trucks if not each.fraud for place, _ in each.people} >= {"yard", "entry"}
 
 
-@pytest.mark.soak
 @pytest.mark.parametrize("fleet", ["shuttles", "diesel"])
 def test_at_most_35_of_1000_honest_trucks_need_a_person(tmp_path, fleet):
     day = Day(tmp_path, trucks_of(1, 1000, 240, **FLEETS[fleet])).play()

@@ -233,9 +233,7 @@ async def test_instructions_reach_the_dispatch_system_in_an_outage_and_give_no_r
     assert await lane.after(20) == ["return"]
 
 
-@pytest.mark.parametrize(
-    ("honest", "more"), [(6, {"noise": 8, "share": 40}), pytest.param(898, {}, marks=pytest.mark.soak)]
-)
+@pytest.mark.parametrize(("honest", "more"), [(6, {"noise": 8, "share": 40}), (898, {})])
 def test_no_exception_blocks_a_lane_with_a_side_exit_for_more_than_a_minute(honest, more):
     day = play(honest, 2, day=SideExits, **more)
     assert day.wrongs == []

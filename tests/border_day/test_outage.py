@@ -28,8 +28,8 @@ EITHER_FIRST = pytest.mark.parametrize("first", ["exit", "entry"])
     ("fleet", "order"),
     [
         ("shuttles", "entry exit trucks"),
-        pytest.param("diesel", "entry exit", marks=pytest.mark.soak),
-        pytest.param("consecutive", "trucks exit entry", marks=pytest.mark.soak),
+        ("diesel", "entry exit"),
+        ("consecutive", "trucks exit entry"),
     ],
 )
 def test_a_cut_of_two_hours_stops_the_same_trucks_and_leaves_true_records(tmp_path, fleet, order):

@@ -85,7 +85,6 @@ def stop(corridor, names):
         processes[name].wait(time.monotonic() + PATIENCE_S)
 
 
-@pytest.mark.soak
 @pytest.mark.parametrize("away", ["other side", "gateway"])
 def test_a_decision_signed_during_an_outage_becomes_final_once(computers, corridor, away):
     page, trip, running = computers.enter(corridor), corridor.sealed_and_broken(), corridor.running.running

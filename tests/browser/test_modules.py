@@ -25,7 +25,6 @@ from tests.contracts.escort.v6.certificate_support import certificates as certif
 from tests.contracts.escort.v8.certificate_support import certificates as certificates_8
 from tests.contracts.proofs.assessment_support import SEED, crossings, cuts
 from tests.contracts.timelines_support import eventful_day, forged_certificates
-from tests.repeats import soak_except
 
 
 def test_valid_files_pass_with_the_same_checks_and_wording(node: str, tmp_path: Path) -> None:
@@ -130,7 +129,7 @@ def test_the_page_gives_the_same_three_answers_for_every_kind_of_file(node: str,
     assert_same_answers(cases, run(node, cases, tmp_path))
 
 
-@pytest.mark.parametrize("stride", soak_except([5], [5, 1]))
+@pytest.mark.parametrize("stride", [5, 1])
 def test_the_page_says_in_order_exactly_when_nothing_went_wrong(node: str, tmp_path: Path, stride: int) -> None:
     played, rng = crossings(SEED), random.Random(SEED)
     whole = tuple(Case(" ".join(x.script), x.certificate) for x in played)

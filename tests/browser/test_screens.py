@@ -114,7 +114,6 @@ def check_in_every_size(screens, language):
 
 
 # Together these take longer than one test may.
-@pytest.mark.soak
 @pytest.mark.parametrize("language", LANGUAGES)
 class TestInEveryLanguageAndSize:
     @pytest.mark.parametrize("role", dict.fromkeys(role for role, _ in PARTS))

@@ -1,8 +1,7 @@
 """Who may do what, the whole matrix: event, sender (role and side), state, validity of the key.
 
 The tables are those of `matrix`, written by hand. Payloads fit, so that nothing but the matrix decides. Signatures are
-checked by the stand-in of the corridor. Every contract is walked, in every version. A released version is left to
-`make soak`, because its recorded definition and its replay corpus guard it in every run.
+checked by the stand-in of the corridor. Every contract is walked, in every version.
 """
 
 from __future__ import annotations
@@ -22,7 +21,7 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.phytosanitary.v1 import PHYTOSANITARY as PHYTOSANITARY_CONTRACT
 from comity._ledger.algorithms import PublicKey
 from tests.contracts import corridor as c
-from tests.contracts import frozen, governing, matrix_document, matrix_escort_4, matrix_scales
+from tests.contracts import governing, matrix_document, matrix_escort_4, matrix_scales
 from tests.contracts import stages as s
 from tests.contracts.matrix import EVERYBODY, KEYS, TABLES, Sender, words
 from tests.contracts.matrix_declaration_3 import IMPORT_STATES, ON_BEHALF
@@ -417,11 +416,7 @@ def test_the_tables_here_name_every_event_of_the_contract(contract: tuple[str, i
     assert set(TABLES[contract].taken) == set(CONTRACTS[contract].schemas)
 
 
-@pytest.mark.parametrize(
-    "contract",
-    [pytest.param(key, marks=pytest.mark.soak if key in frozen.released() else ()) for key in TABLES],
-    ids=NAMES,
-)
+@pytest.mark.parametrize("contract", TABLES, ids=NAMES)
 def test_the_whole_matrix_is_as_the_tables_say(contract: tuple[str, int]) -> None:
     """Each wrong cell is listed: event, state, sender, validity, what the tables say, what the contract did."""
     table, name = TABLES[contract], contract[0]

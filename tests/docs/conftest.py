@@ -1,9 +1,7 @@
 import pytest
 
-from tests.repeats import soak_except
 
-
-@pytest.fixture(scope="module", params=soak_except(["small"], ["small", "full"]))
+@pytest.fixture(scope="module", params=["small", "full"])
 def full_size(request):
-    """Whether a guide is followed on the whole practice network. In CI only the operator's guide is."""
+    """Whether a guide is followed on the whole practice network."""
     return request.param == "full"

@@ -75,7 +75,6 @@ def test_the_page_leads_to_a_final_statement_and_an_open_barrier(tmp_path: Path,
     assert (" final" in said, "refused" in said) == (True, False)
 
 
-@pytest.mark.slow
 def test_equipment_is_connected_and_observed_without_a_ledger(tmp_path):
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
     with (

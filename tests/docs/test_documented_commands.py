@@ -31,7 +31,6 @@ def test_an_operator_stops_a_validator_and_verifies_a_backup(tmp_path):
         assert "backups/archive: holds" in reader.follow(DOCS / "guides/operator.md")
 
 
-@pytest.mark.soak
 @pytest.mark.on_disk
 @pytest.mark.processes
 def test_the_operators_pages_can_be_followed_command_by_command(tmp_path, processes):

@@ -9,7 +9,6 @@ import pytest
 from tests.docs.tutorial_support import DOCS, is_shown, steps, terminals
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 def test_the_demo_prints_what_the_readme_shows(tmp_path):
     (shown,) = re.findall(r"(?s)```output\n(.*?)```", (DOCS.parent / "README.md").read_text(encoding="utf-8"))

@@ -58,8 +58,8 @@ def test_the_certificate_verifies():
     ("program", "tool"),
     [
         ("sign.go", "go"),
-        pytest.param("sign.c", "cc", marks=pytest.mark.soak),
-        pytest.param("Sign.java", "mvn", marks=pytest.mark.soak),
+        ("sign.c", "cc"),
+        ("Sign.java", "mvn"),
     ],
 )
 def test_each_program_signs_the_vector_and_reads_the_certificate(tmp_path, program, tool):

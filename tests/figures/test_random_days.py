@@ -15,7 +15,6 @@ from tests.figures.ledger_support import (
     commands_of,
     gateway_of,
 )
-from tests.repeats import soak_except
 
 AMOUNTS = ("declared_g", "recognised_g", "undecided_g", "contested_g", "compared_g", "imported_g")
 
@@ -137,13 +136,12 @@ async def check_day(seed, folder):
     return day
 
 
-@pytest.mark.parametrize("seed", soak_except(range(3), range(6)))
+@pytest.mark.parametrize("seed", range(6))
 async def test_every_source_gives_the_figures_of_the_model(seed, tmp_path):
     (tmp_path / "tables").mkdir()
     assert (await check_day(seed, tmp_path)).crossed()
 
 
-@pytest.mark.soak
 @pytest.mark.parametrize("seed", range(6, 200))
 async def test_every_source_agrees_on_many_more_days(seed, tmp_path):
     (tmp_path / "tables").mkdir()

@@ -19,9 +19,11 @@ from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.report import FIGURES as ROWS
 from tests.benchmarks.report import ratios, table
 from tests.benchmarks.workload import Workload
-from tests.waiting import PATIENCE_S
+from tests.waiting import scaled
 
 REPOSITORY = Path(__file__).parents[2]
+# Even a short benchmark computes for minutes when other tests share the cores.
+BENCHMARK_S = scaled(900)
 FIGURES = (
     "final_per_s",
     "submit_to_final_ms",
@@ -33,7 +35,6 @@ FIGURES = (
 )
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 def test_a_quick_run_of_the_benchmark_reports_every_figure(tmp_path: Path) -> None:
     out = tmp_path / "bench.json"
@@ -42,7 +43,7 @@ def test_a_quick_run_of_the_benchmark_reports_every_figure(tmp_path: Path) -> No
         cwd=REPOSITORY,
         capture_output=True,
         text=True,
-        timeout=PATIENCE_S,
+        timeout=BENCHMARK_S,
     )
     assert done.returncode == 0, done.stderr[-4000:]
     report = json.loads(out.read_text())
@@ -73,13 +74,12 @@ def report_of(benchmark: str, *arguments: str) -> Any:
         cwd=REPOSITORY,
         capture_output=True,
         text=True,
-        timeout=PATIENCE_S,
+        timeout=BENCHMARK_S,
     )
     assert done.returncode == 0, done.stderr[-4000:]
     return json.loads(done.stdout)
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 def test_every_recovery_procedure_is_run_and_timed(tmp_path: Path) -> None:
     kept = ("--entries", "1000", "--keep", str(tmp_path / "kept"))
@@ -91,7 +91,6 @@ def test_every_recovery_procedure_is_run_and_timed(tmp_path: Path) -> None:
     assert again["seconds"]["prepare"] == first["seconds"]["prepare"], "the ledger was not made again"
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 def test_a_short_run_of_what_a_gateway_serves_reports_every_stage(tmp_path: Path) -> None:
     report = report_of("serving", "--entries", "700", "--requests", "40")
@@ -100,7 +99,6 @@ def test_a_short_run_of_what_a_gateway_serves_reports_every_stage(tmp_path: Path
         assert 0 < report[stage]["ms"]["p50"] <= report[stage]["ms"]["p99"]
 
 
-@pytest.mark.soak
 def test_a_short_run_of_the_growth_benchmark_reports_every_cost():
     report = report_of("growth", "--crossings", "48", "--polls", "2", "--hours", "2")
     assert report["long"]["statements"] > 8 * report["short"]["statements"]
@@ -108,7 +106,6 @@ def test_a_short_run_of_the_growth_benchmark_reports_every_cost():
     assert min(each["ratio"] for each in report["costs"].values()) > 0
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 def test_every_network_gets_every_turn_of_the_throughput_comparison():
     report = report_of("throughput", "--lanes", "20", "--steps", "2", "--turns", "2")
@@ -116,25 +113,27 @@ def test_every_network_gets_every_turn_of_the_throughput_comparison():
     assert min(each["per_s"] for each in report["systems"].values()) > 0
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 def test_half_of_saturation_is_half_of_what_the_same_run_found(tmp_path: Path) -> None:
     out = tmp_path / "bench.json"
     options = ["--quick", "--only", "half", "--mixed", "--share", "0.25", "--out", str(out)]
-    subprocess.run([sys.executable, "-m", "tests.benchmarks", *options], cwd=REPOSITORY, timeout=PATIENCE_S, check=True)
+    subprocess.run(
+        [sys.executable, "-m", "tests.benchmarks", *options], cwd=REPOSITORY, timeout=BENCHMARK_S, check=True
+    )
     report = json.loads(out.read_text())
     assert report["half"]["per_s"] == report["half"]["mixed"]["per_s"] == round(report["final_per_s"] / 2)
     assert [each["per_s"] for each in report["shares"]] == [round(report["final_per_s"] / 4)]
     assert report["half_saturated_ms"]["p99.9"] > 0
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 def test_the_release_is_measured_by_its_own_benchmark_in_the_same_run(tmp_path):
     out = tmp_path / "bench.json"
     options = ["--quick", "--only", "saturated", "--only", "half", "--baseline", "52e1408", "--out", str(out)]
     options += ["--keep", os.path.relpath(tmp_path / "kept", REPOSITORY)]
-    subprocess.run([sys.executable, "-m", "tests.benchmarks", *options], cwd=REPOSITORY, timeout=PATIENCE_S, check=True)
+    subprocess.run(
+        [sys.executable, "-m", "tests.benchmarks", *options], cwd=REPOSITORY, timeout=BENCHMARK_S, check=True
+    )
     report = json.loads(out.read_text())
     before = report["baseline"]
     assert before["commit"].startswith("52e1408")
@@ -143,12 +142,11 @@ def test_the_release_is_measured_by_its_own_benchmark_in_the_same_run(tmp_path):
     assert table(report).splitlines()[1].endswith(f" {before['final_per_s']:,.1f}")
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 def test_a_short_run_over_a_line_reports_every_figure(tmp_path):
     out = tmp_path / "bench.json"
     command = [sys.executable, "-m", "tests.benchmarks", "--quick", "--line", "200ms,2mbit", "--out", str(out)]
-    subprocess.run(command, cwd=REPOSITORY, timeout=PATIENCE_S, check=True)
+    subprocess.run(command, cwd=REPOSITORY, timeout=BENCHMARK_S, check=True)
     figures = json.loads(out.read_text())["systems"]["this commit"]
     assert figures["leaders_side"]["p50"] >= 1
     assert figures["other_side"]["p50"] >= 2
@@ -165,7 +163,7 @@ def test_a_line_is_named_by_its_round_trip_and_rate():
 
 def test_a_baseline_that_is_no_commit_is_refused_before_anything_is_measured():
     command = [sys.executable, "-m", "tests.benchmarks", "--baseline=--no-such"]
-    done = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, timeout=PATIENCE_S)
+    done = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, timeout=BENCHMARK_S)
     assert done.returncode == 2
     assert "has no commit --no-such" in done.stderr
 
@@ -177,7 +175,6 @@ def test_a_mixed_load_has_the_same_statements_and_a_whole_round_between_two_of_a
     assert set(zip(mixed[:20], mixed[20:], strict=True)) == set(zip(in_waves[:20], in_waves[20:], strict=True))
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 def test_a_validator_that_missed_crossings_catches_up_by_both_methods() -> None:
     network = report_of("absence", "--crossings", "--entries", "4000", "--behind", "1500", "--rounds", "1")["network"]

@@ -34,9 +34,7 @@ def test_an_idle_network_uses_little_of_the_link() -> None:
         assert sites.border_link.carried.total() - before < 5 * 8000
 
 
-@pytest.mark.parametrize(
-    "speed", [pytest.param(USUAL, marks=pytest.mark.soak), LinkSpeed(1000 * MS, 1_000_000)], ids=["usual", "worst"]
-)
+@pytest.mark.parametrize("speed", [USUAL, LinkSpeed(1000 * MS, 1_000_000)], ids=["usual", "worst"])
 def test_forty_large_declarations_cross_the_link_once_in_each_direction_that_they_must(speed: LinkSpeed) -> None:
     with two_sites(speed) as sites:
         for authority in (KZ, CN):
@@ -65,7 +63,7 @@ def test_under_overload_senders_are_pushed_back_the_link_is_full_and_small_state
         sites.wait(lambda: all(errand.accepted_at is not None for errand in errands))
 
 
-@pytest.mark.parametrize("declarations", [30, pytest.param(200, marks=pytest.mark.soak)], ids=["0.8 MB", "5 MB"])
+@pytest.mark.parametrize("declarations", [30, 200], ids=["0.8 MB", "5 MB"])
 def test_a_lagging_validator_catches_up_at_home(declarations: int) -> None:
     with two_sites() as sites:
         away = sites.nodes[f"{CN}-2"]
@@ -100,7 +98,7 @@ def test_a_validator_whose_colleague_fails_it_gets_the_entries_from_the_leader(f
 
 @pytest.mark.parametrize(
     ("round_trip_ms", "loss"),
-    [*(pytest.param(200, loss, marks=pytest.mark.soak) for loss in (0.01, 0.05)), (300, 0.05)],
+    [(200, 0.01), (200, 0.05), (300, 0.05)],
 )
 def test_lost_packets_and_jitter_only_delay_statements(round_trip_ms: int, loss: float) -> None:
     with two_sites(LinkSpeed(round_trip_ms * MS, 2_000_000, loss, 15 * MS)) as sites:

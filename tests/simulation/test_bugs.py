@@ -1,4 +1,4 @@
-"""The simulator finds planted bugs. `make soak` runs the whole table."""
+"""The simulator finds planted bugs. `.ci/run full planted` runs the whole table."""
 
 from __future__ import annotations
 

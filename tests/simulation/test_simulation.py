@@ -10,7 +10,6 @@ import pytest
 
 from comity._ledger.tlog.membership import Step, StepAction
 from comity._nodes.proto import peer_pb2
-from tests.repeats import soak_except
 from tests.simulation.node import Node
 from tests.simulation.simulation import Simulation, simulate
 
@@ -18,7 +17,7 @@ from tests.simulation.simulation import Simulation, simulate
 SEEDS = (1, 2, 3, 4)
 
 
-@pytest.mark.parametrize("seed", soak_except([1, 2], SEEDS))
+@pytest.mark.parametrize("seed", SEEDS)
 def test_a_network_under_faults_keeps_every_invariant(seed: int) -> None:
     result = simulate(seed, trouble_us=4_000_000)
     assert result.violation is None, "\n".join(result.trace[-40:])
@@ -62,7 +61,7 @@ def test_a_seed_gives_the_same_run_under_any_python_hash_seed() -> None:
     assert found == {simulate(5, trouble_us=2_000_000).trace_hash + "\n"}
 
 
-@pytest.mark.parametrize("seed", soak_except([1], [1, 2]))
+@pytest.mark.parametrize("seed", [1, 2])
 def test_a_time_server_that_was_an_hour_ahead_blocks_nobody(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     """Both validators of the side that leads follow it for three seconds. What they wrote down then must not be left to
     stand in everybody's way until its time has come, nor may they go on to sign with that time.
@@ -105,7 +104,7 @@ def test_a_time_server_that_was_an_hour_ahead_blocks_nobody(seed: int, monkeypat
     assert max(signed_ahead_s) < 5
 
 
-@pytest.mark.parametrize("seed", soak_except([1], [1, 2]))
+@pytest.mark.parametrize("seed", [1, 2])
 def test_a_validator_rejoins_after_all_members_it_knew_were_replaced(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
 from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
@@ -18,7 +17,6 @@ from tests.api.access.table import NAME, PAGE, make_table, rendered
 DOCUMENT = Path(__file__).resolve().parents[3] / PAGE
 
 
-@pytest.mark.soak  # `make check` builds the same table, and compares it with the page
 async def test_every_participant_gets_the_documented_access() -> None:
     table = await make_table()
     assert table.missing == (), "write a question for each in tests/api/access/questions.py"

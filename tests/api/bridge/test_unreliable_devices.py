@@ -172,7 +172,7 @@ def deliveries(rng: random.Random, trip: Journey) -> list[Message]:
     return sorted(sent, key=lambda each: each.come_ms)
 
 
-@pytest.mark.parametrize("seeds", [range(150), pytest.param(range(150, 10_000), marks=pytest.mark.soak)], ids=str)
+@pytest.mark.parametrize("seeds", [range(150), range(150, 10_000)], ids=str)
 def test_no_alarm_is_lost_and_no_false_border_is_signed(tmp_path: Path, seeds: range) -> None:
     for seed in seeds:
         rng, bridge = random.Random(seed), Bridge(tmp_path)

@@ -58,7 +58,7 @@ def outbox(tmp_path):
     return queue.path
 
 
-@pytest.mark.parametrize("flips", [80, pytest.param(6_000, marks=pytest.mark.soak)])
+@pytest.mark.parametrize("flips", [80, 6_000])
 def test_a_flipped_bit_changes_nothing_or_is_reported(outbox, tmp_path, flips):
     rng, (waiting, refused, seen, _), data = random.Random(flips), contents(outbox), outbox.read_bytes()
     used = [at for at, byte in enumerate(data) if byte and not PHOTO.count(data[at : at + 8])]

@@ -457,7 +457,7 @@ sys.exit(set(truck.unconfirmed) != set(accepted))
     subprocess.run(command, check=True, timeout=PATIENCE_S)
 
 
-@pytest.mark.parametrize("seed", [SEED, *(pytest.param(SEED + n, marks=pytest.mark.soak) for n in range(1, 9))])
+@pytest.mark.parametrize("seed", range(SEED, SEED + 9))
 def test_on_a_bad_link_and_a_bad_card_only_damage_loses_anything_and_that_is_reported(
     world, tmp_path, monkeypatch, seed
 ):

@@ -25,7 +25,7 @@ def test_a_failure_shrinks_to_its_cause():
     assert [each.name for each in shrink(draw(221), 7, "request").moves] == ["request other goods"]
 
 
-@pytest.mark.parametrize("count", [20, pytest.param(2000, marks=pytest.mark.soak)])
+@pytest.mark.parametrize("count", [20, 2000])
 def test_no_seed_gets_past_the_table(count):
     assert [seed for seed in range(count) if cheats(Trip(draw(seed), NEWEST_ESCORT).play())] == []
 

@@ -176,7 +176,7 @@ def test_a_movement_on_its_way_has_a_certificate_too() -> None:
 # ---- attacks
 
 
-@pytest.mark.parametrize("stride", [131, pytest.param(1, marks=pytest.mark.soak)])
+@pytest.mark.parametrize("stride", [131, 1])
 def test_every_flipped_byte_is_refused(stride: int) -> None:
     raw = made()
     # But in the line of the other authority's log key, of which this policy knows nothing (signed-note).

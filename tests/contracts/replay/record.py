@@ -31,7 +31,7 @@ def record_corpus(checkout, new_versions, output):
     )
     shutil.copy(SCRIPTS / "extra_days.py", checkout.folder / "tests" / "contracts" / "test_extra_days.py")
     ignored = [f"--ignore-glob={pattern}" for pattern in IGNORED.split()]
-    run(
-        "-m", "pytest", "-p", "block_capture", "-q", "--assert=plain", "--disable-warnings", "tests/contracts", *ignored
-    )
+    # The longest tests only play more of the same random days.
+    options = ["-q", "--assert=plain", "--disable-warnings", "--max-cost=60"]
+    run("-m", "pytest", "-p", "block_capture", *options, "tests/contracts", *ignored)
     run(SCRIPTS / "day_selection.py", capture, output, *sorted(output.parent.glob("replay-*.cbor.xz")))

@@ -199,7 +199,6 @@ def scheduler() -> Iterator[str]:
         yield cluster.scheduler_address
 
 
-@pytest.mark.soak
 def test_a_cluster_of_processes_finds_what_one_process_finds(
     world: World, archive: Path, states: Path, scheduler: str
 ) -> None:
@@ -213,7 +212,6 @@ def test_a_cluster_of_processes_finds_what_one_process_finds(
         assert cluster.done_here == 0
 
 
-@pytest.mark.soak
 def test_a_worker_that_is_killed_costs_time_and_nothing_else(world: World, archive: Path) -> None:
     distributed = pytest.importorskip("distributed")
     with (

@@ -1,7 +1,4 @@
-"""A truck of the demonstration that signs nothing: `comity bridge` does, over a real broker and a real network.
-
-Run it with `pytest -m soak tests/nodes/demo/test_bridged_trucks.py`.
-"""
+"""A truck of the demonstration that signs nothing: `comity bridge` does, over a real broker and a real network."""
 
 from __future__ import annotations
 
@@ -14,7 +11,6 @@ from comity._nodes.demo.traffic import TrafficTiming, Trip
 from comity._nodes.demo.up import demonstration
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 @pytest.mark.skipif(mosquitto_program() is None, reason="mosquitto is not installed: apt-get install mosquitto")
 async def test_a_truck_crosses_on_its_fleets_reports(tmp_path: Path) -> None:

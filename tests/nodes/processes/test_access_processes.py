@@ -1,7 +1,4 @@
-"""Read access on a running network matches docs/reference/access.md, with real validators, gateways and sockets.
-
-`pytest -m soak tests/nodes/processes/test_access_processes.py`
-"""
+"""Read access on a running network matches docs/reference/access.md, with real validators, gateways and sockets."""
 
 from __future__ import annotations
 
@@ -19,7 +16,6 @@ from tests.nodes.network import Client, make_network, wait_ready
 DOCUMENT = Path(__file__).resolve().parents[3] / PAGE
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 async def test_a_running_network_answers_everybody_as_documented(tmp_path: Path) -> None:
     processes = make_network(tmp_path / "border", validators_per_authority=1)

@@ -2,7 +2,7 @@
 
 Only plain text in signed statements remains, as the command warns. The test runs real processes and searches all files
 of both sides: ledgers, Raft logs, snapshots, attachments and their indexes, logs, and what an auditor had fetched
-before the erasure. `pytest -m soak tests/nodes/processes/test_erasure_processes.py`.
+before the erasure.
 """
 
 from __future__ import annotations
@@ -194,7 +194,6 @@ def erase_it(kz: str, cn: str) -> None:
         assert (len(done), len(done[0]["erased"]), done[0]["holds"]) == (1, 8, True)
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 async def test_an_erased_person_is_on_no_disk_of_either_side(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)

@@ -90,7 +90,6 @@ def test_custom_stories_are_not_copied() -> None:
 
 
 @pytest.mark.processes
-@pytest.mark.soak
 def test_a_run_with_real_processes_covers_every_row_and_passes(tmp_path: Path) -> None:
     command = comity_command("demo", "--scenario", "everything", "--json", "--out", str(tmp_path / "out"))
     done = subprocess.run(command, capture_output=True, timeout=scaled(400), check=False)

@@ -34,7 +34,7 @@ from tests.nodes.network import Border, Client, accepted, all_final, make_networ
 from tests.nodes.validator.statesync.catch_up_processes_support import TAIL_ENTRIES, keep_a_short_order, said
 from tests.waiting import PATIENCE_S
 
-pytestmark = [pytest.mark.processes, pytest.mark.soak]
+pytestmark = pytest.mark.processes
 
 KZ, CN = "kz-kgd-1", "cn-gacc-1"
 PROPOSAL = "kz-kgd/keys"

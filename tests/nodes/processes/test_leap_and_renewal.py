@@ -115,7 +115,6 @@ def test_expired_certificates_are_named_and_renewed_without_a_restart(border):
     border.cross()
 
 
-@pytest.mark.soak
 def test_a_leap_is_ignored_while_running_and_overcome_after_a_restart(border, monkeypatch):
     leap = border.network.directory / "leap"
     border.start(border.gateway)

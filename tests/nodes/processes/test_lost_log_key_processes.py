@@ -1,7 +1,4 @@
-"""An authority loses all copies of its log key: the steps in docs/reference/keys.md, on real processes.
-
-It takes most of a minute: `make soak` runs it.
-"""
+"""An authority loses all copies of its log key: the steps in docs/reference/keys.md, on real processes."""
 
 from __future__ import annotations
 
@@ -15,7 +12,7 @@ from comity._nodes.setup.provisioning.rehearsal_network import load_network
 from tests.commands import run_command
 from tests.docs.documented_commands_support import processes, start_node
 from tests.docs.operator_guides_support import border, section
-from tests.waiting import PATIENCE_S
+from tests.waiting import PATIENCE_S, wait_until
 
 __all__ = ["processes"]
 
@@ -24,7 +21,6 @@ def comity(*arguments: str) -> str:
     return run_command(*arguments, status=0).stdout
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 def test_both_authorities_agree_on_a_new_log_key_while_nothing_becomes_final(
     tmp_path: Path, processes: list[subprocess.Popen[bytes]], monkeypatch: pytest.MonkeyPatch
@@ -33,7 +29,11 @@ def test_both_authorities_agree_on_a_new_log_key_while_nothing_becomes_final(
     operator = border(tmp_path, processes)
     url = operator.variables["GATEWAY"]
     create, agree = section("reference/keys.md", "When all copies of a log key are lost")
-    _put_in_place(tmp_path, operator.follow([create]), processes)
+    stopped = _put_in_place(tmp_path, operator.follow([create]), processes)
+    # A gateway's status lags, so it could still be "ready" from before the validators stopped.
+    wait_until(lambda: not operator.get("/v1/status").get("ready"), "the gateway to miss its validators")
+    for position, config in stopped.items():
+        processes[position] = start_node("validator", config)
     operator.wait_until_ready()
     operator.follow([agree])
     operator.wait_until_in_force()
@@ -48,8 +48,9 @@ def test_both_authorities_agree_on_a_new_log_key_while_nothing_becomes_final(
     assert "holds" in comity("audit", "archive", "--policy", policy)
 
 
-def _put_in_place(directory: Path, printed: str, processes: list[subprocess.Popen[bytes]]) -> None:
-    """The new key where the old one was, and its line in the policy; then these validators start again."""
+def _put_in_place(directory: Path, printed: str, processes: list[subprocess.Popen[bytes]]) -> dict[int, Path]:
+    """Stop one side's validators, and give them the new key and policy. Return their configurations by position."""
+    stopped = {}
     (line,) = re.findall(r"(?m)^policy_line: (log .*)$", printed)
     new = (directory / "log-2.key").read_bytes()
     (directory / "border/authorities/kz-kgd/log.key").write_bytes(new)
@@ -61,4 +62,5 @@ def _put_in_place(directory: Path, printed: str, processes: list[subprocess.Pope
         node.config.with_name("log.key").write_bytes(new)
         policy = node.config.with_name("network.policy")
         policy.write_text(re.sub(r"(?m)^log .*$", line, policy.read_text()))
-        processes[position] = start_node("validator", node.config)
+        stopped[position] = node.config
+    return stopped

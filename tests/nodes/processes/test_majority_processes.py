@@ -10,7 +10,7 @@ from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.validator.membership.member_policy import requires_several_cosigners
 from tests.nodes.network import Client, Signer, accepted, all_final, running, until, wait_ready
 
-pytestmark = [pytest.mark.processes, pytest.mark.soak]
+pytestmark = pytest.mark.processes
 
 
 async def test_one_of_three_offline_is_tolerated_and_two_stop_finality_and_are_named(

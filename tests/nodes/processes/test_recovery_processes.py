@@ -24,7 +24,6 @@ def comity(arguments: list[str]) -> Result:
     return run_command(*arguments)
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 def test_the_page_restores_the_complete_ledger(
     tmp_path: Path, processes: list[subprocess.Popen[bytes]], monkeypatch: pytest.MonkeyPatch

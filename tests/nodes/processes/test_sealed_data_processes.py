@@ -127,7 +127,6 @@ def check_what_came_of_it(gateways: dict[str, str]) -> None:
     must("audit", "archive", *policy, "--jobs", "1")
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 async def test_deleting_envelopes_leaves_every_proof(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)

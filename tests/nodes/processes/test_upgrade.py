@@ -289,8 +289,6 @@ async def test_the_latest_release_is_upgraded_and_rolled_back(tmp_path: Path) ->
     await upgraded_and_one_put_back(recent_release(list(RELEASES)[-1], tmp_path / "program"), tmp_path / "net")
 
 
-# In CI, test_trust_across_releases.py upgrades this release.
-@pytest.mark.soak
 @pytest.mark.processes
 async def test_the_third_release_is_upgraded_and_rolled_back(tmp_path: Path) -> None:
     await upgraded_and_one_put_back(recent_release("0.3.0", tmp_path / "program"), tmp_path / "net")
@@ -304,8 +302,6 @@ def test_the_rehearsal_on_the_page_selects_the_upgrade_from_the_latest_release()
     assert re.findall(r"::(\w+)", listed.decode()) == [test_the_latest_release_is_upgraded_and_rolled_back.__name__]
 
 
-# CI upgrades the releases on both sides of this one.
-@pytest.mark.soak
 @pytest.mark.processes
 async def test_the_second_release_is_upgraded_and_rolled_back_the_same_way_over_a_slow_link(
     second_release: Release, tmp_path: Path
@@ -367,7 +363,6 @@ def test_the_page_names_the_configuration_keys_that_the_previous_release_does_no
         assert key == "taken" or f"`{key}`" in row or f"`[{key}]`" in row
 
 
-@pytest.mark.soak
 async def test_a_network_that_speaks_another_version_is_upgraded_the_same_way(
     version_1: Release, tmp_path: Path
 ) -> None:

@@ -127,9 +127,7 @@ def agree(network: Network, url: str) -> None:
 
 
 @pytest.mark.processes
-@pytest.mark.soak
 async def test_both_authorities_change_all_versions_on_a_running_network_with_work_under_way(tmp_path: Path) -> None:
-    """`pytest -m soak tests/nodes/processes/test_versions_change.py`."""
     options = {"contracts": BEFORE, "parameters": {"effect_lead_blocks": 1}}
     async with running(tmp_path / "net", validators_per_authority=1, **options) as processes:
         network = processes.network

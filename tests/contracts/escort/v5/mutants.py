@@ -232,7 +232,7 @@ def main():
     mutants = Mutants(options.text, options.progress, results)
     mutants.install(options.since)
     paths = options.tests or [str(ROOT / "tests/contracts" / each) for each in TESTS]
-    status = pytest.main([*paths, "-qs", "-m", "not soak", "-k", LEFT_OUT, "--assert=plain"], [mutants])
+    status = pytest.main([*paths, "-qs", "--max-cost=20", "-k", LEFT_OUT, "--assert=plain"], [mutants])
     sys.exit(status or not mutants.has_passed)
 
 

@@ -276,7 +276,6 @@ def test_a_rebuild_up_to_an_earlier_size_or_damage_does_not_lower_the_last_check
     assert "is damaged" in run_command("trade", "archive", "--policy", "a.policy", status=3).stderr
 
 
-@pytest.mark.slow
 def test_the_last_checkpoint_of_release_0_6_0_outlasts_the_upgrade(folder, monkeypatch, request):
     use_released_contracts(monkeypatch)
     post = request.getfixturevalue("post")

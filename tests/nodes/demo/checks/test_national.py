@@ -69,7 +69,6 @@ async def test_an_import_that_differs_or_is_not_released_fails_the_demo(result, 
         await _check_released(Gateway(), "cn-gacc", "UCR", "1")
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 def test_the_short_demo_fits_a_screen_and_keeps_drafts_and_certificates(tmp_path):
     done = subprocess.run(

@@ -53,7 +53,6 @@ def compose_up(folder):
     assert (folder / "network/genesis.cbor").read_bytes() == genesis
 
 
-@pytest.mark.soak
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can run processes as other users")
 def test_a_visitor_signs_in_after_compose_up_alone(tmp_path):
     run_isolated(compose_up, tmp_path)

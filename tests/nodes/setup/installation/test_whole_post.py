@@ -28,7 +28,8 @@ from tests.nodes.setup.installation.namespaces_support import Machine, create_sw
 from tests.releases import RELEASES, ROOT
 from tests.waiting import PATIENCE_S, wait_until
 
-pytestmark = [pytest.mark.soak, pytest.mark.skipif(os.geteuid() != 0, reason="only root can install services")]
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root can install services")
+PREVIOUS = list(RELEASES)[-1]
 HTTP = httpx.Client(timeout=PATIENCE_S, headers={"connection": "close"})
 EXAMPLES, ORIGIN = ROOT / "docs/examples", "comity.example/blagoveshchensk-heihe"
 
@@ -196,7 +197,7 @@ def install_anew(folder, bundle):
 
 
 def place_by_hand(side, program, earlier):
-    """As the guides of 0.6.0 say, which leave no copy of a node's folder. They have no unit for a lane."""
+    """Start a program without `comity install`, and leave no copy of its folder."""
     machine, home = side.machines[program.machine], side.site.folder / program.folder
     if not home.exists():
         initial, managed = settings_of(side.site, program, ORIGIN)
@@ -208,7 +209,7 @@ def place_by_hand(side, program, earlier):
         fields = {"roles": ["terminal"], "post": program.post} if program.post else {"roles": ["customs.system"]}
         with side.connect(side.site.registrar, side.site.registrar_key) as registrar:
             registrar.enrolment(settings["participant"]).enrol(key=files["own.key.pub"], **fields)
-    units = (ROOT if program.kind == "lanes" else earlier) / "docker/systemd"
+    units = earlier / "docker/systemd"
     machine.run(f"""
         [ -e /opt/comity ] || {{ cp -a {earlier} /opt/comity; chmod 755 /opt/comity; useradd --system -U comity; }}
         mkdir -p /var/lib/comity/{program.kind}
@@ -231,7 +232,7 @@ def install_earlier_release(sides, earlier):
             place_by_hand(side, program, earlier)
     for side in sides:
         side.wait_until_ready()
-        assert side.get("/v1/status")["release"] == "0.6.0"
+        assert side.get("/v1/status")["release"] == PREVIOUS
         for program in side.site.programs[4:]:
             place_by_hand(side, program, earlier)
 
@@ -241,7 +242,9 @@ def adopt_and_upgrade(folder, bundle, earlier):
     install_earlier_release(sides, earlier)
     keys = {path: path.read_bytes() for path in folder.glob("*/var/lib/**/*.key")}
     for side in sides:
-        assert "participant.key" not in side.comity("install apply post.toml")
+        applied = side.comity("install apply post.toml")
+        assert (applied.count("assign_steps"), applied.count("require_steps")) == (2, 0)
+        assert "participant.key" not in applied
     road, done = Road(*sides), threading.Event()
     road.cross()
 
@@ -257,8 +260,6 @@ def adopt_and_upgrade(folder, bundle, earlier):
             done.set()
         traffic.result()
     for side in sides:
-        applied = side.comity("install apply post.toml")
-        assert (applied.count("assign_steps"), applied.count("require_steps")) == (2, 0)
         assert {each["name"]: each["version"] for each in side.get("/v1/governance")["contracts"]} == default_versions()
     road.cross()
     assert keys == {path: path.read_bytes() for path in keys}
@@ -293,11 +294,11 @@ def test_two_sides_get_from_empty_folders_to_an_unattended_crossing_and_its_back
 
 
 @pytest.mark.on_disk
-def test_an_installation_of_0_6_0_is_adopted_and_upgraded_under_traffic(tmp_path, bundle):
-    earlier = sources(RELEASES["0.6.0"], tmp_path / "earlier", "comity", "docker", compiled=True)
+def test_a_manual_installation_of_the_last_release_is_adopted_and_upgraded_under_traffic(tmp_path, bundle):
+    earlier = sources(RELEASES[PREVIOUS], tmp_path / "earlier", "comity", "docker", compiled=True)
     libraries = next(each for each in sys.path if each.endswith("site-packages"))
     for name, text in {
-        "comity-0.6.0.dist-info/METADATA": "Name: comity\nVersion: 0.6.0\n",
+        f"comity-{PREVIOUS}.dist-info/METADATA": f"Name: comity\nVersion: {PREVIOUS}\n",
         "bin/comity": f"#!/bin/sh\nPYTHONPATH=${{0%/bin/*}}:{libraries} "
         f'exec {sys.executable} -S -m comity.nodes.cli "$@"',
     }.items():

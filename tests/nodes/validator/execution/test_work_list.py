@@ -43,7 +43,7 @@ def full_disk(*_, **__):
     raise StoreUnavailable("disk is full")
 
 
-@pytest.mark.parametrize("seed", [*range(4), *(pytest.param(each, marks=pytest.mark.soak) for each in range(4, 40))])
+@pytest.mark.parametrize("seed", range(40))
 def test_whatever_can_be_read_on_a_random_day_equals_a_full_listing(seed, monkeypatch):
     chance, compared = random.Random(seed), Counter()
 

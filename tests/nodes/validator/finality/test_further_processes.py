@@ -37,7 +37,7 @@ from tests.nodes.network import Border, all_final, gateway_of, make_network, unt
 from tests.nodes.validator.finality.extra_cosignatures_support import THIRD, URL, HonestWitness
 from tests.waiting import PATIENCE_S
 
-pytestmark = [pytest.mark.processes, pytest.mark.soak]
+pytestmark = pytest.mark.processes
 PROOF_WAIT_S = str(min(PATIENCE_S, 600))  # the most that the command accepts
 
 PAGE = Path(__file__).resolve().parents[4] / "docs" / "reference/keys.md"

@@ -28,7 +28,6 @@ from tests.contracts.crossings import corridor_registrar
 from tests.ledger import corridor
 from tests.ledger.periods import CN, KZ, Keys, Periods, signer_step
 from tests.nodes.validator.finality.history_support import Validators
-from tests.repeats import soak_except
 
 HOUR_MS = 3600 * 1000
 
@@ -236,6 +235,6 @@ def test_retired_keys_gain_nothing_and_true_proofs_stay_valid(tmp_path, seed):
     play(tmp_path, seed)
 
 
-@pytest.mark.parametrize("seed", soak_except(range(4, 12), range(4, 40)))
+@pytest.mark.parametrize("seed", range(4, 40))
 def test_more_histories(tmp_path, seed):
     play(tmp_path, seed)

@@ -70,7 +70,6 @@ async def test_a_newcomer_observes_then_votes_then_exits_with_a_message(tmp_path
         assert any("was removed by membership change 3" in str(event) for event in processes.events("kz-kgd-3"))
 
 
-@pytest.mark.soak
 async def test_a_neutral_witness_keeps_the_majority_and_represents_no_authority(tmp_path: Path) -> None:
     options = {"validators_per_authority": 1, "witness": "harbour-trust"}
     async with running(tmp_path / "net", **options) as processes:
@@ -120,7 +119,6 @@ async def test_what_one_authority_alone_has_signed_is_refused_by_every_validator
             assert not any(event.get("event") == "membership_in_force" for event in events)
 
 
-@pytest.mark.soak
 async def test_a_linearizable_read_over_http_has_what_was_just_acknowledged_elsewhere_and_never_an_older_state(
     tmp_path: Path,
 ) -> None:

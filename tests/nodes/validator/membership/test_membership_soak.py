@@ -1,7 +1,7 @@
 """Changes of the membership as real processes meet them: under load, with machines that are gone, at a power cut.
 
-What takes long runs under `make soak`. After each, what one would look at in earnest: every statement that was
-acknowledged is there once, everywhere; everybody derives the same membership; the exported archive passes the audit.
+After each, every acknowledged statement is in every ledger once, all validators derive the same membership, and the
+exported archive passes the audit.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from tests.nodes.network import Client, Processes, Signer, all_final, gateway_of
 from tests.nodes.validator.membership.operators import Operators, demote, promote, remove
 from tests.waiting import PATIENCE_S, scaled
 
-pytestmark = [pytest.mark.processes, pytest.mark.soak]
+pytestmark = pytest.mark.processes
 
 
 class Load:

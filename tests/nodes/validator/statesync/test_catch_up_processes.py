@@ -95,7 +95,6 @@ def listening(pid: int) -> int:
     return sum(os.readlink(file) in listens for file in Path(f"/proc/{pid}/fd").iterdir())
 
 
-@pytest.mark.soak
 async def test_a_validator_with_a_lost_ledger_and_a_compacted_raft_log_is_repaired_from_peers_and_cosigns(
     tmp_path: Path,
 ) -> None:
@@ -141,7 +140,6 @@ async def test_a_validator_with_a_lost_ledger_and_a_compacted_raft_log_is_repair
             processes.kill(name)
 
 
-@pytest.mark.soak
 async def test_a_new_validator_killed_during_download_and_installation_still_catches_up(
     tmp_path: Path,
 ) -> None:

@@ -15,7 +15,6 @@ from tests.nodes.validator.statesync.catch_up_processes_support import keep_a_sh
 RELEASE_0_4_0 = "d7419673"
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 async def test_newcomers_of_either_release_get_all_entries_from_the_other(tmp_path: Path) -> None:
     earlier = sources(RELEASE_0_4_0, tmp_path / "earlier", "comity", compiled=True)

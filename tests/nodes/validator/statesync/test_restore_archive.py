@@ -341,7 +341,6 @@ def test_an_archive_cosigned_by_new_members_is_restored_if_the_folder_has_their_
     stores.order.store.close()
 
 
-@pytest.mark.soak
 @pytest.mark.processes
 async def test_a_restored_validator_serves_alone_and_then_catches_up_and_takes_part(tmp_path: Path) -> None:
     async with running(tmp_path / "net", validators_per_authority=1) as processes:

@@ -19,7 +19,6 @@ from tests.api.documents.formats.tabular.sheets import (
     imported,
     rows_of,
 )
-from tests.repeats import soak_except
 
 COLUMNS = ("description", "tariff_code", "quantity", "gross_mass", "value", "remark")
 # The headings, and the labels of a total and of a payment.
@@ -98,7 +97,7 @@ def kept(result, folder):
     return load_saved(folder)
 
 
-@pytest.mark.parametrize("supplier", soak_except(range(12), range(40)))
+@pytest.mark.parametrize("supplier", range(40))
 def test_pointing_reaches_the_truth_and_holds_until_the_suppliers_files_change(supplier, tmp_path):
     data, keys, truth = invoice(supplier, 1)
     proposed = imported(data, parties=COUNTRIES)

@@ -19,7 +19,6 @@ import pytest
 
 from comity._api.documents.formats.interface import InputFile
 from tests.api.documents.formats.tabular.sheets import CONFIRM, as_csv, as_xlsx, imported
-from tests.repeats import soak_except
 
 # By column: spellings in English, Russian and Chinese.
 HEADINGS = {
@@ -289,17 +288,17 @@ def test_a_layout_gives_the_true_consignment_or_a_question(awkward):
         is_asked(seed, awkward, pair)
 
 
-@pytest.mark.parametrize("count", soak_except([100], [100, 300]))
+@pytest.mark.parametrize("count", [100, 300])
 def test_nine_in_ten_ordinary_layouts_need_no_question(count):
     assert 10 * sum(is_asked(seed, awkward=False) for seed in range(count)) <= count
 
 
-@pytest.mark.parametrize("count", soak_except([75], [75, 300]))
+@pytest.mark.parametrize("count", [75, 300])
 def test_no_awkward_layout_gives_another_consignment(count):
     assert 0 < sum(is_asked(seed, awkward=True) for seed in range(count)) < count
 
 
-@pytest.mark.parametrize("count", soak_except([70], [70, 200]))
+@pytest.mark.parametrize("count", [70, 200])
 def test_nine_in_ten_ordinary_pairs_need_no_question(count):
     asked = {seed: is_asked(seed, False, pair) for seed in range(count)}
     related = [seed for seed in asked if not pair(seed, False).is_unrelated]
@@ -307,6 +306,6 @@ def test_nine_in_ten_ordinary_pairs_need_no_question(count):
     assert 10 * sum(map(asked.get, related)) <= len(related)
 
 
-@pytest.mark.parametrize("count", soak_except([50], [50, 200]))
+@pytest.mark.parametrize("count", [50, 200])
 def test_no_awkward_pair_gives_another_consignment(count):
     assert 0 < sum(is_asked(seed, True, pair) for seed in range(count)) < count

@@ -1,0 +1,39 @@
+name: Every test
+
+on:
+  schedule:
+    - cron: "17 21 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  full:
+    name: ${{ matrix.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        part:
+          - checks
+          - demo
+          - planted
+          - ledger
+          - consensus
+          - contracts
+          - escort
+          - border
+          - gateway
+          - api
+          - console
+          - screens
+          - validator
+          - processes
+          - nodes
+          - installation
+          - guides
+          - languages
+          - repository
+    uses: ./.github/workflows/stage.yml
+    with:
+      arguments: --keep-going full ${{ matrix.part }}

@@ -1,0 +1,82 @@
+"""The table of costly tests. `make costs` updates it from the measurements that `.ci/run` leaves in `build/ci`."""
+
+import argparse
+import json
+import subprocess
+import sys
+from collections import Counter
+from itertools import groupby
+from pathlib import Path
+
+from tests.selection.runs import ROOT, RUNS
+
+TABLE = Path(__file__).with_name("costs.txt")
+HEADER = """\
+# Written by `make costs`: the seconds that each test took. A test that is not listed counts as free.
+# `inf` marks a test that is known to be costly and has no measurement yet."""
+
+
+def parse_costs(text):
+    """Return the seconds by test id. A file's path stands on a line of its own, and its tests are indented below it."""
+    costs = {}
+    file = None
+    for line in text.splitlines():
+        if line.startswith(" "):
+            seconds, name = line.split(maxsplit=1)
+            costs[f"{file}::{name}"] = float(seconds)
+        else:
+            file = line
+    return costs
+
+
+def format_costs(costs):
+    lines = [HEADER]
+    for file, tests in groupby(sorted(costs), key=lambda test: test.partition("::")[0]):
+        lines.append(file)
+        lines.extend(f"  {costs[test]:g} {test.partition('::')[2]}" for test in tests)
+    return "\n".join(lines) + "\n"
+
+
+def read_costs():
+    return parse_costs(TABLE.read_text(encoding="utf-8"))
+
+
+def measured_costs(measurements):
+    """Return the seconds by test id. The tests that use a shared fixture divide its cost, and the last line counts.
+
+    A test that failed or was skipped has not shown what it costs.
+    """
+    latest = {row["test"]: row for row in measurements if row["passed"]}
+    users = Counter(fixture for row in latest.values() for fixture in row["fixtures"])
+    return {
+        test: row["seconds"] + sum(seconds / users[fixture] for fixture, seconds in row["fixtures"].items())
+        for test, row in latest.items()
+    }
+
+
+def updated_costs(known, measured, existing):
+    """Return the table with the new measurements, and without the tests that are cheap or gone."""
+    rounded = {test: float(f"{seconds:.2g}") for test, seconds in (known | measured).items() if test in existing}
+    return {test: seconds for test, seconds in rounded.items() if seconds > RUNS["quick"].max_cost_s}
+
+
+def existing_tests():
+    command = [sys.executable, "-m", "pytest", "--collect-only", "--quiet", "--run", "full"]
+    return set(subprocess.check_output(command, cwd=ROOT, text=True).splitlines())
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="make costs", description=__doc__)
+    parser.add_argument("files", nargs="*", type=Path, help="what `pytest --record-costs FILE` wrote")
+    files = parser.parse_args().files or list(ROOT.glob("build/ci/*.jsonl"))
+    if not files or not all(file.is_file() for file in files):
+        parser.error("there are no measurements: run `.ci/run full`, or pytest with `--record-costs FILE`")
+    files.sort(key=lambda file: file.stat().st_mtime)
+    measured = measured_costs(json.loads(line) for file in files for line in file.read_bytes().splitlines())
+    costs = updated_costs(read_costs(), measured, existing_tests())
+    TABLE.write_text(format_costs(costs), encoding="utf-8")
+    print(f"{len(measured)} tests were measured, and {TABLE.relative_to(ROOT)} lists {len(costs)}")  # noqa: T201
+
+
+if __name__ == "__main__":
+    main()
