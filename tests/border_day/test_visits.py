@@ -357,3 +357,23 @@ async def test_a_no_between_two_trucks_takes_back_the_yes_of_the_second(p, gate)
     lane.hear("portal", answer="no")
     lane.hear("loop", presence="none")
     assert (await drives_in(lane, second, 15), lane.alert.why) == (False, "no_approval")
+
+
+@pytest.mark.parametrize(
+    ("device", "news"),
+    [("portal", {"answer": "no"}), ("portal", {"answer": "alarm"}), ("curtain", {"presence": "partial"})],
+)
+async def test_what_a_device_reports_while_the_proof_is_fetched_keeps_the_barrier_shut(p, gate, device, news):
+    mrn = trip(p, "started")
+    lane = gate(required=("portal",))
+    lane.hear("portal", answer="yes", plate=PLATE)
+    fetch_proof = lane.link.status_proof
+
+    async def fetch_proof_slowly(*arguments):
+        proof = await fetch_proof(*arguments)
+        lane.hear(device, **news)
+        return proof
+
+    with mock.patch.object(lane.link, "status_proof", side_effect=fetch_proof_slowly) as request:
+        assert not await drives_in(lane, mrn)
+    request.assert_called()

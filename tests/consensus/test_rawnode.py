@@ -462,8 +462,13 @@ def test_election_time_outs_depend_on_the_seed_and_the_id() -> None:
     assert len({first_campaign("k1", 7), first_campaign("c1", 7), first_campaign("k1", 8)}) == 3
 
 
-def test_a_vote_is_persisted_before_it_is_sent() -> None:
-    node = RawNode(Config("k1", 1), MemoryStorage(BOTH))
+@pytest.mark.parametrize("knows_the_term", [False, True])
+def test_a_vote_is_persisted_before_it_is_sent(knows_the_term: bool) -> None:
+    storage = MemoryStorage(BOTH)
+    node = RawNode(Config("k1", 1), storage)
+    if knows_the_term:
+        node.step(Message(MessageType.VOTE_RESPONSE, "k1", "c1", term=3))
+        work(node, storage)
     node.step(Message(MessageType.VOTE, "k1", "c1", term=3))
     ready = node.ready()
     assert ready.messages == ()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 
 from comity._api.gateway.access.viewers import Principal, Viewers, former_devices
@@ -59,6 +60,12 @@ def test_a_trucks_part_ends_with_the_journey_or_when_another_truck_takes_the_goo
     assert sees(changed, "kz/truck/t-002", 6)
     back = changed.amended(truck=truck)
     assert sees(back, truck, 6)
+
+
+def test_an_electronic_seals_part_ends_with_the_journey() -> None:
+    arrived = c.at("arrived").movement(c.MRN)
+    sealed = arrived.amended(seals=(replace(arrived.seals[0], device="kz/seal/e-1"),))
+    assert former_devices(sealed) == {sealed.truck: sealed.since_ms, "kz/seal/e-1": sealed.since_ms}
 
 
 def test_a_journey_under_the_first_version_ends_too() -> None:

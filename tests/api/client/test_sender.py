@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import httpx
 import pytest
@@ -113,6 +114,20 @@ async def test_subjects_keep_their_order_past_a_dead_gateway_and_a_statement_tha
     await dispatcher.close()
     assert sorted(ledger.log, key=lambda each: each.sub) == sorted(statements, key=lambda each: each.sub)
     assert [each.raw for each in queue.pending()] == [blocked.raw]
+
+
+@pytest.mark.parametrize("problem", ["attachments_full", "internal", "overloaded", "too_many"])
+async def test_a_photo_is_sent_again_after_a_temporary_failure(clock, problem):
+    statement = signed_statement(kind="escort.offer", payload={"photo_sha256": hashlib.sha256(b"photo").digest()})
+    queue = Queue(None)
+    queue.add(with_files(statement, [b"photo"]))
+    ledger = Ledger()
+    ledger.put_attachment = Mock(side_effect=[error_of(Problem(problem).document()), None])
+    dispatcher = Dispatcher(Sender(queue), AsyncRuntime(), [ledger], [ledger], lambda _: None, attempt_s=10)
+    dispatcher.start()
+    await clock.advance_until(queue.is_empty, step_s=1)
+    await dispatcher.close()
+    assert [call.args[1] for call in ledger.put_attachment.call_args_list] == [b"photo", b"photo"]
 
 
 async def test_gateways_that_are_only_slow_get_longer_at_the_second_attempt(clock):

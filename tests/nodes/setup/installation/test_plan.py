@@ -87,6 +87,15 @@ def test_a_plan_writes_nothing_and_a_second_run_changes_nothing():
     assert install() == "No changes.\n"
 
 
+def test_a_run_that_switches_the_release_installs_the_programs_files_too(host):
+    apply()
+    release = host.root / "opt/comity-new"
+    release.mkdir(parents=True)
+    run_command("install", "machine", MACHINES / "post", "--program", release, status=0)
+    assert (host.root / "opt/comity").resolve() == release
+    assert contents(host.root / "var/lib").keys() >= contents(MACHINES / "post/var/lib").keys()
+
+
 def test_a_machine_gets_only_its_own_secrets_also_after_a_program_has_moved():
     apply()
     apply('machine = "region"\nroutine', 'machine = "capital"\nroutine')
