@@ -158,7 +158,7 @@ model: setup
 fuzz: setup $(call installed,fuzz)
 	$(BIN)/python -m tests.fuzz --minutes $(MINUTES) $(if $(ONLY),--only $(ONLY))
 
-# Record the names, contract definitions and replay corpus of a release. make release COMMIT=d7419673; by default HEAD.
+# Record the names, contract definitions and replay corpus of a release. It takes HEAD, or COMMIT=.
 release: setup
 	$(BIN)/python -m tests.record_release $(COMMIT)
 

@@ -53,4 +53,4 @@ def test_one_setting_scales_the_deadlines(scale, printed):
 
 
 def test_the_limit_of_a_whole_test_is_scaled_and_exceeds_the_shared_deadline(pytestconfig):
-    assert float(pytestconfig.getini("faulthandler_timeout")) == waiting.scaled(480) > PATIENCE_S
+    assert float(pytestconfig.getini("faulthandler_timeout")) == waiting.scaled(1200) > PATIENCE_S

@@ -9,7 +9,7 @@ permissions:
   contents: read
 
 jobs:
-  full:
+  nightly:
     name: ${{ matrix.part }}
     strategy:
       fail-fast: false

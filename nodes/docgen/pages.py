@@ -1,4 +1,4 @@
-"""Generates the contract reference in `docs/reference`: `contracts.md`, `earlier-contracts.md` and `outcomes.md`.
+"""Generates the contract reference: `contracts.md`, `earlier-contracts.md` and `outcomes.md`.
 
 Everything on these pages is read from the contract definitions, so a new contract appears automatically.
 

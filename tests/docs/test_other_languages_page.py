@@ -53,7 +53,6 @@ def test_the_certificate_verifies():
     assert found.assessment.crossings[0].mrn == CROSSING[0]
 
 
-# CI has neither Maven nor the two C libraries.
 @pytest.mark.parametrize(
     ("program", "tool"),
     [

@@ -268,7 +268,7 @@ def test_a_signature_moved_to_another_statement_is_untrue() -> None:
         {"payload": {"x": 1.5}},
         {"payload": {"x": bytes(MAX_STATEMENT_BYTES)}},
     ],
-    ids=repr,
+    ids=lambda changes: repr(changes)[:40],
 )
 def test_signing_an_invalid_statement_is_a_usage_error(changes: dict[str, Any]) -> None:
     with pytest.raises(Misuse):

@@ -48,10 +48,13 @@ def measured_costs(measurements):
     """
     latest = {row["test"]: row for row in measurements if row["passed"]}
     users = Counter(fixture for row in latest.values() for fixture in row["fixtures"])
-    return {
-        test: row["seconds"] + sum(seconds / users[fixture] for fixture, seconds in row["fixtures"].items())
-        for test, row in latest.items()
-    }
+    teardowns = {fixture: seconds for row in measurements for fixture, seconds in row["teardowns"].items()}
+    costs = {}
+    for test, row in latest.items():
+        costs[test] = row["seconds"]
+        for fixture, setup_s in row["fixtures"].items():
+            costs[test] += (setup_s + teardowns.get(fixture, 0)) / users[fixture]
+    return costs
 
 
 def updated_costs(known, measured, existing):
@@ -69,13 +72,20 @@ def main():
     parser = argparse.ArgumentParser(prog="make costs", description=__doc__)
     parser.add_argument("files", nargs="*", type=Path, help="what `pytest --record-costs FILE` wrote")
     files = parser.parse_args().files or list(ROOT.glob("build/ci/*.jsonl"))
-    if not files or not all(file.is_file() for file in files):
+    if not files:
         parser.error("there are no measurements: run `.ci/run full`, or pytest with `--record-costs FILE`")
-    files.sort(key=lambda file: file.stat().st_mtime)
-    measured = measured_costs(json.loads(line) for file in files for line in file.read_bytes().splitlines())
-    costs = updated_costs(read_costs(), measured, existing_tests())
+    try:
+        files.sort(key=lambda file: file.stat().st_mtime)
+        measured = measured_costs([json.loads(line) for file in files for line in file.read_bytes().splitlines()])
+    except OSError as error:
+        parser.error(f"cannot read {error.filename}: {error.strerror}")
+    except (ValueError, KeyError, TypeError):
+        parser.error(f"expected whole lines of `--record-costs` in {', '.join(map(str, files))}")
+    known = read_costs()
+    costs = updated_costs(known, measured, existing_tests())
     TABLE.write_text(format_costs(costs), encoding="utf-8")
-    print(f"{len(measured)} tests were measured, and {TABLE.relative_to(ROOT)} lists {len(costs)}")  # noqa: T201
+    changes = f"gained {len(costs.keys() - known.keys())} and lost {len(known.keys() - costs.keys())}"
+    print(f"{len(measured)} tests were measured. {TABLE.relative_to(ROOT)} {changes}.")  # noqa: T201
 
 
 if __name__ == "__main__":

@@ -14,8 +14,13 @@ def pytest_addoption(parser):
 
 
 def pytest_configure(config):
-    if config.option.record_costs:
-        config.pluginmanager.register(CostRecorder(config.option.record_costs.resolve()))
+    if path := config.option.record_costs:
+        try:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.open("a").close()
+        except OSError as error:
+            raise pytest.UsageError(f"--record-costs cannot write to {path}: {error.strerror}") from error
+        config.pluginmanager.register(CostRecorder(path.resolve()))
 
 
 def active_seconds(monotonic=time.monotonic, open_file=open):
@@ -29,12 +34,12 @@ def active_seconds(monotonic=time.monotonic, open_file=open):
 
 
 class CostRecorder:
-    """Keeps shared fixtures apart, because the test that happens to come first would otherwise pay for them."""
+    """Keeps shared fixtures apart, because the test that happens to come first or last would otherwise pay for them."""
 
     def __init__(self, path):
-        path.parent.mkdir(parents=True, exist_ok=True)
         self._path = path
-        self._fixtures = {}  # name -> the id and the cost of its current instance
+        self._fixtures = {}  # definition -> the id of its current instance, and the cost of its set-up
+        self._teardowns = {}  # instance -> cost, for those that ended during the current test
         self._in_fixtures_s = 0.0
         self._passed = True
 
@@ -42,14 +47,23 @@ class CostRecorder:
     def pytest_fixture_setup(self, fixturedef, request):
         if fixturedef.scope == "function":
             return (yield)
+        instance = f"{request.node.nodeid}::{fixturedef.argname}[{request.param_index}]"
         started_s = self._own_seconds()
+
+        def begin_teardown():
+            nonlocal started_s
+            started_s = self._own_seconds()
+
+        def end_teardown():
+            self._teardowns[instance] = self._charge_to_fixtures(started_s)
+
+        # Finalizers run in reverse order, so these two enclose the fixture's own.
+        request.addfinalizer(end_teardown)
         try:
             return (yield)
         finally:
-            cost_s = self._own_seconds() - started_s
-            self._in_fixtures_s += cost_s
-            instance = f"{request.node.nodeid}::{fixturedef.argname}[{request.param_index}]"
-            self._fixtures[fixturedef] = (instance, cost_s)
+            self._fixtures[fixturedef] = (instance, self._charge_to_fixtures(started_s))
+            request.addfinalizer(begin_teardown)
 
     def pytest_runtest_logreport(self, report):
         self._passed &= report.passed
@@ -57,6 +71,7 @@ class CostRecorder:
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_protocol(self, item):
         self._passed = True
+        self._teardowns = {}
         started_s = self._own_seconds()
         result = yield
         definitions = [found for overrides in item._fixtureinfo.name2fixturedefs.values() for found in overrides]
@@ -65,10 +80,16 @@ class CostRecorder:
             "passed": self._passed,
             "seconds": self._own_seconds() - started_s,
             "fixtures": dict(self._fixtures[found] for found in definitions if found in self._fixtures),
+            "teardowns": self._teardowns,
         }
         with self._path.open("a", encoding="utf-8") as file:
             file.write(json.dumps(measurement) + "\n")
         return result
+
+    def _charge_to_fixtures(self, started_s):
+        cost_s = self._own_seconds() - started_s
+        self._in_fixtures_s += cost_s
+        return cost_s
 
     def _own_seconds(self):
         return active_seconds() - self._in_fixtures_s

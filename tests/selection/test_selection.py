@@ -39,10 +39,17 @@ def test_everything_that_a_run_or_a_part_names_exists():
             assert re.search(rf"(def|class) {re.escape(definition)}\b", (ROOT / path).read_text()), name
 
 
-def test_the_workflow_runs_every_part_nightly():
-    workflow = yaml.load((ROOT / ".github/workflows/nightly.yml").read_text(), yaml.BaseLoader)
-    assert workflow["on"]["schedule"]
-    assert workflow["jobs"]["full"]["strategy"]["matrix"]["part"] == ["checks", "demo", "planted", *PARTS]
+@pytest.mark.parametrize(
+    ("name", "event", "arguments"), [("ci", "pull_request", []), ("nightly", "schedule", ["full"])]
+)
+def test_the_workflows_run_all_that_the_script_offers(name, event, arguments):
+    refusal = subprocess.run([ROOT / ".ci/run", *arguments, "mistyped"], capture_output=True, text=True)
+    assert refusal.returncode == 2
+    offered = re.match("expected one of (.*), got mistyped", refusal.stderr)[1].split()
+    workflow = yaml.load((ROOT / f".github/workflows/{name}.yml").read_text(), yaml.BaseLoader)
+    assert event in workflow["on"]
+    assert list(workflow["jobs"][name]["strategy"]["matrix"].values()) == [offered]
+    assert not arguments or set(PARTS) <= set(offered)
 
 
 def test_every_tool_can_be_installed():
@@ -120,12 +127,12 @@ def test_tests_divide_a_shared_fixture_and_a_failure_has_no_cost(tmp_path):
         "import pytest\n"
         "from conftest import spent\n"
         "@pytest.fixture(scope='module')\n"
-        "def network(): spent.append(10)\n"
+        "def network(): spent.append(6); yield; spent.append(4)\n"
         "def test_first(network): spent.append(1)\n"
         "def test_fails(): raise AssertionError\n"
         "def test_second(network): spent.append(2)\n"
         "def test_alone(): spent.append(3)\n"
     )
     run_pytest(tmp_path, conftest, source, "--record-costs=costs.jsonl")
-    costs = measured_costs(map(json.loads, (tmp_path / "costs.jsonl").read_text().splitlines()))
+    costs = measured_costs([json.loads(line) for line in (tmp_path / "costs.jsonl").read_text().splitlines()])
     assert {test.partition("::test_")[2]: cost for test, cost in costs.items()} == {"first": 6, "second": 7, "alone": 3}
