@@ -102,7 +102,7 @@ def test_a_short_run_of_what_a_gateway_serves_reports_every_stage(tmp_path: Path
 def test_a_short_run_of_the_growth_benchmark_reports_every_cost():
     report = report_of("growth", "--crossings", "48", "--polls", "2", "--hours", "2")
     assert report["long"]["statements"] > 8 * report["short"]["statements"]
-    assert len(report["costs"]) == 11
+    assert len(report["costs"]) == 12
     assert min(each["ratio"] for each in report["costs"].values()) > 0
 
 
