@@ -141,6 +141,8 @@ class Day:
             return None
         ucrs = self.random.sample([*self.world.consignments], 1 + self.chance(0.25))
         mrn, plan = self.post.plan(ucrs)
+        if self.escort >= 7:
+            plan["burns_fuel"] = False  # this world has no fuel, which would explain a few kilograms of each loss
         truck = Truck(mrn, f"S{next(self.numbers)}", Counter({ucr: self.random.choice((20, 30)) for ucr in ucrs}))
         if self.say("plan", KZ_SYSTEM, mrn, plan) != "planned":
             return None

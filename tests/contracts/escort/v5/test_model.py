@@ -34,7 +34,14 @@ def test_the_record_stays_true_on_a_few_days(escort):
     assert_true(escort, range(6))
 
 
-@pytest.mark.parametrize("seed", [517, 934], ids=["equal goods are removed twice", "a wrong removal causes a breach"])
+@pytest.mark.parametrize(
+    "seed",
+    [
+        pytest.param(517, id="equal goods are removed twice"),
+        pytest.param(848, id="goods are lost on a long drive"),
+        pytest.param(934, id="a wrong removal causes a breach"),
+    ],
+)
 def test_the_record_stays_true_on_a_rare_day(escort, seed):
     assert_true(escort, [seed], steps=70)
 
