@@ -230,7 +230,7 @@ def planned_locks(tmp_path, *arguments):
         (["demo"], ["demo"]),
         (["demo", "DEMO=--short --connect --bridge"], ["demo", "connect", "bridge"]),
         (["up", "UP=--bridge"], ["demo", "bridge"]),
-        (["docs"], ["docs"]),
+        (["docs"], ["demo", "docs"]),
         (["test"], ["dev"]),
     ],
 )
