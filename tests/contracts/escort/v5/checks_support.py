@@ -31,7 +31,11 @@ def check_truck(day, truck):
     gone = counted(view, "exported", "breached")
     expect("true exports", not gone or gone == truck.crossed, truck.mrn, gone, truck.crossed)
     if truck.mrn in day.acknowledged and truck.place == "abroad":
-        expect("no lost acceptance", counted(view, "under_way", "exported", "breached"), truck.mrn)
+        # If others have used up its declaration, a truck can reserve nothing, and its acceptance opens a dispute.
+        findings = {finding["kind"] for finding in view["finding_details"]}
+        is_disputed_excess = view["state"] == "disputed" and "excess" in findings
+        is_counted = counted(view, "under_way", "exported", "breached")
+        expect("no lost acceptance", is_counted or is_disputed_excess, truck.mrn)
     for each in view["finding_details"]:
         if each["answered_by"] == "rule" and each["verdict"] == "misread":
             expect("true verdicts", each["statement"] in day.misreadings, truck.mrn, each)

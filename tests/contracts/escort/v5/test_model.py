@@ -40,6 +40,7 @@ def test_the_record_stays_true_on_a_few_days(escort):
         pytest.param(517, id="equal goods are removed twice"),
         pytest.param(848, id="goods are lost on a long drive"),
         pytest.param(934, id="a wrong removal causes a breach"),
+        pytest.param(2206, id="a truck crosses offline on a used-up declaration"),
     ],
 )
 def test_the_record_stays_true_on_a_rare_day(escort, seed):
