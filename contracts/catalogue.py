@@ -66,6 +66,7 @@ _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
     ("trip", 2): "trip.v2:TRIP_2",
     ("trip", 3): "trip.v3:TRIP_3",
     ("equipment", 1): "equipment.v1:EQUIPMENT",
+    ("equipment", 2): "equipment.v2:EQUIPMENT_2",
     ("weather", 1): "weather.v1:WEATHER",
     ("phytosanitary", 1): "phytosanitary.v1:PHYTOSANITARY",
     ("phytosanitary", 2): "phytosanitary.v2:PHYTOSANITARY_2",

@@ -6,6 +6,7 @@ import re
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
+from comity._contracts.equipment.subjects import escape_plate, unescape_plate
 from comity._contracts.kernel.identifiers import IdentifierError, parse_container
 from comity._contracts.kernel.notes import notes_of, notes_view
 from comity._contracts.kernel.plain_record import PlainRecord, load_plain
@@ -55,6 +56,11 @@ class Equipment(PlainRecord):
     entries: tuple[tuple[Any, ...], ...] = ()
     notes: tuple[tuple[Any, ...], ...] = ()
 
+    @classmethod
+    def key(cls, subject: str) -> str:
+        """Movements ask by the plain plate."""
+        return super().key(escape_plate(subject))
+
     def all_entries(self) -> list[RegisterEntry]:
         return [*map(RegisterEntry._make, self.entries)]
 
@@ -65,6 +71,7 @@ class Equipment(PlainRecord):
     def view(self) -> dict[str, Any]:
         return {
             **super().view(),
+            "subject": unescape_plate(self.subject),
             "notes": notes_view(notes_of(self.notes)),
             "entries": [each._asdict() for each in self.all_entries()],
         }

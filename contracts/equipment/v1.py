@@ -19,6 +19,7 @@ from comity._contracts.equipment.record import (
     parse_equipment,
     parse_tag,
 )
+from comity._contracts.equipment.subjects import unescape_plate
 from comity._contracts.kernel.container_types import parse_container_type
 from comity._contracts.kernel.listing import Listing, Summary, Task
 from comity._contracts.kernel.machine import ABSENT, OFFICER, AllowedSender, Context, Subject, Transition, refuses
@@ -151,7 +152,7 @@ def withdraw(ctx: Context) -> Equipment:
 
 
 def _summary(record: Equipment) -> Summary:
-    return Summary(record.state, record.since_ms)
+    return Summary(record.state, record.since_ms, title=unescape_plate(record.subject))
 
 
 def _tasks(record: Equipment, working: WorkingSet) -> list[Task]:

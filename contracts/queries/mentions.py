@@ -15,6 +15,7 @@ from itertools import islice
 from typing import Any
 
 from comity._contracts.catalogue import CONTRACTS
+from comity._contracts.equipment.subjects import plain_subject
 from comity._contracts.kernel.identifiers import (
     parse_container,
     parse_declaration_number,
@@ -162,7 +163,7 @@ def search_terms(kind: str, subject: str, payload: Mapping[Any, Any], issuer: st
         found[FINGERPRINT, fingerprint] = None
     contract = kind.partition(".")[0]
     if contract not in _SUBJECTS:
-        found[SUBJECT, subject] = None
+        found[SUBJECT, plain_subject(contract, subject)] = None
     paths = LISTINGS[contract].names if contract in LISTINGS else ()
     names = dict.fromkeys(name[:NAME_CHARS] for path in paths for name in _texts_at(payload, path))
     for name in islice(names, MAX_NAMES_PER_STATEMENT):

@@ -180,9 +180,11 @@ def signed_statement(
 
     `source` is the payload's file, which an error message then names.
     """
+    from comity._contracts.equipment.subjects import ledger_subject
     from comity._contracts.kernel.schema import PayloadError
     from comity._contracts.payloads import validate_signable
 
+    sub = ledger_subject(kind, sub)
     try:
         validate_signable(kind, sub, {str(name): value for name, value in payload.items()})
         return sign_statement(

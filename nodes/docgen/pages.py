@@ -76,6 +76,8 @@ How each earlier version differs from [today's](contracts.md). A network runs a 
 - `trip` 1: a carrier requests a trip.
 - `trip` 2: plates with Cyrillic letters.
 - `trip` 3: the tares of containers, and loading by crane.
+- `equipment` 2: plates with Chinese or Cyrillic characters. A subject has each as `_` and four hexadecimal digits, so
+  `CN/新G12345` is `CN/_65B0G12345`. The commands, the console and the SDKs take the plain plate.
 """
 
 _OUTCOMES_INTRODUCTION = """# Outcomes

@@ -547,13 +547,16 @@ TABLES = {
     ("trip", 1): _trip(),
     ("trip", 2): _trip(),
     ("trip", 3): _trip(),
-    ("equipment", 1): Table(
-        _taken(scales.EQUIPMENT),
-        _facts(scales.EQUIPMENT_FACTS),
-        Outcome.EQUIPMENT_UNKNOWN,
-        Outcome.EQUIPMENT_ALREADY_REGISTERED,
-        _no_row(Outcome.EQUIPMENT_TRANSITION_NOT_ALLOWED),
-        "register",
+    **dict.fromkeys(
+        (("equipment", 1), ("equipment", 2)),
+        Table(
+            _taken(scales.EQUIPMENT),
+            _facts(scales.EQUIPMENT_FACTS),
+            Outcome.EQUIPMENT_UNKNOWN,
+            Outcome.EQUIPMENT_ALREADY_REGISTERED,
+            _no_row(Outcome.EQUIPMENT_TRANSITION_NOT_ALLOWED),
+            "register",
+        ),
     ),
     ("weather", 1): Table(
         _taken(scales.WEATHER),

@@ -296,6 +296,10 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.Ledger]]] = {
         (name, 1): ([*states], partial(matrix_scales.ledger_in, name))
         for name, states in matrix_scales.HISTORIES.items()
     },
+    ("equipment", 2): (
+        [*matrix_scales.HISTORIES["equipment"]],
+        lambda state: matrix_scales.ledger_in("equipment", state).under("equipment", 2),
+    ),
     ("governance", 1): (PROPOSAL_STATES, proposal_in),
     ("governance", 2): (PROPOSAL_STATES, partial(proposal_in, version=2)),
     ("governance", 3): (PROPOSAL_STATES, partial(proposal_in, version=3)),

@@ -17,6 +17,7 @@ from comity._api.client.sdk.payloads import SealReading
 from comity._api.client.sender.files import with_files
 from comity._api.client.sender.trust import FollowedTrust
 from comity._api.documents.attachments.kinds import PHOTO
+from comity._contracts.equipment.subjects import ledger_subject
 from comity._contracts.escort.telemetry import Fix
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError
@@ -92,7 +93,7 @@ def payload_of(kind: str, subject: str, arguments: Payload) -> Payload:
         if "photo_sha256" in payload:
             raise PayloadError(Outcome.PAYLOAD_FIELD_UNKNOWN, "photo", "expected it or photo_sha256, got both")
         payload["photo_sha256"] = _photo_sha256(photo)
-    validate_signable(kind, subject, payload)
+    validate_signable(kind, ledger_subject(kind, subject), payload)
     return payload
 
 
@@ -153,7 +154,7 @@ class Identity:
             self.key,
             kind=kind,
             iss=self.participant,
-            sub=subject,
+            sub=ledger_subject(kind, subject),
             iat_s=int(time.time()),
             cti=_seed_of(arguments.get(IDEMPOTENCY_KEY)),
             payload=payload_of(kind, subject, arguments),

@@ -22,6 +22,7 @@ from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.declaration.v1.contract import DECLARATION
+from comity._contracts.equipment.subjects import plain_subject
 from comity._contracts.escort.record import Movement
 from comity._contracts.kernel.identify import KINDS, MAX_TEXT_CHARS, identify
 from comity._contracts.queries import search
@@ -276,7 +277,7 @@ def _document(
     elif isinstance(record, Movement):
         identifiers = movement_identifiers(record, declarations)
     else:
-        identifiers = {contract_of_record(record).subject.noun: subject}
+        identifiers = {contract_of_record(record).subject.noun: plain_subject(name, subject)}
     if question.kind == search.TEXT:
         question = IdentifierQuery(*search.split_position(each.position)[1:3])
     return {

@@ -14,6 +14,7 @@ from time import sleep
 import click
 
 from comity._contracts.catalogue import CONTRACTS
+from comity._contracts.equipment.subjects import plain_subject
 from comity._nodes.cli.next_commands import task_text
 from comity._nodes.cli.offline import DAY, progress_count
 from comity._nodes.cli.record_text import (
@@ -117,7 +118,7 @@ def queue(session: Session, post: str, limit: int, watch: bool) -> None:
     """Show what waits for you, in the order in which to serve it."""
     columns: _Columns = {
         "KIND": lambda each: _KINDS.get(each["contract"], each["contract"]),
-        "SUBJECT": lambda each: each["subject"],
+        "SUBJECT": lambda each: plain_subject(each["contract"], each["subject"]),
         "VEHICLE": lambda each: each["summary"]["vehicle"],
         "STATE": lambda each: each["summary"]["state"],
         **_SINCE,
@@ -286,7 +287,7 @@ def participants(session: Session, role: str | None, limit: int) -> None:
 def equipment(session: Session, state: str, limit: int) -> None:
     """List the tractors, trailers and containers in the register."""
     columns: _Columns = {
-        "PLATE OR CONTAINER": lambda each: each["subject"],
+        "PLATE OR CONTAINER": lambda each: each["record"]["subject"],
         "ENTRIES": lambda each: "; ".join(
             f"{entry['authority']}: {tare_text(entry)}" for entry in each["record"]["entries"]
         ),

@@ -35,6 +35,7 @@ from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.spelling import require_one_of
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import contract_of, kind_parts, read_record
+from comity._contracts.equipment.subjects import ledger_subject
 from comity._contracts.kernel.machine import ROLES, Contract
 from comity._contracts.official_documents.kinds import document_kinds
 from comity._contracts.queries import lists
@@ -207,6 +208,7 @@ async def view_record(
     history_from: Annotated[int, Query(ge=0, le=2**53, description="`history_next` of the previous answer.")] = 0,
 ) -> Response:
     declared = _listed_contract(contract)
+    subject = ledger_subject(contract, subject)
     validate_identifier(declared.subject.parse, subject)
     if not await gateway.access.may_see_record(caller, contract, subject):
         raise Problem("not_found")

@@ -30,6 +30,7 @@ from comity._api.gateway.routes.common import (
 )
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
+from comity._contracts.equipment.subjects import ledger_subject
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.reference.advice import advice_of, kinds_by_outcome
 from comity._contracts.reference.json_schema import payload_schemas
@@ -108,6 +109,7 @@ async def get_record(
     declared = contract_of(contract)
     if declared is None:
         raise Problem("not_found")
+    subject = ledger_subject(contract, subject)
     validate_identifier(declared.subject.parse, subject)
     if not await gateway.access.may_see_record(caller, contract, subject):
         raise Problem("not_found")

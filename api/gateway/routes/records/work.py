@@ -45,6 +45,7 @@ from comity._api.gateway.routes.reports.filters import FIGURE_REQUEST, FlowDep, 
 from comity._api.gateway.routes.spelling import require_one_of
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
+from comity._contracts.equipment.subjects import ledger_subject
 from comity._contracts.execute import contract_key
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.machine import Contract
@@ -324,6 +325,7 @@ async def get_possible(
     declared = contract_of(contract)
     if declared is None:
         raise Problem("not_found")
+    subject = ledger_subject(contract, subject)
     try:
         declared.subject.parse(subject)
     except IdentifierError as error:

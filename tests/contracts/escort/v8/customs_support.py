@@ -1,5 +1,6 @@
 """What customs prepares under `escort` 8, on any `Post`: second officers, named lanes, the register and the weather."""
 
+from comity._contracts.equipment.subjects import escape_plate
 from comity._contracts.escort.summary.movement import summarise
 from comity._contracts.proofs.assessment.result import Assessment
 from tests.contracts import corridor as c
@@ -22,6 +23,7 @@ def lane(p, name, *steps):
 
 
 def attest(p, subject, tare_kg, *, adopted=False, **particulars):
+    subject = escape_plate(subject)
     entry = {"tare_g": round(tare_kg * 1000), **particulars}
     p.do("equipment.register", KZ, subject, entry)
     p.do("equipment.attest", colleague(p), subject, entry)
