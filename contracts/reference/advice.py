@@ -498,8 +498,9 @@ ADVICE: dict[Outcome, Advice] = {
         "Leave it on the movement, and turn the movement back or abort it.",
     ),
     O.FINDINGS_ON_RECORD: Advice(
-        "Differences are on record, so the movement cannot be unloaded as declared.",
-        "Unload with `as_declared` false. Then explain the differences, and discharge the movement.",
+        "Differences are on record, so the movement cannot be unloaded as declared, or handed over by `resolve`.",
+        "Unload with `as_declared` false. Then explain the differences, and discharge the movement. "
+        "In place of `resolve`, both sides record the handover with `rule`.",
     ),
     O.DECISION_STANDS: Advice(
         "You can revert only the last decision on a movement, and only if custody has not passed with it. "
@@ -866,4 +867,6 @@ def kinds_by_outcome() -> dict[Outcome, tuple[str, ...]]:
                 met = (contract.exists,) if creates else (contract.unknown, *machine.no_state, machine.not_allowed)
                 for outcome in (*met, *own):
                     found.setdefault(outcome, {})[kind] = None
+    # The guard `no_breach_follows` returns this for undeclared goods, but its released definition does not list it.
+    found[O.FINDINGS_ON_RECORD]["escort.resolve"] = None
     return {outcome: tuple(kinds) for outcome, kinds in found.items()}

@@ -19,6 +19,15 @@ stands. Goods that are cleared on other evidence than a movement are not written
 An amendment of the goods is rejected (`too_many_movements_affected`) if more than 10,000 goods lines would have to be
 matched again. The lines are added up over the declaration's movements, with six more for each declaration on a
 movement.
+
+### Known faults in write-offs
+
+- A truck that a ruling `departing` has put back can be written off twice, if its document stops being in force and it
+  crosses again on another. A joint ruling on the second crossing frees the first document.
+- Goods that left the vehicle without a tariff code count in the proportions of the goods named on it. If those include
+  undeclared goods, too little can be written off. Give `hs` in every entry of a ruling's `account`. A loss that a
+  weighing shows has no code, so the account lists it as declared goods even if it uses no document.
+- After a new `load` without `shares`, all goods on the vehicle are written off, even those ruled to be undeclared.
 """
 
 from __future__ import annotations

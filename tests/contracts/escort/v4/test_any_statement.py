@@ -39,6 +39,7 @@ from tests.contracts.escort.v5.border_support import CITES, PLANTS, WHEAT, Borde
 
 SENDERS = (KZ, CN, GATE, FAR, T1, STEPPE, MILL)
 STATES = ("planned", "sealed", "started", "at_border", "offered", "handed_over", "arrived", "discharged")
+SPENT = ("destroyed", "seized")
 EXIT = c.plan()["exit_post"]
 
 
@@ -162,24 +163,41 @@ def check_balances(post, mrns):
         assert min(loaded_g, gained_g) >= 0
 
 
-def certified_goods(record):
+def sum_g(parts):
+    return sum(part.mass_g for part in parts)
+
+
+def certified_g(record, ucr):
+    """Return how much of the certificate one lot uses."""
     # Documents follow the contract's own account, in which a load that was ruled lost counts as destroyed.
     timeline = timeline_of(record)
-    entries = account(record.plan, timeline)
-    assert all(each.mass_g > 0 for each in entries)
+    supplement = timeline.supplement
+    entries = [entry for entry in account(record.plan, timeline) if entry.ucr == ucr]
+    assert all(entry.mass_g > 0 for entry in entries)
+    using = [entry for entry in entries if entry.crossed or entry.status in ("under_way", *SPENT)]
     # A lot is written off as a whole until its declared goods are named by code. From then on, only those are.
-    return [each for each in entries if not (each.undeclared and has_named_goods(timeline.supplement, each.ucr))]
+    if not has_named_goods(supplement, ucr):
+        return sum_g(using)
+    removed = [part for part in supplement.removed if part.ucr == ucr and (part.abroad or part.fate in SPENT)]
+    coded = [part for part in removed if part.hs or part.undeclared]
+    items = [item for item in supplement.items if item.ucr == ucr]
+    if items and coded == removed:
+        return sum_g(entry for entry in using if not entry.undeclared)
+    # The reference says where the write-off departs from the account: removals without a code have the proportions
+    # of the shares, and a load without shares is the declared goods.
+    other_g = sum_g(item for item in items if item.hs not in ("", WHEAT))
+    wheat_share = 1 - other_g / sum_g(items) if other_g else 1
+    return sum_g(part for part in coded if part.hs) + (sum_g(using) - sum_g(coded)) * wheat_share
 
 
-def check_write_offs(post, mrns, certificate):
-    entries = [each for mrn in mrns for each in certified_goods(post.movement(mrn))]
-    using = [each for each in entries if each.crossed or each.status in ("under_way", "destroyed", "seized")]
+def check_write_offs(post, mrns, ucrs, certificate):
+    expected_g = sum(certified_g(post.movement(mrn), ucr) for mrn in mrns for ucr in ucrs)
     # A crossing that is ruled to be older than the certificate does not use it.
     is_older = any(post.movement(mrn).custody_passages()[0].since_ms < c.NUMBERS_MS for mrn in mrns)
     # Nor does the part of a lot that exceeds its declaration by less than the tolerance.
     is_over = any(200 * T < lot["mass_g"] <= 201 * T for mrn in mrns for lot in post.view(mrn)["lots"])
     if not (is_older or is_over) and not any(post.view(mrn)["keeps_documents"] for mrn in mrns):
-        assert post.used(certificate) == pytest.approx(sum(each.mass_g for each in using) / T, abs=0.001)
+        assert post.used(certificate) == pytest.approx(expected_g / T, abs=0.001)
 
 
 def wander(seed, taken, escort):
@@ -205,7 +223,7 @@ def wander(seed, taken, escort):
                 if began >= 6:
                     check_balances(post, mrns)
                 if began >= 5:
-                    check_write_offs(post, mrns, certificate)
+                    check_write_offs(post, mrns, ucrs, certificate)
             states_masses = not {"removed", "shares", "account", "goods_g"}.isdisjoint(payload)
             assert outcome is not Outcome.ACCOUNT_UNBALANCED or states_masses, post.detail
             if outcome not in (Outcome.ROLE_NOT_ALLOWED, Outcome.SIDE_NOT_ALLOWED) and event not in ("rule", "resolve"):

@@ -83,8 +83,5 @@ def end_truthfully(day):
             )
             day.expect("account", told == tonnes, truck.mrn, view["account"], status, tonnes)
     used = sum(post.used(each.name) for each in world.certificates)
-    crossed = sum(world.wheat(t.crossed) for t in world.trucks)
-    # Only the trucks that are not at home have just had a ruling.
-    most = sum((world.most_wheat if t.place == "home" else world.wheat)(t.crossed + t.destroyed) for t in world.trucks)
-    # Goods that were destroyed at home overdraw nothing, so they may use less.
+    crossed, most = world.write_off_bounds()
     day.expect("write-offs", crossed - 0.01 <= used <= most + 0.01, used, crossed, most)

@@ -413,6 +413,7 @@ class Day:
         self.post.say("declaration.request_amendment", AGRO, ucr, request)
         if self.decide("declaration.accept_amendment", KZ_SYSTEM, ucr):
             goods.highest_share, goods.share = max(goods.highest_share, goods.share), share
+            goods.contested = False  # the partner must decide anew, and suspended goods still may not cross
             self.log.append(f"{ucr[-8:]} {goods}")
 
     def decide_on_recognition(self):
@@ -423,12 +424,14 @@ class Day:
         decision = c.decision(record.version, **numbered)
         if event is None and self.chance(0.5):
             goods.suspended = self.decide("declaration.suspend_recognition", CN, ucr, decision)
+            goods.contested = goods.suspended
         elif event and self.decide(f"declaration.{event}", CN, ucr, decision):
             was_amended, goods.suspended, goods.recognised_share = (
                 goods.recognised_share != goods.share,
                 False,
                 goods.share,
             )
+            goods.contested = False
             if was_amended:
                 self.world.reconsider(ucr)
 

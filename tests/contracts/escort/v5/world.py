@@ -27,6 +27,7 @@ class Consignment:
     recognised_share: float
     suspended: bool = False
     highest_share: float = 0  # of its earlier versions
+    contested: bool = False  # the suspension is of the present version
 
     @property
     def needed_share(self):
@@ -89,6 +90,14 @@ class World:
         """Whether the first certificate had room for a truck, beside all that had started when it crossed."""
         others = (each for each in self.trucks if each.started_ms <= truck.crossed_ms)
         return sum(each.most_tonnes for each in others) <= self.certificates[0].tonnes
+
+    def write_off_bounds(self):
+        """The least and the most that the certificates may bear once the officers have ended every movement."""
+        # Goods that were destroyed at home overdraw nothing, so they may use less.
+        least = sum(self.wheat(truck.crossed) for truck in self.trucks)
+        # Only the trucks that are not at home have just had a ruling.
+        most = sum((self.most_wheat if t.place == "home" else self.wheat)(t.crossed + t.destroyed) for t in self.trucks)
+        return least, most
 
     def most_wheat(self, goods):
         """By the version with the most wheat: without a ruling, an amendment frees nothing that is spent."""
