@@ -11,5 +11,7 @@ MAX_TRUCKS_ASIDE: Final = 20
 MAX_PHOTOS_PER_VISIT: Final = 6
 MAX_LIVE_PHOTO_BYTES: Final = 2 * 1024 * 1024
 MAX_ORDERS_PER_LANE: Final = 32
+MAX_HOLDS: Final = 1000
+MAX_HOLDS_PER_ORDER: Final = 4
 # A lane that has not reported for this long is silent, and its instructions are withdrawn.
 SILENT_AFTER_S: Final = 8.0
