@@ -10,6 +10,7 @@ import itertools
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from hashlib import sha256
+from types import SimpleNamespace
 from typing import Any
 
 from comity._contracts.declaration.record import Declaration, load_declaration
@@ -23,7 +24,7 @@ from comity._contracts.registry.record import Participant, load_participant
 from comity._ledger.algorithms import EDDSA, PrivateKey, PublicKey
 from comity._ledger.cbor import encode
 from comity._ledger.errors import Untrue
-from comity._ledger.statement import Statement
+from comity._ledger.statement import Statement, sign_statement
 from comity._ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator
 
 START_MS = 1_790_000_000_000
@@ -135,13 +136,18 @@ CHECK = FakeKeyCheck()
 _COUNTER = itertools.count(1)
 
 
+_BLANK_SIGNER: Any = SimpleNamespace(public=KEYS["kz/auditor"], sign=lambda _: bytes(64))
+
+
 def fake_statement(
     kind: str, iss: str, sub: str, payload: Mapping[str, Any], iat_s: int, key: PublicKey | None = None
 ) -> Statement:
+    """Return a statement with a fake signature. Raises Misuse if no real statement could say the same."""
     key = key or KEYS[iss]
     number = next(_COUNTER)
     raw = b"fake %d" % number
     decoded: Any = dict(payload)
+    sign_statement(_BLANK_SIGNER, kind=kind, iss=iss, sub=sub, iat_s=iat_s, cti=bytes(16), payload=decoded)
     return Statement(
         raw,
         EDDSA,

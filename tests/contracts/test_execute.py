@@ -41,7 +41,7 @@ def test_rejection_reasons_are_checked_in_a_fixed_order() -> None:
     stranger = c.key_of("stranger")
     wrong: dict[str, Any] = {
         "kind": "escort.fly",
-        "sub": "not an mrn",
+        "sub": "not-an-mrn",
         "payload": {"mass_g": 1},
         "iss": "kz/nobody",
         "key": stranger,

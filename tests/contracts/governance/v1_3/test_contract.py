@@ -287,7 +287,7 @@ def test_what_may_be_proposed(ledger: Governed, changes: list[dict[str, Any]], o
         {},
         LAPSE | WIDER | contract("escort", 1, 2),
         {"parameter": {"name": "offer_lapse_s", "to": 1}},
-        {"parameter": {"name": "offer_lapse_s", "from": 1.5, "to": 1}},
+        {"parameter": {"name": "offer_lapse_s", "from": b"1", "to": 1}},
         {"contract": {"name": "Escort", "from": 1, "to": 2, "release": "1"}},
         {"log_key": {"authority": "kz-kgd", "from": b"short", "to": bytes(32)}},
     ],
