@@ -408,6 +408,7 @@ class Trip:
             "declarations": [self.ucr],
             "truck": truck.id,
             "vehicle": truck.vehicle,
+            **({"trailer": truck.trailer, "manned": truck.manned} if truck.trailer else {}),
             "carrier": self.carrier,
             "receiver": self._receiver(),
             "containers": [self.container],
@@ -422,7 +423,8 @@ class Trip:
     async def plan(self) -> None:
         traffic, plan = self.traffic, self.plan_payload()
         if traffic._has_routine and self.carrier in traffic._keys:
-            terms = {name: plan[name] for name in ("declarations", "truck", "vehicle", "receiver", "containers")}
+            requested = ("declarations", "truck", "vehicle", "trailer", "manned", "receiver", "containers")
+            terms = {name: plan[name] for name in requested if name in plan}
             await traffic.say(
                 self.carrier, self.home.name, "trip.request", self.ucr, {"departure": self.home.name, **terms}
             )

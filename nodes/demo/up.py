@@ -36,12 +36,14 @@ from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.keys.loader import private_key
 from comity._ledger.tlog.entry import Genesis, parse_entry
+from comity._nodes.config.founding_parameters import with_recommended_values
 from comity._nodes.demo.authoring.scenario import Scenario, shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.clerks import Clerks, is_left_to_routine
 from comity._nodes.demo.contexts import key_file, write_contexts
 from comity._nodes.demo.dashboard import Dashboard
 from comity._nodes.demo.history import DAY_S, RecordedTraffic
+from comity._nodes.demo.mixed_fleet import with_mixed_fleet
 from comity._nodes.demo.network import READY_TIMEOUT_S, RunningNetwork
 from comity._nodes.demo.pictures import copy_from, picture, upload_photo
 from comity._nodes.demo.routine import routine_steps
@@ -49,7 +51,13 @@ from comity._nodes.demo.script_player import COSE_ALGORITHMS
 from comity._nodes.demo.steps import CheckFailed
 from comity._nodes.demo.traffic import TrafficCounts, TrafficGenerator, TrafficTiming
 from comity._nodes.setup.provisioning.node_folders import write_new
-from comity._nodes.setup.provisioning.rehearsal_network import Network, document_statements, init_network, load_network
+from comity._nodes.setup.provisioning.rehearsal_network import (
+    Network,
+    contracts_of,
+    document_statements,
+    init_network,
+    load_network,
+)
 
 ENROL_EVERY_S: Final = 0.3
 VISITOR_KEY_MS: Final = 7 * 86_400_000
@@ -117,8 +125,8 @@ async def demonstration(
 ) -> AsyncIterator[DemoNetwork]:
     """Start the network, resuming any that is in the folder, and stop it afterwards. Raises CheckFailed.
 
-    A new network begins with `history_days` of simulated traffic. With `_routine`, it has the pilot's corridor file,
-    and connectors take the routine steps of the records that this function allows.
+    A new network begins with `history_days` of simulated traffic. With `_routine`, it has the pilot's corridor file
+    and a mixed fleet, and connectors take the routine steps of the records that this function allows.
     """
     scenario = load_scenario(shipped_scenario())
     history_days = 0 if (root / "network").exists() else history_days
@@ -129,6 +137,8 @@ async def demonstration(
     genesis = cast(Genesis, parse_entry(network.genesis.read_bytes()))
     versions = tuple(f"{name}:{genesis.contracts.get(name, 1)}" for name in ("registry", "declaration", "escort"))
     scenario = replace(scenario, contracts=versions)
+    if _routine is not None and scenario.records_findings:
+        scenario = with_mixed_fleet(scenario)
     keys = _keys(root, network, scenario)
     try:
         history = await _record_history(scenario, keys, network) if history_days else None
@@ -295,7 +305,7 @@ def _network(root: Path, scenario: Scenario, history_days: int = 0, validators: 
         origin=scenario.origin,
         authorities=[(each.name, each.country) for each in scenario.authorities],
         validators_per_authority=validators,
-        parameters=scenario.parameters,
+        parameters=with_recommended_values(scenario.parameters, contracts_of(scenario.contracts)),
         documents=True,
         time_ms=int(time.time() - history_days * DAY_S) * 1000,
     )

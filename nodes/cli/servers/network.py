@@ -154,7 +154,7 @@ def network_init(
             witness=witness,
             majority=majority,
             contracts=contracts_of(contracts),
-            parameters=_parameters(parameters, corridor),
+            parameters=_parameters(parameters, corridor, contracts),
             documents=documents,
             production=production,
         )
@@ -264,9 +264,11 @@ def _pairs(texts: tuple[str, ...], option: str) -> dict[str, str]:
     return pairs
 
 
-def _parameters(texts: tuple[str, ...], corridor: Corridor | None) -> dict[str, int | str]:
+def _parameters(texts: tuple[str, ...], corridor: Corridor | None, contracts: tuple[str, ...]) -> dict[str, int | str]:
     from comity._contracts.kernel.parameters import PARAMETERS, IntegerParameter, check_parameter, find_contradiction
     from comity._ledger.errors import Misuse
+    from comity._nodes.config.founding_parameters import with_recommended_values
+    from comity._nodes.setup.provisioning.rehearsal_network import contracts_of
 
     values: dict[str, int | str] = {} if corridor is None else {"corridor": corridor.text()}
     for name, text in _pairs(texts, "parameter").items():
@@ -282,7 +284,7 @@ def _parameters(texts: tuple[str, ...], corridor: Corridor | None) -> dict[str, 
     wrong = find_contradiction(lambda name: values.get(name, PARAMETERS[name].default))
     if wrong is not None:
         _usage_error(f"--parameter: {wrong}")
-    return values
+    return with_recommended_values(values, contracts_of(contracts))
 
 
 # --- two real authorities --------------------------------------------------------------------------------------------
@@ -383,7 +385,9 @@ def network_terms(
 
     try:
         now_ms = time.time_ns() // 1_000_000
-        terms = NetworkTerms(origin, now_ms, majority, contracts_of(contracts), _parameters(parameters, corridor))
+        terms = NetworkTerms(
+            origin, now_ms, majority, contracts_of(contracts), _parameters(parameters, corridor, contracts)
+        )
         if production:
             terms = replace(terms, majority=True, parameters=with_production_values(terms.parameters), production=True)
         data = terms.text().encode()

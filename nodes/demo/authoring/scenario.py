@@ -77,6 +77,8 @@ class Truck:
     carrier: str
     vehicle: str
     link: str
+    trailer: str = ""
+    manned: bool = False
 
     @property
     def driverless(self) -> bool:

@@ -1,0 +1,52 @@
+"""The trucks and goods of `comity up`: several countries' tractors with trailers, some drivers, and fresh produce."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Final
+
+from comity._nodes.demo.authoring.scenario import Goods, Scenario
+
+# By the country in which they load: the tractor, its trailer, and whether it has a driver.
+_TRUCKS: Final = {
+    "KZ": (
+        ("KZ/417BKA18", "KZ/52CTA18", False),
+        ("CN/新G30762", "CN/新G4175挂", False),
+        ("RU/K574MT22", "RU/AP391622", True),
+        ("KZ/905DSE16", "KZ/71HNB16", True),
+    ),
+    "CN": (
+        ("CN/新G61409", "CN/新G2093挂", False),
+        ("CN/甘F27531", "CN/甘F6604挂", True),
+        ("UZ/01742KHA", "UZ/015936BA", True),
+        ("CN/新A94026", "CN/新A7351挂", False),
+    ),
+}
+_PRODUCE: Final = (
+    Goods("070200", "Tomatoes, fresh", 20_400_000, 2_040),
+    Goods("070960", "Peppers, sweet, fresh", 17_200_000, 1_720),
+    Goods("080521", "Mandarins, fresh", 21_600_000, 2_160),
+)
+
+
+def with_mixed_fleet(scenario: Scenario) -> Scenario:
+    """Return the scenario with these plates on each side's first trucks, and with produce among China's exports."""
+    trucks = dict(scenario.trucks)
+    for country, plates in _TRUCKS.items():
+        own = (truck for truck in scenario.trucks.values() if truck.id.startswith(f"{country.lower()}/"))
+        for truck, (vehicle, trailer, manned) in zip(own, plates, strict=False):
+            trucks[truck.id] = replace(truck, vehicle=vehicle, trailer=trailer, manned=manned)
+    model = next(
+        export for export in scenario.declarations.values() if (export.origin, export.decision) == ("CN", "release")
+    )
+    produce = {
+        goods.hs: replace(
+            model,
+            consignor="Tacheng Fresh Produce",
+            consignee="Semey Market",
+            goods=(goods,),
+            gross_mass_g=goods.mass_g,
+        )
+        for goods in _PRODUCE
+    }
+    return replace(scenario, trucks=trucks, declarations=scenario.declarations | produce)
