@@ -91,9 +91,11 @@ def canonical_identifier(parse: Callable[[str], object], text: str, what: str) -
     """Return the canonical form of an identifier that a user typed. Exit with an error if it is invalid."""
     from comity._contracts.kernel.identifiers import IdentifierError
     from comity._contracts.kernel.identify import normalise_identifier
+    from comity._contracts.kernel.plates import parse_any_vehicle
+    from comity._contracts.kernel.typed_plates import typed_vehicle
 
     try:
-        return normalise_identifier(parse, text)
+        return typed_vehicle(text) if parse is parse_any_vehicle else normalise_identifier(parse, text)
     except IdentifierError as error:
         stop(f"{what}: {error}", EXIT_USAGE)
 

@@ -13,6 +13,7 @@ from pathlib import Path
 
 import click
 
+from comity._contracts.kernel.typed_plates import without_chinese
 from comity._nodes.cli.connection import connect
 from comity._nodes.cli.contexts.defaults import resolve
 from comity._nodes.cli.keys import KEY
@@ -52,7 +53,8 @@ def _subjects(contract: str, ctx: click.Context) -> Iterator[str]:
     with connect(options["--gateway"], options["--as"], key) as client:
         if contract == "escort":
             for trip in islice(client._listed("trips", {}), _LATEST_RECORDS):
-                yield from (trip["vehicle"].rpartition("/")[2], trip["vehicle"], trip["mrn"])
+                plate = trip["vehicle"].rpartition("/")[2]
+                yield from (plate, without_chinese(plate), trip["vehicle"], trip["mrn"])
         elif contract == "declaration":
             newest = client._listed("declarations", {"order": "newest"})
             yield from (each["ucr"] for each in islice(newest, _LATEST_RECORDS))

@@ -11,9 +11,8 @@ import click
 
 from comity._api.documents.formats.names import plain_key
 from comity._contracts.catalogue import CONTRACTS, newest_versions
-from comity._contracts.equipment.record import is_container
-from comity._contracts.kernel.identifiers import parse_container, parse_mrn
-from comity._contracts.kernel.plates import parse_any_vehicle
+from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
+from comity._contracts.kernel.typed_plates import typed_equipment, without_chinese
 from comity._contracts.official_documents.ids import ID_PATTERN, document_id, parse_document_id
 from comity._nodes.cli.offline import canonical_identifier, stop
 from comity._nodes.cli.text import local_time
@@ -42,8 +41,10 @@ def subject_of(client: Client, contract: str, typed: str, purpose: Purpose = "qu
     if contract == "escort":
         return mrn_of(client, typed, purpose)
     if contract == "equipment":
-        is_number = is_container(typed) and typed.strip()[:4].isalpha()
-        return canonical_identifier(parse_container if is_number else parse_any_vehicle, typed, NOUNS[contract])
+        try:
+            return typed_equipment(typed)
+        except IdentifierError as error:
+            stop(f"{NOUNS[contract]}: {error}", EXIT_USAGE)
     if contract == "document":
         return typed_id(typed)
     return canonical_identifier(CONTRACTS[contract, newest_versions()[contract]].subject.parse, typed, NOUNS[contract])
@@ -70,7 +71,7 @@ def mrn_of(client: Client, typed: str, purpose: Purpose) -> str:
         unknown = f"{typed!r:.60} is neither an MRN nor the plate of a movement that you may see"
         stop(f"{unknown}; `comity find` also searches for parts, containers and seals", EXIT_USAGE)
     if len(vehicles) > 1:
-        stop(f"{typed} may mean {' or '.join(vehicles)}: add the country", EXIT_USAGE)
+        stop(f"{typed} may mean {' or '.join(vehicles)}: add the country, and any province", EXIT_USAGE)
     trips.sort(key=lambda each: -each["first_entry"])
     fitting = [each for each in trips if is_in_final_state(each) == (purpose == "certificate")]
     if purpose == "decision" and len(fitting) != 1:
@@ -91,7 +92,8 @@ def mrn_of(client: Client, typed: str, purpose: Purpose) -> str:
 def _has_plate(found: dict[str, Any], typed: str) -> bool:
     """The search also finds parts of plates and former vehicles, and neither names a truck for certain."""
     vehicle = found["identifiers"]["vehicle"] if found["contract"] == "escort" else ""
-    return plain_key(typed) in (plain_key(vehicle), plain_key(vehicle.partition("/")[2]))
+    plate = vehicle.partition("/")[2]
+    return plain_key(typed) in map(plain_key, (vehicle, plate, without_chinese(plate)))
 
 
 def _trip_text(found: dict[str, Any]) -> str:

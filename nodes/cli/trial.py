@@ -8,6 +8,7 @@ from typing import NoReturn
 
 import click
 
+from comity._contracts.equipment.subjects import plain_subject
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.reference.advice import advice_of
 from comity._ledger.statement import parse_statement
@@ -30,7 +31,7 @@ def try_and_exit(raw: bytes) -> NoReturn:
     if command_parameter("as_json"):
         click.echo(json.dumps({"dry_run": True, "subject": statement.sub, "kind": statement.kind, **result}, indent=2))
     else:
-        for line in (*_lines(statement.sub, result), "dry run: nothing was signed"):
+        for line in (*_lines(plain_subject(statement.kind, statement.sub), result), "dry run: nothing was signed"):
             click.echo(printable_line(line))
     raise SystemExit({"accepted": EXIT_OK, "rejected": EXIT_FAILED}.get(result["result"], EXIT_UNAVAILABLE))
 

@@ -8,6 +8,7 @@ from comity._contracts.kernel.identifier_forms import IDENTIFIER_PATTERNS
 from comity._contracts.kernel.identifiers import parse_container, parse_participant_id, parse_seal, parse_vehicle
 from comity._contracts.official_documents.ids import document_id
 from tests.browser.console_support import LANGUAGES
+from tests.contracts.kernel.plates_support import DOUBTS, SPELLINGS
 
 VALUES = (0, 1, 12, 60, 100, 999, 3_600, 33_400, 33_412, 1_000_000, 33_400_000, 33_412_000, 33_412_007, 9_999_999_999)
 IN_GRAMS = {"scale": 1000}
@@ -98,3 +99,8 @@ def test_exported_text_is_no_formula_and_numbers_stay_numbers(call):
 
 def test_an_empty_item_of_a_list_is_shown_as_a_dash(call):
     assert call([["en", "ui/payload", "Value", {"name": "changes", "value": None}]]) == ["—"]
+
+
+def test_a_form_reads_and_queries_plates_as_commands_do(call):
+    assert call([["en", "core/parse", "vehicleId", text, "", [], "TR"] for text in SPELLINGS]) == [*SPELLINGS.values()]
+    assert call([["en", "core/parse", "plateDoubt", *case] for case in DOUBTS]) == [*DOUBTS.values()]

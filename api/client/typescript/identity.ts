@@ -1,7 +1,7 @@
 // Who a connection signs as, and whom it trusts. The console's modules do the signing, and the verifier's the checks.
 
 import { encode, fromBase64, hex, sha256, utf8 } from "../../console/core/bytes.js";
-import { now_s, publicKeyOf, renewingTokens, signStatement } from "../../console/core/signing.js";
+import { ledgerSubject, now_s, publicKeyOf, renewingTokens, signStatement } from "../../console/core/signing.js";
 import { verify } from "../../verify/checks.js";
 import { parseStatement } from "../../verify/records.js";
 import { parseAnyPolicy } from "../../verify/trust.js";
@@ -70,7 +70,8 @@ export async function readStatement(raw: Uint8Array) {
 }
 
 /** Return what makes two calls the same one. */
-export const callOf = (kind: string, subject: string, payload: object) => `${kind} ${subject} ${hex(encode(payload))}`;
+export const callOf = (kind: string, subject: string, payload: object) =>
+  `${kind} ${ledgerSubject(kind, subject)} ${hex(encode(payload))}`;
 
 /** Return the payload of a call, with the hash of a `photo` in its place. */
 export async function payloadOf({ photo, ...payload }: { photo?: Uint8Array }): Promise<object> {
@@ -130,7 +131,7 @@ export async function identityOf(
         ...(await signStatement(signer, ledger, { kind, subject, payload })),
         kind,
         iss: participant,
-        sub: subject,
+        sub: ledgerSubject(kind, subject),
       };
     },
   };

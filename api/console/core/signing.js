@@ -74,12 +74,36 @@ async function newCti(ledger, subject) {
 }
 
 /**
+ * Return a subject as statements have it. The register escapes a plate, as contracts/equipment/subjects.py describes.
+ * @param {string} kind a contract, or a kind of statement
+ * @param {string} subject
+ */
+export function ledgerSubject(kind, subject) {
+  if (kind.split(".")[0] !== "equipment") return subject;
+  return subject.replace(
+    /[\u0080-\uffff]/g,
+    (char) => `_${char.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}`,
+  );
+}
+
+/**
+ * Return a subject as people know it.
+ * @param {string} kind a contract, or a kind of statement
+ * @param {string} subject
+ */
+export function plainSubject(kind, subject) {
+  if (kind.split(".")[0] !== "equipment") return subject;
+  return subject.replace(/_([0-9A-F]{4})/g, (_, digits) => String.fromCharCode(Number.parseInt(digits, 16)));
+}
+
+/**
  * @param {SigningKey} key
  * @param {string} ledger
  * @param {{ kind: string, subject: string, payload: object }} statement
  * @returns {Promise<{ raw: Uint8Array<ArrayBuffer>, id: string }>}
  */
-export async function signStatement(key, ledger, { kind, subject, payload }) {
+export async function signStatement(key, ledger, { kind, subject: plain, payload }) {
+  const subject = ledgerSubject(kind, plain);
   const claims = new Map().set(1, key.participant).set(2, subject);
   claims.set(6, now_s()).set(7, await newCti(ledger, subject));
   const contentType = `application/comity.${kind}.v1+cbor`;

@@ -5,6 +5,7 @@ import { GatewayError } from "../core/gateway.js";
 import { classes, html } from "../core/html.js";
 import { t } from "../core/i18n.js";
 import { href, recordHref } from "../core/router.js";
+import { plainSubject } from "../core/signing.js";
 import { errorText } from "../core/terms.js";
 import { useEffect, useId, useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
 import ICONS from "../vendor/icons.js";
@@ -246,7 +247,7 @@ export const Time = ({ ms }) => (ms ? html`<time datetime=${new Date(ms).toISOSt
  * @param {{ contract: string, subject: string, children?: Content }} props
  */
 export const RecordLink = ({ contract, subject, children }) =>
-  html`<a class="record-link" href=${recordHref(contract, subject)}>${children ?? subject}</a>`;
+  html`<a class="record-link" href=${recordHref(contract, subject)}>${children ?? plainSubject(contract, subject)}</a>`;
 
 /**
  * Link a fact to the log entry that states it.

@@ -23,6 +23,7 @@ import {
   parseDegrees,
   parseMass,
   parseNumber,
+  plateDoubt,
   VEHICLE_ID,
   vehicleId,
 } from "../core/parse.js";
@@ -310,7 +311,14 @@ export function MomentField(props) {
  */
 export function VehicleField(props) {
   const { form, name, label, what = label, known = [], usual } = props;
-  const field = useField(props, (id) => !VEHICLE_ID.test(id) && t("form.wrong_format", { what }));
+  // A confirmation is of one plate, so another one is queried again.
+  const confirmation = () => `${name}#unusual ${form.get(name)}`;
+  const field = useField(props, (id) => {
+    if (!VEHICLE_ID.test(id)) return t("form.wrong_format", { what });
+    const doubt = !form.get(confirmation()) && plateDoubt(id, name);
+    return doubt ? t(doubt, { plate: id }) : false;
+  });
+  const isQueried = (field.error || form.get(confirmation())) && plateDoubt(field.value ?? "", name);
   const [typed, setTyped] = useState({ text: "", id: /** @type {string | undefined} */ (undefined) });
   const [first] = useState((field.value ?? usual ?? ownCountry()).split("/")[0]);
   const [chosen, setChosen] = useState("");
@@ -322,7 +330,7 @@ export function VehicleField(props) {
   const enter = (plate, register) => {
     // Unless a country was chosen, a vehicle that has travelled before is meant.
     const same = register ? [] : known.filter((each) => vehicleId(plate, each.split("/")[0], near) === each);
-    const meant = same.length === 1 ? same[0] : vehicleId(plate, register || first, near);
+    const meant = same.length === 1 ? same[0] : vehicleId(plate, register, near, first);
     const id = plate.trim() ? meant : undefined;
     setTyped({ text: plate, id });
     form.set(name, id);
@@ -344,6 +352,7 @@ export function VehicleField(props) {
         </select>
       </span>
       <datalist id=${listId}>${known.map((each) => html`<option value=${plateOf(each)} />`)}</datalist>
+      ${isQueried && html`<${CheckboxField} form=${form} name=${confirmation()} label=${t("form.unusual_plate")} />`}
     <//>
   `;
 }

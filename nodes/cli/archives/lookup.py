@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 import click
 
+from comity._contracts.equipment.subjects import plain_subject
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
@@ -230,7 +231,7 @@ def _times(each: dict[str, Any]) -> str:
 
 def _print(each: dict[str, Any], certificate: Path | None) -> None:
     by = each["found_by"]
-    click.echo(f"{each['key']}: {each['state']}")
+    click.echo(f"{plain_subject(each['contract'], each['key'])}: {each['state']}")
     click.echo(f"  {_times(each)}")
     click.echo(f"  found by {by['kind']} {by['identifier']}, entries {each['first_entry']} to {each['last_entry']}")
     if certificate is not None:

@@ -49,14 +49,16 @@ def _identifier(text: str) -> str:
     from comity._api.bridge.lane.stops import EVERY_TRUCK
     from comity._contracts.kernel.identifiers import IdentifierError, parse_container, parse_mrn, parse_ucr
     from comity._contracts.kernel.identify import normalise_identifier
-    from comity._contracts.kernel.plates import parse_any_vehicle
+    from comity._contracts.kernel.typed_plates import typed_vehicle
 
     if text.lower() == EVERY_TRUCK:
         return EVERY_TRUCK
     is_ucr = text.lower().startswith("ucr:")
-    for parse in (parse_ucr,) if is_ucr else (parse_mrn, parse_container, parse_any_vehicle):
+    for parse in (parse_ucr,) if is_ucr else (parse_mrn, parse_container):
         with suppress(IdentifierError):
             return normalise_identifier(parse, text[4:] if is_ucr else text)
+    with suppress(IdentifierError):
+        return typed_vehicle(text)
     raise click.UsageError(f"expected a plate such as KZ/778ABC18, an MRN, a container, ucr:UCR or all, got {text!r}")
 
 

@@ -80,7 +80,8 @@ def _print_csv(header: list[str], rows: list[list[str]]) -> None:
     writer = csv.writer(text := StringIO(), lineterminator="\n")
     writer.writerow(f"{name} (KG)" if name in _MASS_COLUMNS else name for name in header)
     writer.writerows(map(cell, header, row) for row in rows)
-    click.echo(text.getvalue(), nl=False)
+    # Excel reads a Chinese plate only after a byte order mark. Plain ASCII needs none, and scripts expect none there.
+    click.echo(text.getvalue().encode("ascii" if text.getvalue().isascii() else "utf-8-sig"), nl=False)
 
 
 def _warn_if_unknown(session: Session, participant: str | None, items: Iterable[View]) -> Iterable[View]:

@@ -9,11 +9,13 @@ from typing import Any
 
 import click
 
+from comity._api.messages import Message
 from comity._contracts.catalogue import CONTRACTS, newest_versions
 from comity._contracts.escort.timeline import FINDING_KINDS
 from comity._contracts.kernel.identifiers import parse_mrn
 from comity._contracts.kernel.machine import Contract
 from comity._contracts.kernel.schema import Schema
+from comity._contracts.kernel.typed_plates import plate_doubt
 from comity._nodes.cli.connection import signed_statement
 from comity._nodes.cli.dry_run import is_dry_run
 from comity._nodes.cli.keys import private_key
@@ -29,11 +31,14 @@ from comity._nodes.cli.subject_completion import completer
 from comity._nodes.cli.subjects import NOUNS, subject_of
 
 _PLAN, _REQUEST, _UNDO = "escort.plan", "trip.request", "escort.undo"
+# These put a plate on record. A reading only says what was seen.
+_NAMING_PLATES = (_PLAN, _REQUEST, "escort.amend", "escort.resume", "escort.send_back", "equipment.register")
 _MORE_HELP = {
     _PLAN: "Without MRN, a new one is made and printed. --request gives what the carrier asked for. The declarations "
     "give the carrier, who stays liable unless you name --receiver, and the container if they have at most one. The "
     "corridor gives the route, its width and its time limits, and the posts if only one pair fits.",
     _REQUEST: "Without REQUEST, a reference is made and printed. `comity movement requests` shows the answer.",
+    "escort.amend": "Without --tare, another tractor or trailer gets the tare that is attested in the register.",
     "declaration.register": "In the console, this step is called Receive.",
 }
 
@@ -134,6 +139,12 @@ def _subject(session: Session, kind: str, typed: str | None) -> str:
     return subject_of(session.client, kind.partition(".")[0], typed, "decision")
 
 
+def _query_impossible_plates(plates: Mapping[str, str]) -> None:
+    for field, plate in plates.items():
+        if doubt := plate_doubt(plate, field):
+            raise click.UsageError(f"{Message(doubt, plate=plate)}: correct it, or add --unusual-plate if it is right")
+
+
 def event_command(kind: str, name: str = "") -> click.Command:
     contract, _, event = kind.partition(".")
     schema, machines = schema_of(kind), _newest(contract).machines
@@ -159,12 +170,19 @@ def event_command(kind: str, name: str = "") -> click.Command:
         if entry is not None:
             payload["statement"] = statement_at(session, contract, meant, entry)
         defaults.complete(session, kind, meant, payload)
+        if kind in _NAMING_PLATES and not given["unusual_plate"]:
+            plates = {field: payload.get(field, "") for field in ("vehicle", "trailer")}
+            _query_impossible_plates({"subject": meant} if contract == "equipment" else plates)
         decide(session, kind, meant, payload, is_new=subject is None)
 
     defaulted = defaults.DEFAULTED.get(kind) or defaults.DEFAULTED.get(contract, ())
     fields = filter(is_typeable, schema.fields)
     options = (options_of(schema, field, has_default=field.name in defaulted) for field in fields)
     command.params[1:1] = chain.from_iterable(options)
+    if kind in _NAMING_PLATES:
+        command.params.append(
+            click.Option(["--unusual-plate"], is_flag=True, help="Sign a plate that looks impossible.")
+        )
     if kind == _UNDO:
         about = "The decision's entry number, as `history` shows it. Required without --statement."
         command.params.insert(1, click.Option(["--entry"], type=int, metavar="NUMBER", help=about))

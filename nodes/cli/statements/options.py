@@ -22,6 +22,7 @@ from click.shell_completion import CompletionItem
 from comity._contracts.kernel.identifiers import parse_declaration_number, parse_place
 from comity._contracts.kernel.identify import normalise_identifier
 from comity._contracts.kernel.schema import Field, Schema, Type
+from comity._contracts.kernel.typed_plates import typed_vehicle
 from comity._ledger.parsing.codes import hash_digits
 from comity._nodes.cli.units import duration_s, either_spelling, mass_g, time_ms
 
@@ -108,6 +109,8 @@ def _spelling(name: str, kind: Type) -> _Spelling:
         return _Spelling(name, "HEX", _digest)
     if described.get("type") == "boolean":
         return _Spelling(name, "yes|no", _boolean)
+    if described.get("title") == "vehicle":
+        return _Spelling(name, "PLATE", typed_vehicle)
     # The corridor completes a post's code, and the sender's country decides the form of a number.
     if (parse := kind.parse) is not None and parse not in (parse_place, parse_declaration_number):
         return _Spelling(name, "ID", lambda text: normalise_identifier(parse, text))

@@ -5,6 +5,7 @@ import { saveBlob } from "../../core/files.js";
 import { t } from "../../core/i18n.js";
 import { useObservable } from "../../core/observable.js";
 import { discard, isRefused, outbox } from "../../core/outbox.js";
+import { plainSubject } from "../../core/signing.js";
 import { actionName, errorText } from "../../core/terms.js";
 import {
   Badge,
@@ -50,7 +51,7 @@ export function Signed({ caller }) {
   const columns = [
     {
       title: t("review.subject"),
-      value: ({ subject }) => subject,
+      value: ({ kind, subject }) => plainSubject(kind, subject),
       cell: ({ kind, subject }) => html`<${RecordLink} contract=${kind.split(".")[0]} subject=${subject} />`,
     },
     {

@@ -5,6 +5,7 @@ import { decimal } from "../../core/format.js";
 import { get, getAll, health, query as withQuery } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href, navigate, setQuery } from "../../core/router.js";
+import { ledgerSubject, plainSubject } from "../../core/signing.js";
 import { eventName } from "../../core/terms.js";
 import { Button, Card, Empty, html, Loaded, Page, RecordLink, Table } from "../../ui/index.js";
 import { PeriodPicker, periodOf, timesOf } from "../../ui/period.js";
@@ -62,7 +63,7 @@ function listOf(query) {
   const steps = Number(query.steps) || 1;
   const filter = {
     signer: query.signer?.toLowerCase(),
-    subject: query.subject,
+    subject: query.subject && ledgerSubject("equipment", query.subject), // only a plate can be other than ASCII
     kind: query.kind,
     ...(period && timesOf(period)),
   };
@@ -85,7 +86,7 @@ export function Log({ query }) {
     { title: t("entry.kind"), value: ({ kind }) => eventName(kind) },
     {
       title: t("log.subject"),
-      value: ({ subject }) => subject,
+      value: ({ kind, subject }) => plainSubject(kind, subject),
       cell: ({ kind, subject }) => html`<${RecordLink} contract=${kind.split(".")[0]} subject=${subject} />`,
     },
     {

@@ -13,6 +13,7 @@ import { get, query } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
 import { participantName } from "../../core/names.js";
 import { ledgerText } from "../../core/reasons.js";
+import { plainSubject } from "../../core/signing.js";
 import { Button, Card, Empty, html, Loaded, Page, RecordLink, Status, stateName, Table } from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
 import { useState } from "../../vendor/hooks.js";
@@ -67,7 +68,7 @@ const typeOf = ({ contract, category }) =>
 const columns = () => [
   {
     title: t("field.id"),
-    value: ({ subject }) => subject,
+    value: ({ contract, subject }) => plainSubject(contract, subject),
     cell: ({ contract, subject, title }) =>
       html`<${RecordLink} contract=${contract} subject=${subject}>${ledgerText(title) || title || subject}<//>
         ${contract === "registry" && title && html`<div class="small muted">${subject}</div>`}`,

@@ -39,6 +39,7 @@ from comity._api.gateway.routes.remote_state import evaluate_on_snapshot, parame
 from comity._api.protocol.payload_json import payload_from_json
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import contract_of, kind_parts, read_record
+from comity._contracts.equipment.subjects import ledger_subject
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.queries.trial import Prediction, predict
@@ -172,7 +173,7 @@ async def _statements(gateway: Gateway, caller: Principal, body: bytes) -> list[
                 _STAND_IN_KEY,
                 kind=each.kind,
                 iss=caller.id,
-                sub=each.subject,
+                sub=ledger_subject(each.kind, each.subject),
                 iat_s=int(gateway.access.now_s),
                 cti=secrets.token_bytes(CTI_BYTES),
                 payload=payload_from_json(each.payload),
