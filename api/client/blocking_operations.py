@@ -251,6 +251,12 @@ class Operations:
         """Return what the ledger would do if the caller signed this now."""
         return self._run(self._driver._trial({"kind": kind, "subject": subject, "payload": dict(payload)}))
 
+    def _tare_list(self, data: bytes) -> dict[str, Any]:
+        return self._run(self._driver._put("/v1/tare-lists", "application/octet-stream", data, "POST"))
+
+    def _attested_tare(self, mrn: str, plates: Mapping[str, str]) -> dict[str, Any]:
+        return self._run(self._driver.queried(f"/v1/movements/{exchange.segment(mrn)}/attested-tare", plates))
+
     def _enrolment_requests(self) -> list[dict[str, Any]]:
         """Return the keys that wait for a registrar of the gateway's authority."""
         return list((self._run(self._driver.document("/v1/enrolments", authenticated=True)))["asked"])
@@ -276,6 +282,10 @@ class Operations:
 
     def _report_lane(self, status: dict[str, Any]) -> dict[str, Any]:
         return self._run(self._driver._put("/v1/lanes/status", "application/json", json.dumps(status).encode()))
+
+    def _report_routine(self, steps: list[str], left: list[str]) -> None:
+        report = json.dumps({"steps": steps, "left": left}).encode()
+        self._run(self._driver._put("/v1/routine", "application/json", report))
 
     def _put_lane_photo(self, sha256: str, photo: bytes) -> None:
         self._run(self._driver._put(f"/v1/lanes/photos/{sha256}", "image/jpeg", photo))

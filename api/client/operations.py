@@ -251,6 +251,12 @@ class AsyncOperations:
         """Return what the ledger would do if the caller signed this now."""
         return await self._run(self._driver._trial({"kind": kind, "subject": subject, "payload": dict(payload)}))
 
+    async def _tare_list(self, data: bytes) -> dict[str, Any]:
+        return await self._run(self._driver._put("/v1/tare-lists", "application/octet-stream", data, "POST"))
+
+    async def _attested_tare(self, mrn: str, plates: Mapping[str, str]) -> dict[str, Any]:
+        return await self._run(self._driver.queried(f"/v1/movements/{exchange.segment(mrn)}/attested-tare", plates))
+
     async def _enrolment_requests(self) -> list[dict[str, Any]]:
         """Return the keys that wait for a registrar of the gateway's authority."""
         return list((await self._run(self._driver.document("/v1/enrolments", authenticated=True)))["asked"])
@@ -276,6 +282,10 @@ class AsyncOperations:
 
     async def _report_lane(self, status: dict[str, Any]) -> dict[str, Any]:
         return await self._run(self._driver._put("/v1/lanes/status", "application/json", json.dumps(status).encode()))
+
+    async def _report_routine(self, steps: list[str], left: list[str]) -> None:
+        report = json.dumps({"steps": steps, "left": left}).encode()
+        await self._run(self._driver._put("/v1/routine", "application/json", report))
 
     async def _put_lane_photo(self, sha256: str, photo: bytes) -> None:
         await self._run(self._driver._put(f"/v1/lanes/photos/{sha256}", "image/jpeg", photo))

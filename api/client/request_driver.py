@@ -210,8 +210,8 @@ class RequestDriver:
     def gate(self, lane: str, need: dict[str, Any] | None) -> Conversation[None]:
         return exchange.gate(lane, need, self.retry, self._rng)
 
-    def _put(self, path: str, media_type: str, content: bytes) -> Conversation[dict[str, Any]]:
-        request = exchange.Request("PUT", path, {"content-type": media_type}, content, True)
+    def _put(self, path: str, media_type: str, content: bytes, method: str = "PUT") -> Conversation[dict[str, Any]]:
+        request = exchange.Request(method, path, {"content-type": media_type}, content, True)
         return exchange.json_of((yield from exchange.exchange(request, self.retry, self._rng)))
 
     def dwell_times(

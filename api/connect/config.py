@@ -136,6 +136,7 @@ class RoutineRule:
 class Routine:
     rules: Mapping[str, RoutineRule]  # by step
     secret: bytes = field(default=b"", repr=False)
+    cancels_unused_plans: bool = False
 
 
 @dataclass(frozen=True, slots=True)

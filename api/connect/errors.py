@@ -46,6 +46,10 @@ class NotRoutineError(Exception):
     """A step is left to officers, for now or for good. The text says why."""
 
 
+class NotDueError(NotRoutineError):
+    """The step waits for something that ordinarily comes without an officer."""
+
+
 class BadMessageError(Exception):
     """The message can never be handled: it becomes a dead letter, with this reason."""
 

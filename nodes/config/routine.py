@@ -22,12 +22,13 @@ def read_routine(table: ConfigTable, read_secrets: Callable[[ConfigTable], tuple
     """Raises ConfigError."""
     rules = {step: _rule(step, table.subtable(step)) for step in ROUTINE_STEPS if step in table}
     secret = read_secrets(table)[0] if "secret_file" in table else ""
+    cancels_unused_plans = table.flag("cancels_unused_plans", False)
     table.end()
     if not rules:
         raise table.fault("plan", f"expected a section for at least one of {', '.join(ROUTINE_STEPS)}")
     if not secret and any(each.officer_percent for each in rules.values()):
         raise table.fault("secret_file", "officer_percent needs it: `comity connect secret FILE` makes one")
-    return Routine(rules, secret.encode())
+    return Routine(rules, secret.encode(), cancels_unused_plans)
 
 
 def _rule(step: str, table: ConfigTable) -> RoutineRule:

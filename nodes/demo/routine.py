@@ -28,7 +28,7 @@ def routine_steps(
 ) -> Iterator[None]:
     """`may_take` is given an authority and a record, and can leave that record to visitors."""
     rule = RoutineRule(receivers=tuple(scenario.participants), needs_named_carrier=False)
-    routine, stopping = Routine(dict.fromkeys(ROUTINE_STEPS, rule)), threading.Event()
+    routine, stopping = Routine(dict.fromkeys(ROUTINE_STEPS, rule), cancels_unused_plans=True), threading.Event()
     with ExitStack() as stack:
         for side in running.network.authorities:
             data, trust, key = root / "routine" / side.name, side.policy.with_suffix(".trust"), side.key("system")

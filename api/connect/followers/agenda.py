@@ -14,7 +14,7 @@ _ROWS = "FROM meta WHERE name > 'routine/' AND name < 'routine0'"
 _TAKEN = "routine_taken/"
 _MOVEMENT_STEPS = ("escort.plan", "escort.start", "escort.unload")
 _STATES = {
-    "trip": ("requested",),
+    "trip": ("requested", "withdrawn", "declined", "lapsed"),  # a closed request still casts doubt on an older plan
     "escort": ("planned", "loaded", "sealed", "refused", "arrived"),
     "declaration": ("released",),
 }

@@ -5,13 +5,14 @@ from __future__ import annotations
 import logging
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any
 
-from comity._api.client.errors import RejectedStatement
+from comity._api.client.errors import ClientError, RejectedStatement
 from comity._api.client.receipt import Receipt
 from comity._api.client.sender.commands import send_in_order
 from comity._api.connect.config import Routine
-from comity._api.connect.errors import BadMessageError, NotRoutineError
+from comity._api.connect.errors import BadMessageError, NotDueError, NotRoutineError
 from comity._api.connect.followers.agenda import Agenda
 from comity._api.connect.followers.records import Records
 from comity._api.connect.inputs.signing import Signer
@@ -20,9 +21,11 @@ from comity._api.connect.routine.referrals import referral_of
 from comity._api.connect.routine.sampling import is_kept_back, is_selected_and_unstarted
 from comity._api.connect.session import Session
 from comity._api.connect.store import Store
+from comity._api.protocol.routine import MAX_RECORDS_LEFT_TO_OFFICERS
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.timeline import PLANNED
+from comity._contracts.escort.trip_request import Trip
 from comity._ledger.statement import Statement
 
 _REVIEW_S = 10.0
@@ -55,6 +58,8 @@ class RoutineClerk:
         self._sent_s: dict[str, float] = {}
         self._to_review: set[str] = set()
         self._review_at_s = 0.0
+        self._left: set[str] = set()  # the records that need an officer
+        self._reported: set[str] | None = None
         # What officers did before this connector first ran was not left to them by it.
         self._since_ms = store.meta("routine_since_ms", int(time.time() * 1000))
         store.set_meta("routine_since_ms", self._since_ms)
@@ -71,12 +76,24 @@ class RoutineClerk:
         with self._store.transaction():
             reasons = self._agenda.reasons()
             if now_s >= self._review_at_s:  # an obstacle can end by a change of another record
-                self._to_review, self._review_at_s = set(reasons), now_s + _REVIEW_S
-            due = [key for key, reason in reasons.items() if not reason or key in self._to_review]
+                self._to_review = {*reasons, *self._watched}
+                self._review_at_s = now_s + _REVIEW_S
+                self._reported = None
+            self._left.intersection_update(reasons)
+            due = sorted(self._to_review | {key for key, reason in reasons.items() if not reason})
             found = (self._first_step(due) if due else None) or self._first_referral()
         if found is not None:
             self._send(*found)
+        if self._left != self._reported:
+            self._report()
         return found is not None
+
+    def _report(self) -> None:
+        """Tell the gateway what officers need not see. Without a report, their queue shows everything."""
+        self._reported = set(self._left)
+        if len(self._left) <= MAX_RECORDS_LEFT_TO_OFFICERS:
+            with suppress(ClientError):
+                self._session.ledger.client._report_routine(list(self._routine.rules), sorted(self._left))
 
     def _first_step(self, keys: list[str]) -> tuple[str, Statement] | None:
         now_ms = int(time.time() * 1000)
@@ -87,12 +104,23 @@ class RoutineClerk:
         }
         kept_back = {key: each for key, each in movements.items() if is_kept_back(each, now_ms)}
         unstarted = {key: each for key, each in movements.items() if timeline_of(each).phase == PLANNED}
-        self._watched = {*selected, *kept_back, *unstarted}
+        vehicles = {movement.vehicle for movement in unstarted.values()}
+        requests = {key: trip for key, trip in records.items() if isinstance(trip, Trip) and trip.vehicle in vehicles}
+        self._watched = {*selected, *kept_back, *unstarted, *requests}
         countries = {each.name: each.country for each in self._session.ledger.genesis.authorities}
         authority = self._session.me.authority
         own = [each for each in selected.values() if each.plan.departure == authority]
         judge = RoutineJudge(
-            self._routine, authority, countries, self._store, now_ms, own, [*kept_back.values()], [*unstarted.values()]
+            self._routine,
+            authority,
+            countries,
+            self._store,
+            now_ms,
+            own,
+            [*kept_back.values()],
+            [*unstarted.values()],
+            [*requests.values()],
+            self._session.me.id,
         )
         for key in sorted(keys, key=lambda each: records[each].since_ms):
             self._to_review.discard(key)
@@ -101,12 +129,17 @@ class RoutineClerk:
                     return key, statement
             except (NotRoutineError, BadMessageError) as error:
                 self._agenda.put(key, str(error))
+                if isinstance(error, NotDueError) and not judge.is_late(records[key]):
+                    self._left.discard(key)
+                else:
+                    self._left.add(key)
         return None
 
     def _statement(self, judge: RoutineJudge, key: str, record: Any) -> Statement | None:
         intent = judge.next_step(key, record)
         if intent is None:
             self._agenda.drop(key)
+            self._left.discard(key)
             return None
         if self._records.is_signed(intent):
             raise NotRoutineError("this step was taken before, and no longer stands")
@@ -136,6 +169,7 @@ class RoutineClerk:
                 self._store.set_meta("routine_steps", self._store.meta("routine_steps", 0) + 1)
         elif isinstance(result, RejectedStatement):  # another copy or an officer may have been first
             _log.info("routine: %s about %s was not needed or not taken: %s", statement.kind, key, result.outcome)
+            self._left.add(key)
         else:
             raise result
         self._sent_s[f"{statement.kind} {statement.sub}"] = time.monotonic()

@@ -7,6 +7,7 @@ A connector with a `customs.system` key can take four steps for its authority. E
 ```toml
 [routine]
 secret_file = "routine.secret"        # from `comity connect secret`; needed for officer_percent
+cancels_unused_plans = true
 
 [routine.plan]
 carriers = ["kz/zhetysu-trans"]       # any step can be limited to carriers, posts and goods
@@ -25,15 +26,16 @@ goods = ["10", "1101"]                # every tariff code must begin with one of
 | step | is taken when |
 | --- | --- |
 | `plan` | a carrier has requested a trip, and one route of the corridor file fits |
-| `start` | the load is weighed and sealed, or the tare of an empty vehicle is known |
+| `start` | the vehicle has weighed in on this trip, and any load is weighed and sealed |
 | `unload` | terminals at the destination have read every seal intact, and have weighed the right net mass |
 | `clear` | all goods of a declaration have left, on at most 64 trucks, which were all in order |
 
 A plan needs declarations that are released and recognised, and that name the carrier. With
-`needs_named_carrier = false`, any carrier may take goods whose declaration names none. A routine plan has no guarantee
-and no tare. The net mass is a lane's `weigh_out`, or a terminal's `read` with `mass_g` and `tare_g` after the arrival.
+`needs_named_carrier = false`, any carrier may take goods whose declaration names none. A routine plan has no guarantee.
+It has a tare only if the attested one is near or above 22 t.
+The net mass is a lane's `weigh_out`, or a terminal's `read` with `mass_g` and `tare_g` after the arrival.
 
-A request waits in the officers' queue while its vehicle has an unstarted plan on this side. After that start it
+A request waits while its vehicle has an unstarted plan on this side. After that start it
 counts as the next one, so withdraw or decline a request that was sent twice.
 
 A record stays in the officers' queue if it has an open finding, an obstacle, an adverse fact, an unanswered request or
@@ -43,7 +45,8 @@ seconds. The connector never signs `discharge`, a release or a recognition as a 
 An officer must also start these trucks:
 
 - one whose tare is not [attested](docs/reference/border-rules.md#the-register-of-vehicles), if it is above 22 t plus
-  5 t for each container, or if without its containers it is 2 t above the lightest trip of that tractor and trailer;
+  5 t for each container, or if without its containers it is 2 t above or 3 t below the lightest trip of that tractor
+  and trailer;
 - with `needs_attested_tare = true`, every one whose tare is not attested;
 - one with a new container of [unusual tare](docs/reference/border-rules.md#containers);
 - one that was *kept back*: another unstarted or cancelled plan has an open finding, or an officer has undone a step of
@@ -61,17 +64,18 @@ from functools import cached_property
 from typing import Any
 
 from comity._api.connect.config import Routine, RoutineRule
-from comity._api.connect.errors import NotRoutineError
+from comity._api.connect.errors import NotDueError, NotRoutineError
 from comity._api.connect.followers.records import Intent
 from comity._api.connect.routine.evidence import check_ready_to_start, check_tare, unloading_of
-from comity._api.connect.routine.plans import mrn_of, plan_of, route_of
+from comity._api.connect.routine.plans import check_plates, mrn_of, plan_of, route_of, with_heavy_tare
 from comity._api.connect.routine.sampling import is_selected, replaced_by
+from comity._api.connect.routine.unused_plans import CANCELLATION, due_ms, is_untouched, may_replace, request_of
 from comity._api.documents.assessment_text import remark_text
 from comity._contracts.corridors.in_force import corridor_in_state
 from comity._contracts.declaration.consignment import remaining_g
 from comity._contracts.declaration.record import Declaration, load_declaration
 from comity._contracts.escort.changeover import timeline_of
-from comity._contracts.escort.record import DISCHARGED, Movement, load_movement
+from comity._contracts.escort.record import ARRIVED, DISCHARGED, Movement, load_movement
 from comity._contracts.escort.rules.draft import RecordContext
 from comity._contracts.escort.rules.queries import step_obstacles
 from comity._contracts.escort.summary import remarks
@@ -87,6 +91,7 @@ from comity._contracts.queries.work import work_of
 from comity._ledger.statement import Statement
 
 _NOTE = {"note": "Routine step."}
+_UNLOADING_S = 4 * 3600
 
 
 class _WholeState(dict[str, bytes | None]):
@@ -114,6 +119,8 @@ class RoutineJudge:
     selected: Sequence[Movement] = ()
     kept_back: Sequence[Movement] = ()  # by a finding or an officer, before their start
     unstarted: Sequence[Movement] = ()
+    requests: Sequence[Trip] = ()  # for the vehicles of `unstarted`
+    participant: str = ""  # who signs
 
     @cached_property
     def _working(self) -> WorkingSet:
@@ -122,6 +129,8 @@ class RoutineJudge:
     def next_step(self, key: str, record: Trip | Movement | Declaration) -> Intent | None:
         """Return what to sign, or None if no step that is turned on is due. Raises NotRoutineError."""
         contract, _, subject = key.partition("/")
+        if isinstance(record, Movement) and self._is_to_cancel(record):
+            return Intent("escort.end", subject, f"routine cancel {subject}".encode(), CANCELLATION)
         tasks = [each for each in work_of(contract, record, self._working).tasks if each.by == self.authority]
         awaited = [each.event.split()[0] for each in tasks if each.event != SECOND_ANSWER]
         step = next((each for each in awaited if each in self.routine.rules), None)
@@ -147,16 +156,39 @@ class RoutineJudge:
             raise NotRoutineError(f"it may be going in place of {other}, which was in the officers' share")
         if other := replaced_by(record, self.kept_back, self.unstarted, self._working):
             raise NotRoutineError(f"its vehicle, a container or its goods were kept back on {other}")
+        planned = (request_of(plan, self._working) for plan in self.unstarted if plan.vehicle == record.vehicle)
+        for request in (*self.requests, *filter(None, planned)):
+            if may_replace(request, record, self._working):
+                raise NotRoutineError(f"it lay unused when {request.subject} asked for other goods on its vehicle")
         return Intent("escort.start", subject, seed, _NOTE)
+
+    def is_late(self, record: Trip | Movement | Declaration) -> bool:
+        """Return whether a step has not been due for so long that an officer should look."""
+        has_arrived = isinstance(record, Movement) and record.state == ARRIVED
+        limit_s = _UNLOADING_S if has_arrived else read_parameters(self.state.get).plan_lapse_s
+        return self.now_ms - record.since_ms >= limit_s * 1000
+
+    def _is_to_cancel(self, record: Movement) -> bool:
+        if not self.routine.cancels_unused_plans or not is_untouched(record, self.participant):
+            return False
+        request = request_of(record, self._working)
+        # The same key also signs plans that come from the national system.
+        if request is None or mrn_of(request, self.countries[self.authority]) != record.plan.mrn:
+            return False
+        return self.now_ms - due_ms(record, request) > read_parameters(self.state.get).plan_lapse_s * 1000
 
     def check_result(self, statement: Statement, height: int) -> None:
         """Execute the step on a copy. Raise NotRoutineError unless the contract takes it and finds nothing."""
 
         def observe(working: WorkingSet, record: Any) -> None:
             if statement.kind == "escort.plan" and record is not None:
-                self._check_obstacles(working, record, "document")  # a permit for one trip needs its MRN first
+                # A permit for one trip needs its MRN first, and a shuttle may still be on its last trip.
+                self._check_obstacles(working, record, "document", "in_use")
+                self._check_obstacles(working, record, "document", error=NotDueError)
 
         (result,) = predict(self.state, self.now_ms, height, [statement], observe=observe)
+        if (statement.kind, result.outcome) == ("escort.plan", Outcome.CONTAINER_IN_OTHER_MOVEMENT):
+            raise NotDueError("one of its containers is still on another trip")
         if result.outcome is not Outcome.ACCEPTED:
             raise NotRoutineError(f"the ledger would reject it: {result.outcome.fact} {result.detail or ''}".strip())
         if isinstance(result.record, Movement):
@@ -170,17 +202,20 @@ class RoutineJudge:
         declarations = self._declarations(terms.get("declarations", ()))
         route = route_of(terms, corridor_in_state(self.state.get), self.countries[self.authority])
         _check_limits(rule, request.carrier, (route["exit_post"], route["entry_post"]), declarations)
+        check_plates(terms, self._working)
         # A lane finds a movement by its plate, so with two plans it could record one load on the other.
         for other in self.unstarted:
             if (other.plan.departure, other.vehicle) == (self.authority, terms["vehicle"]):
-                raise NotRoutineError(f"its vehicle has the plan {other.plan.mrn}, which has not started")
+                error = NotRoutineError if may_replace(request, other, self._working) else NotDueError
+                raise error(f"its vehicle has the plan {other.plan.mrn}, which has not started")
         partner = next(name for name, country in self.countries.items() if route["entry_post"].startswith(country))
-        return plan_of(request, declarations, route, partner, rule)
+        plan = plan_of(request, declarations, route, partner, rule)
+        return with_heavy_tare(plan, self._working, self.authority, read_parameters(self.state.get).empty_tolerance_g)
 
     def _clearance(self, record: Declaration, rule: RoutineRule) -> dict[str, Any]:
         count = record.consignment
         if (remaining_g(record) or 0) > record.content.gross_mass_g // 10:  # the contract judges a smaller rest
-            raise NotRoutineError("some of its goods are still to come")
+            raise NotDueError("some of its goods are still to come")
         if count is None or count.gone_earlier[0] or count.breached[0]:
             raise NotRoutineError("it has a breach, or more trucks than its record lists")
         for mrn, _ in count.gone:
@@ -207,10 +242,12 @@ class RoutineJudge:
         if any(each.void for each in timeline.steps):
             raise NotRoutineError(f"an officer has undone a step of {plan.mrn}")
 
-    def _check_obstacles(self, working: WorkingSet, record: Movement, *ignored: str) -> None:
+    def _check_obstacles(
+        self, working: WorkingSet, record: Movement, *ignored: str, error: type[NotRoutineError] = NotRoutineError
+    ) -> None:
         for obstacle, _ in step_obstacles(working, read_parameters(self.state.get), self.now_ms, record):
             if obstacle.kind not in ignored:
-                raise NotRoutineError(f"it has an obstacle: {obstacle.kind} {obstacle.subject}".strip())
+                raise error(f"it has an obstacle: {obstacle.kind} {obstacle.subject}".strip())
 
 
 def _check_limits(rule: RoutineRule, carrier: str, places: Sequence[str], declarations: Sequence[Declaration]) -> None:

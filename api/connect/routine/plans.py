@@ -1,4 +1,4 @@
-"""Makes a plan from a carrier's request, its declarations and the corridor, and from nothing else."""
+"""Makes a plan from a carrier's request, its declarations, the corridor and the register, and from nothing else."""
 
 from __future__ import annotations
 
@@ -10,11 +10,16 @@ from typing import Any
 
 from comity._api.connect.config import RoutineRule
 from comity._api.connect.errors import NotRoutineError
+from comity._api.messages import Message
 from comity._api.protocol.planning import implied_containers, requested_fields
 from comity._contracts.declaration.record import RELEASED, Declaration
+from comity._contracts.escort.lane_steps import could_be_empty
 from comity._contracts.escort.trip_request import Trip
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.identifiers import iso6346_check_digit
+from comity._contracts.kernel.typed_plates import plate_doubt
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.queries.registered_tares import attested_mass_g, planned_containers_g
 
 
 def mrn_of(request: Trip, country: str) -> str:
@@ -66,3 +71,19 @@ def plan_of(
         plan["partner"] = partner
         del plan["limit_to_destination_s"]
     return plan
+
+
+def check_plates(terms: Mapping[str, Any], working: WorkingSet) -> None:
+    """Raise NotRoutineError if a request has an impossible plate, which every lane would stop."""
+    for field in ("vehicle", "trailer"):
+        plate = terms.get(field, "")
+        if (doubt := plate_doubt(plate, field)) and attested_mass_g(working, terms["departure"], plate) is None:
+            raise NotRoutineError(Message(doubt, plate=plate))
+
+
+def with_heavy_tare(plan: dict[str, Any], working: WorkingSet, authority: str, tolerance_g: int) -> dict[str, Any]:
+    """State the attested tare of a vehicle that its weigh-in would otherwise take for a loaded one."""
+    vehicle_g = attested_mass_g(working, authority, plan["vehicle"], plan.get("trailer", ""))
+    if vehicle_g is None or could_be_empty(vehicle_g + tolerance_g, None, ()):
+        return plan
+    return plan | {"tare_g": vehicle_g + planned_containers_g(working, authority, plan)}

@@ -11,7 +11,7 @@ its truck is sealed.
 
 A truck that was selected or kept back cannot start afresh, even if it is loaded again. Its plate, its trailer and each
 of its containers go to an officer until one starts them, or until seven days after its plan was cancelled. After a
-cancellation, so does the next truck that is sealed for each of its declarations, and no other.
+cancellation, so does the next truck that is sealed for each of its declarations, unless the plan was unused.
 """
 
 from __future__ import annotations
@@ -20,6 +20,8 @@ import hmac
 from collections.abc import Iterable, Sequence
 
 from comity._api.connect.config import Routine
+from comity._api.connect.routine.evidence import is_weighed_in
+from comity._api.connect.routine.unused_plans import was_cancelled_as_unused
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import REFUSED, SEALED, STARTED, Movement
 from comity._contracts.escort.rules.equipment_history import equipment_of, last_officer_start_ms, sealed_ms
@@ -39,9 +41,10 @@ def is_selected_and_unstarted(routine: Routine, record: Movement, now_ms: int) -
     """Return whether a carrier may have learnt that this truck was selected, and no officer has started it."""
     timeline = timeline_of(record)
     steps = {each.what for each in timeline.steps}
-    was_ready = record.extension.tare_g is not None if record.extension.empty else SEALED in steps
+    was_ready = is_weighed_in(record) if record.extension.empty else SEALED in steps
+    is_drawn = was_ready or was_cancelled_as_unused(record)  # letting a plan expire gives no second draw
     is_recent = timeline.phase == PLANNED or now_ms - record.since_ms < _REMEMBERED_MS
-    return was_ready and STARTED not in steps and is_recent and is_selected(routine, "start", record.plan.mrn)
+    return is_drawn and STARTED not in steps and is_recent and is_selected(routine, "start", record.plan.mrn)
 
 
 def is_kept_back(record: Movement, now_ms: int) -> bool:
@@ -50,7 +53,8 @@ def is_kept_back(record: Movement, now_ms: int) -> bool:
     if timeline.phase == PLANNED:
         return bool(timeline.open_findings()) or any(each.void for each in timeline.steps)
     is_cancelled = record.state == REFUSED and all(each.void or each.what != STARTED for each in timeline.steps)
-    has_cause = timeline.reason_code not in _HARMLESS or bool(timeline.open_findings())
+    is_harmless = timeline.reason_code in _HARMLESS or was_cancelled_as_unused(record)
+    has_cause = not is_harmless or bool(timeline.open_findings())
     return is_cancelled and has_cause and now_ms - record.since_ms < _REMEMBERED_MS
 
 
@@ -69,7 +73,7 @@ def replaced_by(
         since_ms = _stopped_ms(other)
         shared = {*equipment_of(record)} & {*equipment_of(other)}
         # A truck that still waits keeps its share of the declaration, so the next one carries other goods.
-        if timeline_of(other).phase != PLANNED:
+        if timeline_of(other).phase != PLANNED and not was_cancelled_as_unused(other):
             shared |= {ucr for ucr, _ in other.plan.declarations if _is_next(record, ucr, since_ms, unstarted)}
         if any(last_officer_start_ms(working, side, each) < since_ms for each in shared):
             return other.plan.mrn

@@ -23,7 +23,7 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import Parameters
 from comity._contracts.kernel.working_set import WorkingSet
 
-_LIGHTEST_CONTAINER_G = 1_800_000
+LIGHTEST_CONTAINER_G = 1_800_000
 _WEIGHINGS = frozenset(("read", "load", "offer", "accept", "unload"))
 
 
@@ -31,7 +31,7 @@ def _first_tare_key(authority: str, container: str) -> str:
     return f"tare/{authority}/container/{container}"
 
 
-def _known_tare(working: WorkingSet, authority: str, container: str) -> ContainerTare | None:
+def known_tare(working: WorkingSet, authority: str, container: str) -> ContainerTare | None:
     if entry := attested_entry(working, authority, container):
         return ContainerTare(container, entry.type, entry.tare_g, ATTESTED)
     row = working.row(_first_tare_key(authority, container))
@@ -50,7 +50,7 @@ def container_tares_fit(ctx: Context) -> Outcome | None:
         ctx.detail = "container_tares: expected containers of the plan, each once"
         return Outcome.CONTAINER_TARES_DIFFER
     for each in containers if ctx.payload.get("by_crane") else ():
-        if each not in stated and _known_tare(ctx.working, ctx.issuer.authority, each) is None:
+        if each not in stated and known_tare(ctx.working, ctx.issuer.authority, each) is None:
             ctx.detail = f"container_tares: expected the type and tare of {each}, which a crane is to load"
             return Outcome.CONTAINER_TARES_DIFFER
     return None
@@ -62,7 +62,7 @@ def look_up_container_tares(draft: MovementDraft) -> None:
     for each in draft.payload.get("container_tares", ()):
         stated[each["container"]] = ContainerTare(each["container"], each["type"], each["tare_g"], STATED)
     found = (
-        _known_tare(draft.working, draft.plan.departure, each) or stated.get(each) for each in draft.plan.containers
+        known_tare(draft.working, draft.plan.departure, each) or stated.get(each) for each in draft.plan.containers
     )
     if (tares := tuple(filter(None, found))) != draft.additions.container_tares:
         draft.amend_additions(container_tares=tares)
@@ -84,7 +84,7 @@ def containers_range_g(draft: MovementDraft) -> tuple[int, int]:
     tares = draft.additions.container_tares
     known_g, unknown = sum(each.tare_g for each in tares), len(draft.plan.containers) - len(tares)
     most_g = draft.parameters.container_tare_g
-    return known_g + unknown * min(_LIGHTEST_CONTAINER_G, most_g), known_g + unknown * most_g
+    return known_g + unknown * min(LIGHTEST_CONTAINER_G, most_g), known_g + unknown * most_g
 
 
 def settled_containers_g(draft: MovementDraft) -> int | None:

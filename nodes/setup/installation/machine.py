@@ -27,6 +27,7 @@ from typing import Any
 
 import tomlkit
 
+from comity._api.connect.config import ROUTINE_STEPS
 from comity._api.runtime.store_record import RECORDS
 from comity._ledger.atomic_files import PRIVATE_FOLDER_MODE, PUBLIC_FILE_MODE
 from comity._nodes.config import ConfigError
@@ -176,9 +177,12 @@ class MachinePlanner:
     ) -> dict[str, Any]:
         wanted = deepcopy(values)
         merge(wanted, program["managed"], earlier.get("managed", {}))
-        if "routine" in earlier.get("managed", {}) and wanted.get("routine", {}).keys() == {"secret_file"}:
-            del wanted["routine"]
-        wanted = with_defaults(wanted, program["initial"])
+        if "routine" in earlier.get("managed", {}) and wanted.get("routine", {}).keys().isdisjoint(ROUTINE_STEPS):
+            wanted.pop("routine", None)
+        initial = deepcopy(program["initial"])
+        if "routine" in values:  # a connector that takes routine steps already has to opt in
+            initial.get("routine", {}).pop("cancels_unused_plans", None)
+        wanted = with_defaults(wanted, initial)
         expected = (program["initial"] | program["managed"]).get("participant")
         if values.get("participant", expected) != expected:
             raise ConfigError(f"{config} signs as {values['participant']}: give it that `participant` in the file")

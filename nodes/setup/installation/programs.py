@@ -43,7 +43,8 @@ def settings_of(site: Installation, program: Program, origin: str) -> tuple[dict
         initial["lane"] = program.name
     if program.kind == "connectors":
         initial |= {"participant": f"{site.authority}/{program.name}", "key": _PARTICIPANT_KEY}
-        initial |= {"routine": {"secret_file": _ROUTINE_SECRET}} if "routine" in program.settings else {}
+        if "routine" in program.settings:
+            initial["routine"] = {"secret_file": _ROUTINE_SECRET, "cancels_unused_plans": True}
         managed = {"gateway": site.urls[0], "metrics": ports[0]}
     merge(managed, program.settings, {})
     return initial, managed

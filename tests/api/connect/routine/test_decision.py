@@ -234,7 +234,12 @@ def test_a_cancelled_plan_is_followed_to_the_next_truck_of_its_declaration_only(
 
 
 def test_an_unattested_vehicle_is_compared_with_its_lightest_trip_and_not_its_last(p):
-    for tare, result in ((15, "escort.start"), (16.9, "escort.start"), (17, "2,000 kg above its lightest")):
+    for tare, result in (
+        (15, "escort.start"),
+        (16.9, "escort.start"),
+        (17, "2,000 kg above its lightest"),
+        (9.5, "5,500 kg below"),
+    ):
         mrn = p.trip(p.declare(), "sealed", mass=tare + 30, tare=tare, vehicle="KZ/778ABC18")
         assert result in taken(p, f"escort/{mrn}")
         if result == "escort.start":

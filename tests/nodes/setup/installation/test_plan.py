@@ -96,6 +96,17 @@ def test_a_run_that_switches_the_release_installs_the_programs_files_too(host):
     assert contents(host.root / "var/lib").keys() >= contents(MACHINES / "post/var/lib").keys()
 
 
+def test_a_new_connector_cancels_unused_plans_and_an_existing_one_has_to_opt_in():
+    apply()
+    install("region")
+    (config,) = HOME.glob("connectors/*/connect.toml")
+    assert "cancels_unused_plans = true\n" in config.read_text()
+    config.write_text(config.read_text().replace("cancels_unused_plans = true\n", ""))
+    apply()
+    install("region")
+    assert "cancels_unused_plans" not in config.read_text()
+
+
 def test_a_machine_gets_only_its_own_secrets_also_after_a_program_has_moved():
     apply()
     apply('machine = "region"\nroutine', 'machine = "capital"\nroutine')
