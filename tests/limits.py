@@ -60,7 +60,8 @@ SUBJECTS: dict[str, str] = {
     " api.gateway.routes.records.contracts contracts.kernel.identify",
     "boards and downloads of the console": "api.gateway.routes.records.fleet api.gateway.routes.proofs.bundles"
     " api.gateway.routes.reports.filters api.gateway.routes.log.browser api.gateway.routes.files.sealing",
-    "list of participants to enrol": "api.documents.formats.enrolment_list",
+    "list of participants or tares": "api.documents.formats.row_lists",
+    "connector's report of routine steps": "api.protocol.routine",
     "look-up": "api.gateway.records.lookup contracts.queries.mentions",
     "statistics": "contracts.queries.dwell:MAX_DAYS,MAX_UTC_OFFSET_MIN contracts.queries.trade",
     "EPCIS or WCO export of one subject": "api.documents.history:MAX_HISTORY_ENTRIES",

@@ -91,7 +91,7 @@ Further ones are accepted, and the log keeps all of them.
 | --- | --- |
 | valid keys of one participant | {contracts.registry.v1_2.contract:MAX_KEYS} |
 | time until a new key becomes valid | {contracts.registry.v3.contract:MAX_KEY_WAIT_MS} |
-| participants in one list to enrol | {api.documents.formats.enrolment_list:MAX_LISTED_PARTICIPANTS} |
+| rows in one list of participants or tares | {api.documents.formats.row_lists:MAX_LIST_ROWS} |
 | open proposals of one authority | {contracts.governance.v1_3.contract:MAX_OPEN_PROPOSALS} |
 | changes in one proposal | {contracts.governance.payloads:MAX_CHANGES} |
 | posts in a corridor | {contracts.kernel.corridor:MAX_CORRIDOR_POSTS} |

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import secrets
 import sys
 import time
 from pathlib import Path
@@ -12,20 +11,16 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity._ledger.algorithms import PrivateKey
-from comity._ledger.statement import CTI_BYTES, sign_statement
-from comity._nodes.cli.connection import command_ledger, open_client, rejection_advice
+from comity._nodes.cli.connection import open_client
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
-from comity._nodes.cli.sending import send_all
+from comity._nodes.cli.sending import sign_and_send
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity._api.client.http import Client
     from comity._api.documents.formats.enrolment_list import ListedParticipant
     from comity._ledger.keys.loader import KeyLocation
-
-_BATCH = 100
 
 
 def enrol_list(
@@ -45,9 +40,11 @@ def enrol_list(
             if is_unasked and results[each.row]["state"] == "new" and not _is_confirmed(each):
                 results[each.row] = {"state": "failed", "detail": "not confirmed"}
         new = [each for each in listed if results[each.row]["state"] == "new"]
-        private = private_key(key)
-        for start in range(0, len(new), _BATCH):
-            results |= _send(client, private, registrar, new[start : start + _BATCH], defaults)
+        statements = [("registry.enrol", participant.id, defaults | participant.payload) for participant in new]
+        for participant, result in zip(
+            new, sign_and_send(client, private_key(key), registrar, statements), strict=True
+        ):
+            results[participant.row] = {"state": "enrolled"} | result
     return [
         {
             "row": each.row,
@@ -82,8 +79,9 @@ def _is_interactive() -> bool:
 
 
 def _read(path: Path, roles: tuple[str, ...]) -> list[ListedParticipant]:
-    from comity._api.documents.formats.enrolment_list import MAX_LIST_BYTES, read_enrolment_list
+    from comity._api.documents.formats.enrolment_list import read_enrolment_list
     from comity._api.documents.formats.errors import FormatError
+    from comity._api.documents.formats.row_lists import MAX_LIST_BYTES
 
     try:
         with path.open("rb") as file:
@@ -112,35 +110,6 @@ def _compare(client: Client, listed: ListedParticipant) -> dict[str, Any]:
     if any(each["kid"] == listed.kid.hex() for each in keys):
         return {"state": "unchanged"}
     return {"state": "failed", "detail": "enrolled already, with another key"}
-
-
-def _send(
-    client: Client, key: PrivateKey, registrar: str, batch: list[ListedParticipant], defaults: dict[str, Any]
-) -> dict[int, dict[str, Any]]:
-    from comity._api.client.http import Overloaded, ProblemError, Unavailable
-
-    ledger = command_ledger(client)
-    statements = [
-        sign_statement(
-            key,
-            kind="registry.enrol",
-            iss=registrar,
-            sub=each.id,
-            iat_s=int(time.time()),
-            cti=secrets.token_bytes(CTI_BYTES),
-            payload=dict((defaults | each.payload).items()),
-            genesis_sha256=ledger,
-        ).raw
-        for each in batch
-    ]
-    results: dict[int, dict[str, Any]] = {}
-    for each, answer in zip(batch, send_all(client, statements), strict=True):
-        if isinstance(answer, ProblemError):
-            state = "unavailable" if isinstance(answer, Unavailable | Overloaded) else "failed"
-            results[each.row] = {"state": state, "detail": str(answer), **rejection_advice(answer)}
-        else:
-            results[each.row] = {"state": "enrolled", "index": answer.index}
-    return results
 
 
 def report(results: list[dict[str, Any]], as_json: bool) -> None:

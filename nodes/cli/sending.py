@@ -2,13 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import secrets
+import time
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
+from comity._contracts.equipment.subjects import ledger_subject
+from comity._ledger.algorithms import PrivateKey
+from comity._ledger.statement import CTI_BYTES, sign_statement
+from comity._nodes.cli.connection import command_ledger, rejection_advice
 from comity._nodes.cli.dry_run import is_dry_run
 
 if TYPE_CHECKING:
     from comity._api.client.http import Client, ProblemError, Receipt
+
+_BATCH = 100
 
 
 def send_all(client: Client, raws: Sequence[bytes], **options: Any) -> list[Receipt | ProblemError]:
@@ -27,3 +35,32 @@ def send_one(client: Client, raw: bytes) -> Receipt:
     if isinstance(result, Exception):
         raise result
     return result
+
+
+def sign_and_send(
+    client: Client, key: PrivateKey, signer: str, statements: Sequence[tuple[str, str, Any]]
+) -> Iterator[dict[str, Any]]:
+    """Send each kind, subject and payload. Yield its `index`, or else its `state` and the reason."""
+    from comity._api.client.http import Overloaded, ProblemError, Unavailable
+
+    for start in range(0, len(statements), _BATCH):
+        ledger = command_ledger(client)
+        raws = [
+            sign_statement(
+                key,
+                kind=kind,
+                iss=signer,
+                sub=ledger_subject(kind, subject),
+                iat_s=int(time.time()),
+                cti=secrets.token_bytes(CTI_BYTES),
+                payload=payload,
+                genesis_sha256=ledger,
+            ).raw
+            for kind, subject, payload in statements[start : start + _BATCH]
+        ]
+        for answer in send_all(client, raws):
+            if isinstance(answer, ProblemError):
+                state = "unavailable" if isinstance(answer, Unavailable | Overloaded) else "failed"
+                yield {"state": state, "detail": str(answer), **rejection_advice(answer)}
+            else:
+                yield {"index": answer.index}

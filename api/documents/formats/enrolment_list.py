@@ -23,7 +23,7 @@ import base64
 import datetime
 import re
 import unicodedata
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
@@ -34,8 +34,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed25519
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
 
 from comity._api.documents.formats.errors import FormatError
-from comity._api.documents.formats.interface import InputFile
-from comity._api.documents.formats.report import Report
+from comity._api.documents.formats.row_lists import ListReader, ListRow, bare_text
 from comity._api.messages import Message, catalogue, message_of
 from comity._contracts.kernel.machine import AGENCY, AUDITOR, OFFICER, REGISTRAR, ROLES, SYSTEM, TERMINAL
 from comity._contracts.kernel.schema import PayloadError
@@ -45,10 +44,8 @@ from comity._ledger.algorithms import EDDSA, ES256, PublicKey
 from comity._ledger.errors import LedgerError
 
 if TYPE_CHECKING:
-    from comity._api.documents.formats.tabular.grid import Cell, Sheet
+    from comity._api.documents.formats.tabular.grid import Cell
 
-MAX_LISTED_PARTICIPANTS = 2_000
-MAX_LIST_BYTES = 2 * 1024 * 1024
 KIND = "registry.enrol"
 # These decide for an authority, issue certificates, or read every record.
 _PRIVILEGED_ROLES = frozenset({REGISTRAR, OFFICER, SYSTEM, AGENCY, AUDITOR})
@@ -86,7 +83,7 @@ _HEADINGS = {
     ),
     "post": ("post", "пост", "бекет", "口岸"),
 }
-_COLUMN_OF = {heading: column for column, headings in _HEADINGS.items() for heading in headings}
+_READER = ListReader(_HEADINGS, ("id", "key"), "enrol_list.no_heading")
 _COLUMN_OF_FIELD = {"sub": "id", "valid_until_ms": "valid_until"}
 _FAULT_CODES = {"id": "enrol_list.bad_id", "description": "enrol_list.bad_description", "post": "enrol_list.bad_post"}
 _LEAP_YEAR_MS = 366 * 86_400_000
@@ -118,52 +115,21 @@ class ListedParticipant:
 
 def read_enrolment_list(data: bytes, roles: Sequence[str] = ("truck",)) -> list[ListedParticipant]:
     """Read every row. `roles` applies to rows that name none. Raises FormatError if the file has no such table."""
-    if len(data) > MAX_LIST_BYTES:
-        raise FormatError("too_large", Message("enrol_list.too_large", limit=MAX_LIST_BYTES, got=len(data)))
-    from comity._api.documents.formats.tabular.mapping import ColumnMapping
-    from comity._api.documents.formats.tabular.reader import read_sheets
-
-    # By these headings, the CSV reader recognises the separator and the code page.
-    mapping = ColumnMapping(columns={heading: heading for heading in _COLUMN_OF})
-    sheets = read_sheets(InputFile(data), mapping, Report())
-    rows = [row for sheet in sheets if not sheet.hidden for row in _rows(sheet)]
-    if not rows:
-        raise FormatError("malformed", Message("enrol_list.no_heading"))
-    if len(rows) > MAX_LISTED_PARTICIPANTS:
-        raise FormatError("too_many", Message("enrol_list.too_many_rows", limit=MAX_LISTED_PARTICIPANTS, got=len(rows)))
-    listed = [_participant(number, cells, roles) for number, cells in rows]
+    rows = _READER.read(data)
+    for row in rows:
+        if "valid_until" not in row.columns:
+            _refuse_unread_expiry(row)
+    listed = [_participant(row.number, row.cells, roles) for row in rows]
     _mark_repeats(listed)
     return listed
 
 
-def _columns(cells: Mapping[int, Cell]) -> dict[str, int]:
-    """Return the position of each column that a row names, if it is the heading."""
-    found: dict[str, int] = {}
-    for position, cell in cells.items():
-        column = _COLUMN_OF.get(_bare(cell.text))
-        if column is not None:
-            found.setdefault(column, position)
-    return found if {"id", "key"} <= found.keys() else {}
-
-
-def _rows(sheet: Sheet) -> Iterator[tuple[int, dict[str, Cell]]]:
-    columns: dict[str, int] = {}
-    headings: Mapping[int, Cell] = {}
-    for number, cells in sorted(sheet.rows.items()):
-        if heading := _columns(cells):
-            columns, headings = heading, cells
-        elif named := {name: cells[position] for name, position in columns.items() if position in cells}:
-            if "valid_until" not in columns:
-                _refuse_unread_expiry(headings, [cell for at, cell in cells.items() if at not in columns.values()])
-            yield number, named
-
-
-def _refuse_unread_expiry(headings: Mapping[int, Cell], unread: list[Cell]) -> None:
+def _refuse_unread_expiry(row: ListRow) -> None:
     """A key without an expiry is valid for ever, so a column that may hold one is never passed over."""
     from comity._api.documents.formats.tabular.grid import Kind
 
-    for cell in unread:
-        heading = headings[cell.column].text if cell.column in headings else ""
+    for cell in row.unread:
+        heading = row.headings[cell.column].text if cell.column in row.headings else ""
         if cell.kind is Kind.DATE or _ANY_DATE.fullmatch(cell.text[:40]) or _ABOUT_EXPIRY.search(heading):
             message = Message("enrol_list.unread_date", heading=f"{heading!r:.60}")
             raise FormatError("malformed", message, where=cell.value.path)
@@ -201,17 +167,13 @@ def _participant(number: int, cells: Mapping[str, Cell], roles: Sequence[str]) -
     return listed
 
 
-def _bare(text: str) -> str:
-    return re.sub(r"[\W_]+", "", unicodedata.normalize("NFKC", text).casefold())
-
-
 def _roles(text: str) -> list[str]:
     """Read roles by their ids, or by their names on the console's screens in any language."""
-    by_name = {_bare(name): role for role in ROLES for name in (role, *catalogue()[f"role.{role}"])}
+    by_name = {bare_text(name): role for role in ROLES for name in (role, *catalogue()[f"role.{role}"])}
     found: list[str] = []
     for part in re.split("[,;、\n]", unicodedata.normalize("NFKC", text).lower()):
-        names = [part] if _bare(part) in by_name else part.split()
-        found += [by_name.get(_bare(name), name) for name in names]
+        names = [part] if bare_text(part) in by_name else part.split()
+        found += [by_name.get(bare_text(name), name) for name in names]
     return list(dict.fromkeys(found))
 
 

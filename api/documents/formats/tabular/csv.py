@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import csv
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
+from functools import partial
 from io import StringIO
 from itertools import islice
 
@@ -17,6 +18,8 @@ from comity._api.documents.formats.tabular.mapping import ColumnMapping
 from comity._api.messages import Message
 from comity._ledger.parsing.table import SEPARATORS
 from comity._ledger.parsing.text import CODE_PAGES, UnparsableInput, decode_text, detect_utf
+
+HeadingCounter = Callable[[list[str]], int]  # how many fields of a row are known headings
 
 MAX_ROWS = 100_000
 MAX_FIELDS = 1_000_000  # empty ones included
@@ -36,12 +39,13 @@ def looks_like_csv(data: bytes) -> bool:
     return any(separator in start for separator in SEPARATORS)
 
 
-def read_sheet(data: bytes, mapping: ColumnMapping, report: Report) -> Sheet:
-    text = _decode(data, mapping, report)
+def read_sheet(data: bytes, mapping: ColumnMapping, report: Report, count: HeadingCounter | None = None) -> Sheet:
+    count = count or partial(heading_score, mapping=mapping)
+    text = _decode(data, mapping, report, count)
     if stated := _SEPARATOR_LINE.match(text):
         separator, text = stated[1], text[stated.end() :]
     else:
-        separator = max(SEPARATORS, key=lambda each: (_score(text, each, mapping), text.count(each, 0, _SAMPLE_CHARS)))
+        separator = max(SEPARATORS, key=lambda each: (_score(text, each, count), text.count(each, 0, _SAMPLE_CHARS)))
     if text.count("\n") > MAX_ROWS or text.count(separator) > MAX_FIELDS:
         raise FormatError("too_many", Message("sheet.too_many_lines", limit=MAX_ROWS, fields=MAX_FIELDS))
     sheet = Sheet("", report)
@@ -70,16 +74,16 @@ def _records(text: str, separator: str) -> Iterator[list[str]]:
     return csv.reader(StringIO(text), delimiter=separator, skipinitialspace=True, strict=True)
 
 
-def _score(text: str, separator: str, mapping: ColumnMapping) -> int:
+def _score(text: str, separator: str, count: HeadingCounter) -> int:
     """Return the number of recognised headings in the best of the first rows."""
     best = 0
     with suppress(csv.Error):
         for fields in islice(_records(text[:_SAMPLE_CHARS], separator), MAX_ROWS_TO_HEADING):
-            best = max(best, heading_score(fields, mapping))
+            best = max(best, count(fields))
     return best
 
 
-def _decode(data: bytes, mapping: ColumnMapping, report: Report) -> str:
+def _decode(data: bytes, mapping: ColumnMapping, report: Report, count: HeadingCounter) -> str:
     try:
         return decode_text(data)
     except UnparsableInput as error:
@@ -88,11 +92,11 @@ def _decode(data: bytes, mapping: ColumnMapping, report: Report) -> str:
     for page in (mapping.encoding,) if mapping.encoding else CODE_PAGES:
         with suppress(UnicodeError, UnparsableInput):
             readings[page] = decode_text(data.decode(page).encode())
-    scores = {page: max(_score(text, each, mapping) for each in SEPARATORS) for page, text in readings.items()}
+    scores = {page: max(_score(text, each, count) for each in SEPARATORS) for page, text in readings.items()}
     if mapping.encoding in readings:
         return readings[mapping.encoding]
     # English headings read the same in every code page, and so decide nothing.
-    as_ascii = max(_score(data[:_SAMPLE_CHARS].decode("ascii", "replace"), each, mapping) for each in SEPARATORS)
+    as_ascii = max(_score(data[:_SAMPLE_CHARS].decode("ascii", "replace"), each, count) for each in SEPARATORS)
     best = [page for page, score in scores.items() if score > as_ascii and score == max(scores.values())]
     if len(best) != 1:
         raise FormatError("encoding", Message("sheet.encoding", detail=refusal)) from refusal

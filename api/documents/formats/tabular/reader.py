@@ -228,9 +228,11 @@ def _saved_with_encoding(file: InputFile, options: ReadOptions) -> Mapping[str, 
     return {}
 
 
-def read_sheets(file: InputFile, mapping: ColumnMapping, report: Report) -> list[Sheet]:
+def read_sheets(
+    file: InputFile, mapping: ColumnMapping, report: Report, count: csv.HeadingCounter | None = None
+) -> list[Sheet]:
     if not file.data.startswith((_ZIP, _COMPOUND_FILE)):
-        return [csv.read_sheet(file.data, mapping, report)]
+        return [csv.read_sheet(file.data, mapping, report, count)]
     require("openpyxl")
     from comity._api.documents.formats.tabular import ods, workbook
 

@@ -11,12 +11,12 @@ from fastapi.responses import Response
 from pydantic import Field
 
 from comity._api.documents.formats.enrolment_list import (
-    MAX_LIST_BYTES,
     ListedParticipant,
     read_enrolment_list,
     settle_expiries,
 )
 from comity._api.documents.formats.errors import FormatError
+from comity._api.documents.formats.row_lists import MAX_LIST_BYTES
 from comity._api.documents.formats.wco.importer import as_json
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.models.examples import EXAMPLE_ID

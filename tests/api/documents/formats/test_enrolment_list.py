@@ -10,8 +10,9 @@ import openpyxl
 import pytest
 from cryptography.hazmat.primitives import serialization
 
-from comity._api.documents.formats.enrolment_list import MAX_LISTED_PARTICIPANTS, read_enrolment_list, settle_expiries
+from comity._api.documents.formats.enrolment_list import read_enrolment_list, settle_expiries
 from comity._api.documents.formats.errors import FormatError
+from comity._api.documents.formats.row_lists import MAX_LIST_ROWS
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey
 
 KEY, OTHER = PrivateKey.generate(ES256), PrivateKey.generate(EDDSA)
@@ -77,7 +78,7 @@ def test_each_fault_is_named_by_row_and_column():
 
 
 @pytest.mark.parametrize(
-    "data", [b"", b"a,b\n1,2\n", b"id,key\n", b"id,key\n" + b"a,b\n" * (MAX_LISTED_PARTICIPANTS + 1)], ids=len
+    "data", [b"", b"a,b\n1,2\n", b"id,key\n", b"id,key\n" + b"a,b\n" * (MAX_LIST_ROWS + 1)], ids=len
 )
 def test_a_file_without_a_usable_table_is_refused(data):
     with pytest.raises(FormatError):

@@ -1,0 +1,128 @@
+"""Reads a fleet's tares from a workbook or CSV.
+
+### Lists of tares
+
+A list has one tractor, trailer or container in each row. The headings may also be Russian, Kazakh or Chinese.
+
+| column | content |
+| --- | --- |
+| `plate` | [the plate](#plates), or a container's number |
+| `tare` | in kilograms, unless the heading or the cell names another unit |
+| `country`, `tag` | optional: the plate's country, and the vehicle's radio tag |
+| `type` | required for a container, such as `45G1` |
+
+Nothing is signed for a row that is hidden, struck out or listed twice, that has an impossible plate, or that differs
+from what a colleague has proposed or the other side has attested.
+"""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import Any
+
+from comity._api.documents.formats.codes import CodeTables
+from comity._api.documents.formats.errors import FormatError
+from comity._api.documents.formats.row_lists import ListReader, ListRow, bare_text
+from comity._api.documents.formats.tabular.mapping import ColumnMapping
+from comity._api.documents.formats.tabular.numbers import is_placeholder, possible_numbers, split_number
+from comity._api.documents.formats.tabular.units import Names
+from comity._api.documents.formats.tabular.vocabulary import KILOGRAMS, as_mass_unit, mass_units_in
+from comity._api.messages import Message
+from comity._contracts.equipment.record import is_container
+from comity._contracts.kernel.identifiers import IdentifierError
+from comity._contracts.kernel.typed_plates import plate_doubt, typed_equipment
+from comity._contracts.payloads import SCHEMAS
+from comity._ledger.parsing.codes import normalise_code
+
+_HEADINGS = {
+    "plate": (
+        *("plate", "numberplate", "platenumber", "licenceplate", "licenseplate", "trailer", "container"),
+        *("госномер", "регномер", "регистрационныйномер", "номертс", "грнз", "прицеп", "номерприцепа", "контейнер"),
+        *("мемлекеттікнөмір", "тіркеме", "车牌", "车牌号", "车牌号码", "号牌号码", "挂车", "挂车号牌", "箱号"),
+    ),
+    "tare_g": (
+        *("tare", "tareweight", "emptymass", "emptyweight", "тара", "массатары", "собственнаямасса"),
+        *("массабезнагрузки", "меншіктімасса", "皮重", "自重", "整备质量"),
+    ),
+    "country": ("country", "страна", "ел", "елі", "国家", "国籍"),
+    "tag": ("tag", "radiotag", "rfid", "метка", "радиометка", "радиобелгі", "电子标签", "射频标签"),
+    "type": ("type", "containertype", "тип", "типконтейнера", "түрі", "类型", "箱型"),
+}
+_TYPES = {described.name: described.type for described in SCHEMAS["equipment.register"].fields}
+
+
+def _without_unit(heading: str) -> str:
+    return bare_text("".join(word for word in re.split(r"[\W_]+", heading[:80]) if not as_mass_unit(word)))
+
+
+_READER = ListReader(_HEADINGS, ("plate", "tare_g"), "tare_list.no_heading", _without_unit)
+
+
+@dataclass(slots=True)
+class ListedTare:
+    """One row. `subject` is the plain plate, and `particulars` are fields of `equipment.register`."""
+
+    row: int
+    subject: str
+    particulars: dict[str, Any] = field(default_factory=dict)
+    problem: Message | None = None
+
+
+def read_tare_list(data: bytes) -> list[ListedTare]:
+    """Read every row. Raises FormatError if the file has no such table."""
+    names = Names(ColumnMapping(), CodeTables())
+    listed = [_listed(row, names) for row in _READER.read(data)]
+    first_rows: dict[str, ListedTare] = {}
+    for tare in listed:
+        for value in filter(None, (tare.subject, tare.particulars.get("tag"))):
+            first = first_rows.setdefault(value, tare)
+            if first is not tare:  # either may be the wrong one
+                tare.problem = tare.problem or Message("tare_list.repeated", got=value, row=first.row)
+                first.problem = first.problem or Message("tare_list.repeated", got=value, row=tare.row)
+    return listed
+
+
+def _listed(row: ListRow, names: Names) -> ListedTare:
+    for heading in filter(None, (row.headings.get(cell.column) for cell in row.unread)):
+        if _READER.column_of(heading.text):  # the tare could be that of tractor and trailer together
+            raise FormatError("malformed", Message("tare_list.two_columns"), where=heading.value.path)
+    texts = {name: cell.text for name, cell in row.cells.items() if not is_placeholder(cell.text)}
+    listed = ListedTare(row.number, texts.get("plate", "")[:80])
+    is_struck = any((row.number, position) in row.sheet.struck for position in row.columns.values())
+    if is_struck or row.number in row.sheet.hidden_rows:
+        listed.problem = Message("tare_list.hidden")
+    else:
+        listed.problem = _read_plate(listed, texts.get("country", ""), names) or _read_particulars(listed, row, texts)
+    return listed
+
+
+def _read_plate(listed: ListedTare, country: str, names: Names) -> Message | None:
+    with suppress(IdentifierError):
+        listed.subject = typed_equipment(listed.subject, country and (names.country(country) or country))
+        doubt = plate_doubt(listed.subject)
+        return Message(doubt, plate=listed.subject) if doubt else None
+    return Message("tare_list.bad_plate", got=repr(f"{country:.40} {listed.subject}".strip()))
+
+
+def _read_particulars(listed: ListedTare, row: ListRow, texts: dict[str, str]) -> Message | None:
+    values: dict[str, Any] = {"tare_g": _tare_g(texts.get("tare_g", ""), row.headings[row.columns["tare_g"]].text)}
+    if is_container(listed.subject):
+        values["type"] = normalise_code(texts.get("type", "")).upper()
+    elif "tag" in texts:
+        values["tag"] = normalise_code(texts["tag"]).upper()
+    for name, value in values.items():
+        if not _TYPES[name].fits(value):
+            return Message(f"tare_list.bad_{name}", got=f"{texts.get(name, '')!r:.40}")
+    listed.particulars = values
+    return None
+
+
+def _tare_g(text: str, heading: str) -> int | None:
+    """Of the two meanings of `8,200`, only one can be a tare."""
+    digits, unit = split_number(text) or ("", "")
+    units = {as_mass_unit(unit)} if unit else mass_units_in(heading.replace("_", " ")) or {as_mass_unit("kg")}
+    masses_g = (round(number * KILOGRAMS.get(code, 0) * 1000) for number in possible_numbers(digits) for code in units)
+    possible_g = set(filter(_TYPES["tare_g"].fits, masses_g))
+    return possible_g.pop() if len(possible_g) == 1 else None

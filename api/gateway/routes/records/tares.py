@@ -1,0 +1,160 @@
+"""Compares an officer's list of tares with the register, and tells an amendment the attested tare."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any, Literal
+
+from fastapi import APIRouter, Query, Request
+from fastapi.responses import Response
+from pydantic import Field
+
+from comity._api.documents.formats.errors import FormatError
+from comity._api.documents.formats.row_lists import MAX_LIST_BYTES
+from comity._api.documents.formats.tare_list import ListedTare, read_tare_list
+from comity._api.gateway.access.access import Principal
+from comity._api.gateway.models.records import CodedMessage, Model
+from comity._api.gateway.routes.common import (
+    AUTHENTICATION,
+    NO_STORE,
+    CallerDep,
+    GatewayDep,
+    example,
+    json_response,
+    problems,
+    read_body,
+    validate_identifier,
+)
+from comity._api.gateway.routes.remote_state import evaluate
+from comity._api.gateway.routes.subjects import MrnInPath, check_sees_movement
+from comity._api.messages import Message, located, message_json
+from comity._api.protocol.problems import Problem
+from comity._contracts.equipment.record import Equipment, RegisterEntry
+from comity._contracts.escort.record import load_movement
+from comity._contracts.governance.changes import contract_version
+from comity._contracts.kernel.machine import OFFICER
+from comity._contracts.kernel.plates import parse_any_vehicle
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.queries.registered_tares import tare_after_exchange_g
+
+router = APIRouter(tags=["records"])
+
+
+class TareRow(Model):
+    row: int
+    subject: str = Field(description="The plain plate, or the container's number.")
+    step: Literal["register", "revise", "attest", "adopt", "waiting", "unchanged", "faulty"]
+    payload: dict[str, Any] | None = Field(None, description="Present if the step is an event for the caller to sign.")
+    replaces_g: int | None = Field(None, description="The tare that the caller's side has in force.")
+    problem: str | None = None
+    problem_message: CodedMessage | None = None
+
+
+class TareList(Model):
+    rows: list[TareRow]
+
+
+class AttestedTare(Model):
+    tare_g: int | None = Field(description="Null if nothing is exchanged, or the register lacks an entry.")
+
+
+_CSV = {"text/csv": {"schema": {"type": "string"}, "example": "plate,tare\n640 TAR 18,8200\n"}}
+_ROW = {"row": 2, "subject": "KZ/640TAR18", "step": "register", "payload": {"tare_g": 8_200_000}}
+_PROBLEMS = ("bad_request", *AUTHENTICATION, "not_found", "validators_unreachable")
+
+
+@router.post(
+    "/v1/tare-lists",
+    operation_id="readTareList",
+    summary="Turn a spreadsheet of tares into the caller's next steps in the register",
+    description="For officers. The gateway signs and keeps nothing. docs/reference/console.md names the columns.",
+    response_model=TareList,
+    openapi_extra={"requestBody": {"required": True, "description": "A workbook (.xlsx) or CSV.", "content": _CSV}},
+    responses={
+        200: example({"rows": [_ROW]}),
+        **problems(*_PROBLEMS, "bad_document", "too_large", "body_too_slow", "overloaded"),
+    },
+)
+async def post_tare_list(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
+    if OFFICER not in caller.roles:
+        raise Problem("not_found")
+    with gateway.attaching.uploading(caller):
+        data = await read_body(request, MAX_LIST_BYTES)
+        try:
+            listed = await gateway.work.imports.run(caller, read_tare_list, data)
+        except FormatError as error:
+            raise Problem("bad_document", located(error.found, located(error.where, error.message))) from error
+    version = await evaluate(gateway, lambda working, _: contract_version(working, "equipment"))
+    keys = [Equipment.key(tare.subject) for tare in listed if not tare.problem]
+    records = await gateway.pool.records(keys) if keys else {}
+    steps = ((tare, next_step(tare, records.get(Equipment.key(tare.subject)), caller, version)) for tare in listed)
+    return json_response(
+        {"rows": [{"row": tare.row, "subject": tare.subject, **step} for tare, step in steps]}, 200, NO_STORE
+    )
+
+
+def next_step(listed: ListedTare, raw: bytes | None, officer: Principal, version: int) -> dict[str, Any]:
+    """Return what an officer signs to bring a row into force on their side. `raw` is its record, if it has one."""
+    if listed.problem:
+        return _faulty(listed.problem)
+    if version < (1 if listed.subject.isascii() else 2):
+        return _faulty(Message("tare_list.needs_version"))
+    if raw is None:
+        return {"step": "register", "payload": listed.particulars}
+    record: Equipment = Equipment.decode(raw)
+    proposal = record.entry(officer.authority, attested=False)
+    in_force = record.entry(officer.authority, attested=True)
+    replaces_g = in_force.tare_g if in_force else None
+    stated = dict(listed.particulars)
+    if in_force and in_force.tag:  # a list without tags removes none
+        stated.setdefault("tag", in_force.tag)
+    if proposal and proposal.proposed_by != officer.id:
+        if not _agrees(proposal, {"tag": "", **stated}):
+            return _faulty(Message("tare_list.colleague_differs"))
+        return {"step": "attest", "payload": stated, "replaces_g": replaces_g}
+    if own := proposal or in_force:
+        if _agrees(own, stated):
+            return {"step": "waiting" if proposal else "unchanged"}
+    elif record.entries:
+        theirs = next((entry for entry in record.all_entries() if entry.attested_by), None)
+        if theirs is None:
+            return {"step": "waiting"}
+        if not _agrees(theirs, stated):
+            return _faulty(Message("tare_list.other_side_differs"))
+        return {"step": "adopt", "payload": {"tare_g": stated["tare_g"]}}
+    return {"step": "revise", "payload": {**stated, "reason": "checked"}, "replaces_g": replaces_g}
+
+
+def _agrees(entry: RegisterEntry, stated: dict[str, Any]) -> bool:
+    return stated.items() <= entry._asdict().items()
+
+
+def _faulty(problem: Message) -> dict[str, Any]:
+    return {"step": "faulty", "problem": str(problem), "problem_message": message_json(problem)}
+
+
+@router.get(
+    "/v1/movements/{mrn}/attested-tare",
+    operation_id="getAttestedTare",
+    summary="The tare that a truck would have with another tractor or trailer",
+    description="For customs and auditors. It includes the containers, and follows the register of the departure side.",
+    response_model=AttestedTare,
+    responses={200: example({"tare_g": 16_200_000}), **problems(*_PROBLEMS, "bad_identifier")},
+)
+async def get_attested_tare(
+    mrn: MrnInPath,
+    gateway: GatewayDep,
+    caller: CallerDep,
+    vehicle: Annotated[str, Query(max_length=64, description="The new tractor, if it changes.")] = "",
+    trailer: Annotated[str, Query(max_length=64, description="The new trailer, if it changes.")] = "",
+) -> Response:
+    await check_sees_movement(gateway, caller, mrn)
+    for plate in filter(None, (vehicle, trailer)):
+        validate_identifier(parse_any_vehicle, plate)
+
+    def tare_g(working: WorkingSet, _: object) -> int | None:
+        record = load_movement(working, mrn)
+        if record is None or not caller.sees_all:
+            raise Problem("not_found")
+        return tare_after_exchange_g(working, record, vehicle, trailer)
+
+    return json_response({"tare_g": await evaluate(gateway, tare_g)}, 200, NO_STORE)

@@ -1,0 +1,106 @@
+"""A list of tares as people save it, its way through the register, and the tare of an exchanged truck."""
+
+import pytest
+
+from comity._api.documents.formats.errors import FormatError
+from comity._api.documents.formats.tare_list import read_tare_list
+from comity._api.gateway.access.access import principal_of
+from comity._api.gateway.routes.records.tares import next_step
+from comity._api.messages import catalogue
+from comity._contracts.equipment.record import Equipment
+from comity._contracts.equipment.subjects import escape_plate
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.queries.registered_tares import tare_after_exchange_g
+from tests.contracts import corridor as c
+from tests.contracts.escort.v4.post_support import CN, KZ
+from tests.contracts.escort.v5.border_support import Border
+from tests.contracts.escort.v8.customs_support import attest, colleague
+
+
+@pytest.mark.parametrize(
+    ("text", "encoding", "subject"),
+    [
+        ("车队清单\n\n车牌号,皮重（吨）\n新G·1234挂,8.200\n", "gbk", "CN/新G1234挂"),
+        ("Госномер;Тара, кг;Тип\r\n640 тас 18;8 200;тягач\r\n", "cp1251", "KZ/640TAC18"),
+        ("PLATE\tTare\tCountry\n01 123 abc\t8,200\tUzbekistan\n", "utf-16", "UZ/01123ABC"),
+        ("plate;tare_kg;tag\nBKT-0003;8,2 t;-\n", "utf-8-sig", "fleet/BKT-0003"),
+    ],
+)
+def test_a_list_is_read_as_people_save_it(text, encoding, subject):
+    (listed,) = read_tare_list(text.encode(encoding))
+    assert (listed.subject, listed.particulars, listed.problem) == (subject, {"tare_g": 8_200_000}, None)
+
+
+@pytest.mark.parametrize("headings", catalogue()["tares.headings"])
+def test_every_column_of_the_consoles_template_is_read(headings):
+    truck, box = read_tare_list(f"{headings}\nA123BC22;8200;RU;e280;\ncsqu 305438-3;3900;;;45g1\n".encode())
+    assert (truck.subject, truck.particulars["tag"]) == ("RU/A123BC22", "E280")
+    assert (box.subject, box.particulars["type"]) == ("CSQU3054383", "45G1")
+
+
+@pytest.mark.parametrize(
+    ("rows", "code"),
+    [
+        ("G12345,8200,", "bad_plate"),
+        (",8200,", "bad_plate"),
+        ("CSQU3054384,3900,", "bad_plate"),
+        ("CSQU3054383,3900,", "bad_type"),
+        ("新G1234,8200,", "not_chinese"),
+        *((f"新G12345,{tare},", "bad_tare_g") for tare in ("8.2", "", "-8200", "8200 pcs", "(8200)")),
+        ("新G12345,8200,1.2E+23", "bad_tag"),
+        ("新G12345,8200,\nCN/新g-12345,9200,", "repeated"),
+        ("新G12345,8200,E280\n新G12346,8200,E280", "repeated"),
+    ],
+)
+def test_a_wrong_row_is_named(rows, code):
+    assert {tare.problem.code.split(".")[1] for tare in read_tare_list(f"plate,tare,tag\n{rows}\n".encode())} == {code}
+
+
+def test_a_tractor_and_its_trailer_cannot_share_a_row():
+    with pytest.raises(FormatError, match="row of its own"):
+        read_tare_list("plate,trailer,tare\n新G12345,新G1234挂,15000\n".encode())
+
+
+def test_each_officer_gets_the_step_that_the_ledger_takes():
+    p = Border(8)
+    second = colleague(p)
+    for who, cells, expected in (
+        (KZ, "8100,E280", "register"),
+        (KZ, "8200,E280", "revise"),
+        (KZ, "8200,E280", "waiting"),
+        (CN, "8200,E280", "waiting"),
+        (second, "9200,E280", "faulty"),
+        (second, "8200,", "faulty"),
+        (second, "8200,E280", "attest"),
+        (CN, "9200,", "faulty"),
+        (CN, "8200,", "adopt"),
+        (CN, "8200,", "unchanged"),
+        (second, "8400,", "revise"),
+        (KZ, "8400,", "attest"),
+        (KZ, "8400,E280", "unchanged"),
+    ):
+        (listed,) = read_tare_list(f"plate,tare,tag\n新G12345,{cells}\n".encode())
+        officer = principal_of(p.participant(who), b"")
+        row = next_step(listed, p.state.get(Equipment.key(listed.subject)), officer, 2)
+        assert row["step"] == expected
+        if "payload" in row:
+            p.do(f"equipment.{expected}", who, escape_plate(listed.subject), row["payload"])
+    assert "version 2" in next_step(listed, None, officer, 1)["problem"]
+
+
+@pytest.mark.parametrize(("containers", "tare", "expected_g"), [([], 15.1, 16_200_000), ([c.BOX], 18.9, 20_100_000)])
+def test_an_exchanged_truck_with_the_proposed_tare_passes_every_scale(containers, tare, expected_g):
+    p = Border(8)
+    for plate, tare_kg in (("KZ/111ABC18", 8_000), ("KZ/11KLM18", 7_000), ("CN/新G12345", 9_200)):
+        attest(p, plate, tare_kg)
+    mrn = p.trip(
+        p.declare(30, containers), "started", tare + 30, tare, containers, vehicle="KZ/111ABC18", trailer="KZ/11KLM18"
+    )
+    plates = ("CN/新G12345", "CN/甘G12345", "KZ/111ABC18")
+    assert [tare_after_exchange_g(WorkingSet(p.state), p.movement(mrn), plate, "") for plate in plates] == [
+        expected_g,
+        None,
+        None,
+    ]
+    p.do("amend", KZ, mrn, {"vehicle": plates[0], "tare_g": expected_g, "reason_code": "vehicle_fault"})
+    assert p.cross(mrn, 30 + expected_g / 1e6) == "discharged"
