@@ -48,8 +48,10 @@ from comity._api.gateway.routes.records import (
     inbound,
     live_lanes,
     lookup,
+    own_work,
     profiles,
     records,
+    tares,
     work,
 )
 from comity._api.gateway.routes.records import firms as _firms
@@ -85,6 +87,8 @@ ROUTES = (
     _citations,
     _whereabouts,
     live_lanes,
+    own_work,
+    tares,
     work,
     records,
     lookup,

@@ -6,6 +6,7 @@ import datetime
 import secrets
 from collections import Counter
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import Any
 
 import click
@@ -18,6 +19,7 @@ from comity._contracts.kernel.identifiers import iso6346_check_digit
 from comity._nodes.cli.corridor import corridor_in_force, place_of_post
 from comity._nodes.cli.questions.records import record_of
 from comity._nodes.cli.session import Session
+from comity._nodes.cli.text import kilograms
 
 Payload = dict[str, Any]
 
@@ -55,6 +57,8 @@ def complete(session: Session, kind: str, subject: str, payload: Payload) -> Non
     contract, _, event = kind.partition(".")
     if kind == "escort.plan":
         _complete_load(session, payload)
+    if kind == "escort.amend":
+        _propose_tare(session, subject, payload)
     if kind == "escort.rule" and "account" in payload:
         _order_account(session, subject, payload)
     if kind == "trip.request" and "departure" not in payload:
@@ -68,6 +72,19 @@ def complete(session: Session, kind: str, subject: str, payload: Payload) -> Non
         for name in payload.keys() & {*_POSTS, "post"}:
             option = f"--{name.replace('_', '-')}"
             payload[name] = place_of_post(corridor_in_force(session.client), payload[name], option)
+
+
+def _propose_tare(session: Session, mrn: str, payload: Payload) -> None:
+    """With its old tare, an exchanged truck would stop at every scale. A corrected plate is the same vehicle."""
+    from comity._api.client.http import NotFound
+
+    plates = {name: payload[name] for name in ("vehicle", "trailer") if name in payload}
+    if not plates or payload.keys() & {"tare_g", "containers"} or payload.get("reason_code") == "data_error":
+        return
+    with suppress(NotFound):  # an earlier gateway lacks the route
+        if tare_g := session.client._attested_tare(mrn, plates)["tare_g"]:
+            payload["tare_g"] = tare_g
+            click.echo(f"by the register, the new tare is {kilograms(tare_g)}; --tare states another", err=True)
 
 
 def _order_account(session: Session, mrn: str, payload: Payload) -> None:

@@ -9,6 +9,7 @@ from comity._nodes.cli.questions import lists
 from comity._nodes.cli.questions.records import history_command, show_command
 from comity._nodes.cli.statements import tasks
 from comity._nodes.cli.statements.commands import event_command, event_commands
+from comity._nodes.cli.statements.tare_list import import_tares
 
 _QUESTIONS = ("list", "show", "history")
 
@@ -108,5 +109,5 @@ _add(
     *(event_command(f"registry.{each}") for each in ("register", "change_roles", "describe", "assign_post", "succeed")),
     *(event_command(f"registry.{each}") for each in ("assign_steps", "require_steps", "note")),
 )
-_add(equipment, "equipment", lists.equipment, *event_commands("equipment"))
+_add(equipment, "equipment", lists.equipment, import_tares, *event_commands("equipment"))
 _add(weather, "weather", lists.weather, *event_commands("weather"))

@@ -231,6 +231,7 @@ def _of_writers(story: s.Story[Any]) -> Iterator[Question]:
     yield Question("/v1/gates/2", "", "PUT", need, "application/json", sided=True)
     yield Question("/v1/gates/2", "", "DELETE", sided=True)
     yield Question("/v1/gates", sided=True)
+    yield Question("/v1/routine", "", "PUT", b"{}", "application/json", sided=True)
     yield Question("/v1/lanes/status", "", "PUT", b"{}", "application/json", sided=True)
     yield Question("/v1/lanes/status", sided=True)
     yield Question("/v1/lanes/orders", "", "POST", b"{}", "application/json", sided=True)
@@ -248,6 +249,8 @@ def _of_writers(story: s.Story[Any]) -> Iterator[Question]:
     yield Question(f"/v1/declarations/{s.UCR}/profile", "", "POST", b"{}", "application/json", sided=True)
     yield Question("/v1/seal/declaration", "", "POST", b"{}", "application/json")
     yield Question(f"/v1/seal/document?subject={s.UCR}&name=empty.pdf", "", "POST", b"", "application/pdf")
+    yield Question("/v1/tare-lists", "", "POST", b"plate,tare\n", "text/csv", sided=True)
+    yield Question(f"/v1/movements/{s.MRN}/attested-tare")
     yield Question("/v1/enrolment-lists", "", "POST", b"id,key\n", "text/csv", sided=True)
     files = ((ENVELOPE, story.envelope), (GOODS, story.goods), (DOCUMENT, story.document))
     for kind, data in (*files, (TELEMETRY, s.TRACK), (PHOTO, s.PICTURE)):

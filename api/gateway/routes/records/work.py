@@ -41,6 +41,7 @@ from comity._api.gateway.routes.common import (
 from comity._api.gateway.routes.paging import Limit, list_response, page_size, position_of
 from comity._api.gateway.routes.records.blocked_steps import add_obstacles
 from comity._api.gateway.routes.records.contracts import MAX_CONTRACT_CHARS
+from comity._api.gateway.routes.records.own_work import rows_needing
 from comity._api.gateway.routes.reports.filters import FIGURE_REQUEST, FlowDep, PostDep
 from comity._api.gateway.routes.spelling import require_one_of
 from comity._api.protocol.problems import Problem
@@ -251,6 +252,9 @@ async def get_work(
     cursor: Cursor = None,
     limit: Limit = None,
     post: PostDep = "",
+    needs_me: Annotated[
+        bool, Query(description="For officers: leave out what a machine or a colleague is about to do.")
+    ] = False,
 ) -> Response:
     limit = page_size(gateway, limit)
     require_one_of("contract", contract or "", LISTINGS)
@@ -270,6 +274,8 @@ async def get_work(
             # The task arose with the last truck, which leaves no time in the declaration's own record.
             query = partial(last_movement_ms, gateway, item["subject"])
             item["since_ms"] = max(item["since_ms"], await gateway.reports.get(("ended", item["key"]), 30, query))
+    if needs_me:
+        work = await rows_needing(gateway, caller, work, found)
     return list_response("work", work, page.next, filters, gateway.cursors)
 
 
