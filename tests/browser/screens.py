@@ -82,7 +82,7 @@ def officers_screens(corridor: Corridor) -> dict[str, str]:
         "account": "#/account",
         "renewal": "#/renewal",
         "help": "#/help",
-        **_plain("equipment", "weather", "lanes"),
+        **_plain("equipment", "tares", "answers", "weather", "lanes"),
     }
 
 

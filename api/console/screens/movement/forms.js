@@ -1,6 +1,7 @@
 // Forms for the frequent decisions on a movement. They fill in known facts, but never an officer's own findings.
 
 import { dateTime } from "../../core/format.js";
+import { GatewayError, get, health, query } from "../../core/gateway.js";
 import { pair, t, word } from "../../core/i18n.js";
 import { normaliseIdentifier } from "../../core/parse.js";
 import { authorityName } from "../../core/terms.js";
@@ -22,6 +23,7 @@ import {
 import { SchemaField } from "../records/schema-fields.js";
 import { findingFigures, findingText, openFindings } from "./describe.js";
 import { RULING, Verdict } from "./ruling.js";
+import { Agreement, agreementText, awaitingSecond } from "./second-answers.js";
 
 const COMPROMISED = ["broken", "opened", "missing"];
 const SEAL_INCIDENTS = ["seal_broken", "customs_opened", "01", "02", "04"];
@@ -109,10 +111,12 @@ const reading = (first = {}, last = {}) => ({
   omit: ["not_weighed"],
 });
 
-const answerable = ({ record, caller }) => [
-  ...openFindings(record).filter(({ authority }) => authority === caller.authority),
-  ...record.finding_details.filter((each) => each.awaits_second_source && each.answered_by !== caller.id),
-];
+/** One verdict must mean the same for every finding, so first and second answers are never mixed. */
+function answerable({ record, caller }) {
+  const open = openFindings(record).filter(({ authority }) => authority === caller.authority);
+  const awaiting = awaitingSecond(record, caller);
+  return open.length ? open : awaiting.filter(({ verdict }) => verdict === awaiting[0].verdict);
+}
 
 function FindingsToAnswer(context) {
   const options = answerable(context).map((each) => ({
@@ -127,6 +131,8 @@ function FindingsToAnswer(context) {
 
 /** Only a difference in mass can be the vehicle's. */
 function AnswerVerdict(context) {
+  const [first] = answerable(context);
+  if (first?.awaits_second_source) return html`<${Agreement} form=${context.form} name="verdict" finding=${first} />`;
   const isOfMass = answerable(context).some(({ kind }) => ["mass", "tare"].includes(kind));
   const verdicts = context.schema.properties.verdict.enum.filter((each) => isOfMass || each !== "vehicle");
   return html`<${Verdict} form=${context.form} verdicts=${verdicts} />`;
@@ -176,6 +182,20 @@ export function computerNotice({ form, schema: { properties }, record }) {
   const isOther = vehicle !== record.vehicle && form.get("reason#code") !== "data_error";
   const isDropped = properties.manned && record.truck && isOther && !form.get("truck");
   return isDropped && html`<${Notice} tone="warning">${t("movement.no_computer")}<//>`;
+}
+
+/** With its old tare, an exchanged truck would stop at every scale. So the review proposes the attested one. */
+export async function withAttestedTare(payload, { record }) {
+  const { vehicle, trailer } = payload;
+  const isExchange = (vehicle || trailer) && payload.reason_code !== "data_error";
+  if (!isExchange || payload.tare_g || payload.containers || health.value.away) return payload;
+  try {
+    const { tare_g } = await get(query(`v1/movements/${record.mrn}/attested-tare`, { vehicle, trailer }));
+    return tare_g ? { ...payload, tare_g } : payload;
+  } catch (error) {
+    if (!(error instanceof GatewayError)) throw error;
+    return payload;
+  }
 }
 
 /** The gateway says of each special case of `end` whether it is possible now, which gives the results to offer. */
@@ -250,9 +270,13 @@ export const FORMS = {
   answer: {
     initial: (context) => (answerable(context).length === 1 ? { findings: [answerable(context)[0].number] } : {}),
     fields: { findings: FindingsToAnswer, verdict: AnswerVerdict, reason: {} },
-    review: ({ findings }, { record }) => ({
-      findings: findings.map((number) => findingText(record.finding_details.find((each) => each.number === number))),
-    }),
+    review: ({ findings, verdict }, { record }) => {
+      const named = findings.map((number) => record.finding_details.find((finding) => finding.number === number));
+      return {
+        findings: named.map((finding) => findingText(finding)),
+        verdict: named[0].open ? undefined : agreementText(named[0], verdict),
+      };
+    },
   },
   rule: RULING,
   end: {
@@ -262,6 +286,10 @@ export const FORMS = {
   incident: { fields: { code: {}, seal: IncidentSeal, photo_sha256: {}, note: {} }, omit: ["fix"] },
   control: { fields: { control: {}, result: ControlOutcome, note: {} }, omit: ["not_done", "sha256"] },
   send_back: { intro: computerNotice, fields: { reason: {}, seals: NewSeals, note: {} } },
-  amend: { intro: computerNotice, fields: { vehicle: {}, truck: {}, trailer: {}, reason: {} } },
+  amend: {
+    intro: computerNotice,
+    complete: withAttestedTare,
+    fields: { vehicle: {}, truck: {}, trailer: {}, reason: {} },
+  },
   undo: { fixed: ({ record }) => ({ statement: record.can_be_undone }) },
 };

@@ -6,7 +6,7 @@ import { html, MassField, SelectField } from "../../ui/index.js";
 import { SchemaField } from "../records/schema-fields.js";
 import { editDistance } from "./characters.js";
 import { openFindings } from "./describe.js";
-import { computerNotice, FORMS, NewSeals } from "./forms.js";
+import { computerNotice, FORMS, NewSeals, withAttestedTare } from "./forms.js";
 
 const optionsOf = (values) => [...new Set(values)].map((value) => ({ value, label: value }));
 const ucrsOf = (record) => record.summary.goods.map(({ ucr }) => ucr);
@@ -96,6 +96,7 @@ export const SHORT_FORMS = {
     event: "amend",
     applies: () => true,
     intro: computerNotice,
+    complete: withAttestedTare,
     fields: { vehicle: { optional: false }, tare_g: {}, truck: {}, manned: {}, reason: {} },
   },
 };

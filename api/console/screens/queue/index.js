@@ -2,8 +2,8 @@
 //
 // ## Officer
 //
-// The work queue lists stopped trucks first, then trusted traders, then the oldest work. It has every truck that stands
-// at your post. A truck that is driving is not in the queue: find it by its plate.
+// The work queue lists stopped trucks first, then trusted traders, then the oldest work. A truck that is driving, or that
+// a machine is dealing with, is not in the queue: find it by its plate.
 //
 // - If the gateway or the other side is down, keep the tab open. The first 60 items still open, and what you sign is
 //   sent if the connection returns within three days.
@@ -24,6 +24,7 @@ import { useObservable } from "../../core/observable.js";
 import { usePost, withPost } from "../../core/post.js";
 import { sound } from "../../core/preferences.js";
 import { href } from "../../core/router.js";
+import { plainSubject } from "../../core/signing.js";
 import { authorityName } from "../../core/terms.js";
 import {
   Badge,
@@ -49,6 +50,7 @@ import { kindTitle } from "../certificates/kinds.js";
 import { wayOf } from "../fleet/trips.js";
 import { CitationQueue } from "../journeys/queue.js";
 import { movementHeadline, whereabouts } from "../movement/describe.js";
+import { awaitingSecond, SecondAnswers } from "../movement/second-answers.js";
 import { useIsSigned } from "../records/parts.js";
 import { actionHref, actionsOf, contractName, offerName, profileOf } from "../records/profiles.js";
 import { StateBadges } from "../records/record.js";
@@ -112,7 +114,11 @@ function Items({ items, counts, contract }) {
   );
   const headline = (item) => profileOf(item.contract).headline?.(item) ?? "";
   const columns = [
-    { title: t("review.subject"), value: ({ subject }) => subject, cell: (item) => html`<${Subject} item=${item} />` },
+    {
+      title: t("review.subject"),
+      value: ({ contract, subject }) => plainSubject(contract, subject),
+      cell: (item) => html`<${Subject} item=${item} />`,
+    },
     {
       title: t("queue.what"),
       value: (item) => [stateName(item.contract, item.summary.state), headline(item)].filter(Boolean).join(". "),
@@ -140,7 +146,7 @@ function Items({ items, counts, contract }) {
   return html`
     <${Card} id="work" flush ...${handlers}>
       <${Table} label=${t("queue.title")} csv=${withPost("work-queue")} columns=${columns} rows=${rows} rowKey=${({ key }) => key}
-        loadAll=${() => getAll("v1/work", "work", { contract, post })}
+        loadAll=${() => getAll("v1/work", "work", { contract, post, needs_me: true })}
         rowTone=${(item) => !isGone(item) && isUrgent(item) && "danger"} more=${total > rows.length && rows.length > 0 && t("decide.more")}
         empty=${html`<${Empty} icon="circle-check" title=${t("queue.empty")}>${t("queue.empty.about")}<//>`} />
     <//>
@@ -205,9 +211,11 @@ function Queue({ data: { items, counts, gates, gatesError, erasures, citations }
       <span class="small muted">${authorityName(by.split("/")[0])} · ${age(time_ms)}</span>
     <//>
   `;
+  const secondAnswers = items.flatMap(({ record }) => awaitingSecond(record, caller)).length;
   const hasSide = gatesError || [gates, soon, theirs, erasures].some(({ length }) => length > 0);
   return html`
     <${CitationQueue} citations=${citations} />
+    ${secondAnswers > 1 && html`<div><${Button} id="second-answers" href=${href("answers")}>${t("second.title")} (${secondAnswers})<//></div>`}
     <${Tabs} label=${t("queue.title")} tabs=${tabs} />
     <div class=${hasSide ? "queue with-side" : "queue"}>
       ${(gatesError || gates.length > 0) && html`<div class="queue-alerts">${gatesError ? html`<${ErrorNotice} error=${gatesError} />` : html`<${Gates} gates=${gates} />`}</div>`}
@@ -229,7 +237,7 @@ function QueueScreen({ params: [contract = ""], caller }) {
   `;
 }
 
-export const screens = { decide: QueueScreen };
+export const screens = { decide: QueueScreen, answers: SecondAnswers };
 
 export const navigation = [
   {
@@ -238,6 +246,7 @@ export const navigation = [
     icon: "inbox",
     group: "work",
     order: 100,
+    also: ["answers"],
     shown: hasQueue,
     count: workCount,
     isRestricted: true,

@@ -3,7 +3,7 @@
 
 import { raiseAlert } from "../../core/alerts.js";
 import { getCached, recall, remember, reportStale } from "../../core/data.js";
-import { GatewayError, get, ifRefused, query } from "../../core/gateway.js";
+import { GatewayError, get, getAll, ifRefused, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { Observable } from "../../core/observable.js";
 import { progress } from "../../core/outbox.js";
@@ -72,13 +72,14 @@ async function fetchWork(caller) {
     fetchCitations(caller),
   ]);
   const contracts = Object.keys(counts).filter((contract) => counts[contract] > 0);
+  const limit = MAX_ITEMS_PER_CONTRACT;
   const pages = await Promise.all(
-    contracts.map((contract) => get(query("v1/work", { contract, post, limit: MAX_ITEMS_PER_CONTRACT }))),
+    contracts.map((contract) => getAll("v1/work", "work", { contract, post, limit, needs_me: true }, limit)),
   );
+  // The gateway's counts include what is left to machines, so they serve only where the list is cut short.
+  for (const [at, { length }] of pages.entries()) if (length < limit) counts[contracts[at]] = length;
   const rank = (item) => (isUrgent(item) ? 0 : item.priority ? 1 : item.contract === "escort" ? 2 : 3);
-  const items = pages
-    .flatMap((page) => page.work)
-    .sort((one, other) => rank(one) - rank(other) || one.since_ms - other.since_ms);
+  const items = pages.flat().sort((one, other) => rank(one) - rank(other) || one.since_ms - other.since_ms);
   return { items, counts, gates, erasures, citations, gatesError };
 }
 

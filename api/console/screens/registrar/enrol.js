@@ -1,11 +1,10 @@
 // Enrols devices by their public keys: many from a spreadsheet, or one from its key file.
 
-import { concat, hex, withBytes } from "../../core/bytes.js";
+import { hex, withBytes } from "../../core/bytes.js";
 import { saveBlob, toCsv } from "../../core/files.js";
 import { decimal, ownCountry, zonedDateTime } from "../../core/format.js";
-import { GatewayError, get, query } from "../../core/gateway.js";
+import { GatewayError, query } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
-import { sign as signNow } from "../../core/outbox.js";
 import { href } from "../../core/router.js";
 import { thumbprint } from "../../core/signing.js";
 import { errorText } from "../../core/terms.js";
@@ -13,13 +12,10 @@ import {
   Badge,
   Button,
   Card,
-  DropZone,
-  ErrorNotice,
   Facts,
   FileField,
   Form,
   FormError,
-  failureText,
   html,
   messageSentence,
   Notice,
@@ -30,11 +26,11 @@ import {
   Stat,
   Table,
   TextField,
-  useAction,
   useForm,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
 import { PARTICIPANT_PATTERN } from "../lodging/form.js";
+import { ListDrop, readList, signAll } from "../records/batch.js";
 import { rolesOf } from "./keys.js";
 
 const ROLES = ["truck", "eseal", "terminal", "carrier", "declarant", "auditor"];
@@ -57,53 +53,10 @@ const COLUMN_NAMES = {
   valid_until: "field.valid_until",
   post: "nav.post",
 };
-const SEQUENCE_STATEMENTS = 50;
 const MAX_KEY_FILE_BYTES = 8_192;
 
-async function readList(body, role) {
-  const options = { method: "POST", body, type: "application/octet-stream", timeout_ms: 60_000 };
-  return (await get(query("v1/enrolment-lists", { role }), options)).rows;
-}
-
-/** Send one sequence of statements, and return each one's status, with the reason if it has failed. */
-async function sendSequence(statements) {
-  const options = { method: "POST", body: concat(...statements), type: "application/cbor-seq", anonymous: true };
-  const outcomeOf = ({ state, problem }) => {
-    if (!problem) return { status: state === "final" ? "final" : "recorded" };
-    if (state === "unavailable") return { status: "given_up", failure: t("enrol.try_again") };
-    return {
-      status: "refused",
-      failure: failureText({
-        state: "refused",
-        outcome: problem.outcome ?? "",
-        detail: problem.detail ?? problem.title,
-      }),
-    };
-  };
-  try {
-    return (await get("v1/statements?wait=final", { ...options, timeout_ms: 60_000 })).results.map(outcomeOf);
-  } catch (error) {
-    if (!(error instanceof GatewayError)) throw error;
-    return statements.map(() => ({ status: "given_up", failure: `${errorText(error)} ${t("enrol.try_again")}` }));
-  }
-}
-
-/**
- * Sign and send the rows, and report each row's status as it changes. They bypass the outbox, which sends one statement
- * at a time: after an interruption, the same file shows which rows are still missing.
- */
-async function enrolAll(rows, report) {
-  const statements = await Promise.all(
-    rows.map(({ id, payload }) => signNow({ kind: "registry.enrol", subject: id, payload: withBytes(payload) })),
-  );
-  const results = new Map(rows.map(({ row }) => [row, { status: "signed" }]));
-  report(new Map(results));
-  for (let first = 0; first < rows.length; first += SEQUENCE_STATEMENTS) {
-    const outcomes = await sendSequence(statements.slice(first, first + SEQUENCE_STATEMENTS).map(({ raw }) => raw));
-    for (const [at, outcome] of outcomes.entries()) results.set(rows[first + at].row, outcome);
-    report(new Map(results));
-  }
-}
+const readParticipants = (body, role) => readList(query("v1/enrolment-lists", { role }), body);
+const enrolmentOf = ({ id, payload }) => ({ kind: "registry.enrol", subject: id, payload: withBytes(payload) });
 
 function OneKey({ onRows }) {
   const form = useForm({ role: "truck" });
@@ -115,7 +68,7 @@ function OneKey({ onRows }) {
     const key = /^[\s!-~]+$/.test(text) ? text.replace(/-----[A-Z ]+-----|\s/g, "") : hex(bytes);
     try {
       onRows(
-        await readList(
+        await readParticipants(
           toCsv([
             ["id", "key"],
             [id, key],
@@ -140,7 +93,6 @@ function OneKey({ onRows }) {
 const exampleId = () => `${ownCountry().toLowerCase()}/truck/t-201`;
 
 function Start({ onRows }) {
-  const { run, busy, error } = useAction(async (file) => onRows(await readList(file, "truck")));
   const headings = ["id", "key", "roles", "description", "valid_until"].map((name) => t(`enrol.heading.${name}`));
   const [id, key, ...optional] = headings;
   const template = () =>
@@ -148,17 +100,12 @@ function Start({ onRows }) {
       new Blob([toCsv([headings, [exampleId(), "", "truck", "", ""]])], { type: "text/csv" }),
       "participants.csv",
     );
-  const unreadable = html`<${Notice} tone="danger" role="alert" title=${t("lodge.unreadable")}>${messageSentence(error?.problem.detail_message, error?.message ?? "")}<//>`;
   return html`
     <div class="split">
       <${Card} title=${t("enrol.many")} actions=${html`<${Button} small variant="quiet" icon="download" onClick=${template}>${t("enrol.template")}<//>`}>
-        <div class="stack">
-          <${DropZone} id="list" accept=".xlsx,.csv,.tsv,.txt" onFiles=${([file]) => file && run(file)}>
-            <strong>${t(busy ? "lodge.reading" : "enrol.drop")}</strong> <span class="hint">${t("enrol.formats")}</span>
-          <//>
-          ${error?.code === "bad_document" ? unreadable : html`<${ErrorNotice} error=${error} />`}
+        <${ListDrop} onFile=${async (file) => onRows(await readParticipants(file, "truck"))}>
           <${Facts} items=${[[id, t("form.example", { text: exampleId() })], [key, t("enrol.key.column")], [optional.join(", "), t("enrol.optional_columns")]]} />
-        </div>
+        <//>
       <//>
       <${Card} title=${t("enrol.one")}><${OneKey} onRows=${onRows} /><//>
     </div>
@@ -244,9 +191,9 @@ function Batch({ rows: listed, onBack }) {
     privileged.includes(each) && !confirmed.includes(each.row) ? { ...each, status: "unconfirmed" } : each,
   );
   const [isReviewed, setReviewed] = useState(false);
-  const [signed, setSigned] = useState(/** @type {Map<number, any> | null} */ (null));
+  const [signed, setSigned] = useState(/** @type {Map<any, any> | null} */ (null));
   const fresh = rows.filter(({ status }) => status === "new");
-  const sign = () => enrolAll(fresh, setSigned);
+  const sign = () => signAll(fresh, enrolmentOf, setSigned);
   if (isReviewed && !signed) {
     const byRole = [...Map.groupBy(fresh, ({ payload }) => rolesOf(payload))].map(([role, group]) => [
       role,
@@ -256,7 +203,7 @@ function Batch({ rows: listed, onBack }) {
       <${Review} action=${t("enrol.sign", { n: fresh.length })} onSign=${sign} onBack=${() => setReviewed(false)}><${Facts} items=${byRole} /><${Rows} rows=${fresh} /><//>
     `;
   }
-  const shown = rows.map((row) => ({ ...row, ...signed?.get(row.row) }));
+  const shown = rows.map((row) => ({ ...row, ...signed?.get(row) }));
   const count = (...states) => shown.filter(({ status }) => states.includes(status)).length;
   const failed = count("faulty", "refused", "given_up");
   return html`

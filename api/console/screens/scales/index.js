@@ -3,11 +3,14 @@
 import { dateTime, mass } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { participantName } from "../../core/names.js";
+import { normaliseIdentifier } from "../../core/parse.js";
 import { href } from "../../core/router.js";
+import { ledgerSubject, plainSubject } from "../../core/signing.js";
 import { authorityName } from "../../core/terms.js";
-import { Button, Card, Facts, html, Table } from "../../ui/index.js";
+import { Button, Card, CheckboxField, Facts, html, Table, TextField, VehicleField } from "../../ui/index.js";
 import { RecordList } from "../records/list.js";
 import { profiles } from "../records/profiles.js";
+import { TareList } from "./list.js";
 
 const standing = ({ attested_by }) => t(`equipment.state.${attested_by ? "attested" : "proposed"}`);
 const tares = ({ entries }) =>
@@ -39,20 +42,32 @@ function Allowance({ view: { record } }) {
   return html`<${Card}><${Facts} columns items=${facts} /><//>`;
 }
 
+const CONTAINER = "^[A-Z]{3}[UJZR][0-9]{7}$";
+
+function Subject({ form }) {
+  const field = form.get("#is_container")
+    ? html`<${TextField} form=${form} name="#container" label=${t("field.container")} pattern=${CONTAINER} />`
+    : html`<${VehicleField} form=${form} name="#plate" label=${t("plan.plate")} hint=${t("scales.register_hint")} />`;
+  return html`${field}<${CheckboxField} form=${form} name="#is_container" label=${t("tares.is_container")} />`;
+}
+
+const subjectOf = (_, { form }) =>
+  form.get("#is_container")
+    ? normaliseIdentifier(form.get("#container"), CONTAINER)
+    : ledgerSubject("equipment", form.get("#plate"));
+
 // The second officer states the particulars from the weighing, so the form does not copy them from the proposal.
-const particulars = {
-  fields: { tare_g: {}, tag: {}, type: {} },
-  intro: () => html`<p>${t("scales.register_hint")}</p>`,
-};
+const particulars = { tare_g: {}, tag: {}, type: {} };
 
 profiles.set("equipment", {
+  title: (subject) => plainSubject("equipment", subject),
   list: () => ({ href: href("equipment"), label: t("contract.equipment") }),
   headline: ({ record }) => tares(record),
   Body: Entries,
   forms: {
-    register: particulars,
-    attest: { fields: particulars.fields },
-    revise: { fields: particulars.fields },
+    register: { fields: { subject: Subject, ...particulars }, subject: subjectOf },
+    attest: { fields: particulars },
+    revise: { fields: particulars },
   },
 });
 
@@ -71,12 +86,16 @@ profiles.set("weather", {
 
 const listOf =
   (contract, other, column) =>
-  ({ query }) => {
-    const controls = html`<${Button} href=${href(other)}>${t(`contract.${other}`)}<//>`;
+  ({ query, caller }) => {
+    const controls = html`
+      <${Button} href=${href(other)}>${t(`contract.${other}`)}<//>
+      ${contract === "equipment" && caller.isOfficer && html`<${Button} href=${href("tares")}>${t("enrol.many")}<//>`}
+    `;
     return html`<${RecordList} contract=${contract} filter=${query} columns=${[column()]} controls=${controls} />`;
   };
 
 export const screens = {
+  tares: TareList,
   equipment: listOf("equipment", "weather", () => ({ title: t("field.tare_g"), value: ({ record }) => tares(record) })),
   weather: listOf("weather", "equipment", () => ({
     title: t("field.allowance_g"),
@@ -91,7 +110,7 @@ export const navigation = [
     icon: "scale",
     group: "movements",
     order: 290,
-    also: ["weather"],
+    also: ["weather", "tares"],
     shown: (caller) => caller.seesAll,
   },
 ];
