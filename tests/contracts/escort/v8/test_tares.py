@@ -4,9 +4,10 @@ import pytest
 
 from comity._contracts.equipment.record import attested_entry
 from comity._contracts.kernel.working_set import WorkingSet
+from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, KZ_SYSTEM, T, box, grams
 from tests.contracts.escort.v5.border_support import EMPTY
-from tests.contracts.escort.v8.customs_support import attest, colleague, remarks, second_answers
+from tests.contracts.escort.v8.customs_support import attest, colleague, in_order, remarks, second_answers
 
 TRUCK = {"vehicle": "KZ/778ABC18", "trailer": "KZ/12KLM16"}
 BOXES = [box(1), box(500)]
@@ -119,3 +120,15 @@ def test_an_entry_changes_only_with_two_officers_and_its_adoption_ends_with_it(p
     assert tares() == [8, 8]
     p.do("equipment.attest", colleague(p), plate, heavier)
     assert tares() == [9, None]
+
+
+def test_a_vehicle_is_exported_on_its_own_wheels_as_the_guide_says(p):
+    mrn = p.trip(ucr := p.declare(12, hs="870423"), "planned", vehicle="fleet/LZZ5ELNC1PD123456")
+    p.do("load", KZ, mrn, {"containers": [], "mass_g": 12_000_000})
+    p.do("seal", KZ, mrn, {"unsealed": "It is the goods.", "photo_sha256": c.PHOTO})
+    p.do("start", KZ, mrn)
+    p.do("offer", KZ, mrn, p.weighed(mrn, 12))
+    p.do("accept", CN, mrn, p.weighed(mrn, 12))
+    p.do("arrive", CN, mrn)
+    p.do("unload", CN, mrn, p.weighed(mrn, 12, as_declared=True))
+    assert (in_order(p, mrn), p.exported(ucr)) == ("yes", 12)
