@@ -54,6 +54,8 @@ class SimulatedLane:
         read = "".join("8" if at in dirty else each for at, each in enumerate(plate))
         photo = base64.b64encode(lane_photo(plate, dirty=dirty)).decode()
         self._hear("front", plate=f"{country}/{read}", photo=photo)
+        if record["trailer"]:
+            self._hear("rear", trailer=record["trailer"])
         for container in record["containers"]:
             self._hear(
                 "rear",

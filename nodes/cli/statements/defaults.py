@@ -78,7 +78,7 @@ def _propose_tare(session: Session, mrn: str, payload: Payload) -> None:
     """With its old tare, an exchanged truck would stop at every scale. A corrected plate is the same vehicle."""
     from comity._api.client.http import NotFound
 
-    plates = {name: payload[name] for name in ("vehicle", "trailer") if name in payload}
+    plates: dict[str, str] = {name: payload[name] for name in ("vehicle", "trailer") if name in payload}
     if not plates or payload.keys() & {"tare_g", "containers"} or payload.get("reason_code") == "data_error":
         return
     with suppress(NotFound):  # an earlier gateway lacks the route

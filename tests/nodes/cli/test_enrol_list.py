@@ -25,7 +25,7 @@ def test_a_registrar_among_trucks_gets_a_warning_and_at_a_terminal_a_question(
     monkeypatch.setattr(_enrol_list, "open_client", lambda *_: nullcontext(client))
     monkeypatch.setattr(_enrol_list, "private_key", lambda _: None)
     monkeypatch.setattr(_enrol_list, "_compare", lambda *_: {"state": "new"})
-    monkeypatch.setattr(_enrol_list, "_send", lambda *given: {each.row: {"state": "enrolled"} for each in given[3]})
+    monkeypatch.setattr(_enrol_list, "sign_and_send", lambda *arguments: [{"index": 1} for _ in arguments[-1]])
     monkeypatch.setattr(_enrol_list, "_is_interactive", lambda: is_interactive)
     results = []
     command = click.Command("enrol", callback=lambda: results.extend(_enrol_list.enrol_list("", "", "", sheet, (), {})))

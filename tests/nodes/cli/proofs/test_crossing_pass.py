@@ -84,7 +84,7 @@ def test_usage_errors_and_missing_files_have_their_own_exit_statuses(
 @pytest.mark.parametrize(
     ("option", "typed", "says"),
     [
-        ("--vehicle", FACTS.vehicle.replace("B", "В"), "cyrillic capital letter ve"),
+        ("--vehicle", FACTS.vehicle.replace("B", "Б"), "cyrillic capital letter be"),
         ("--container", FACTS.containers[0][:-1] + "0", "expected check digit"),
         ("--seal", "НS00000001", "HS00000001 would be one"),
     ],
