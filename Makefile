@@ -52,7 +52,7 @@ web-check: web-tools
 web-format: web-tools
 	node_modules/.bin/biome check --write
 
-# Copy the console's libraries, at the versions of package-lock.json, to api/console/vendor.
+# Copy the pages' libraries, at the versions of package-lock.json, to their vendor folders.
 vendor: web-tools
 	node tests/browser/vendor.mjs
 

@@ -1,6 +1,7 @@
 """Public API for verifying proofs, passes, certificates and archives offline. Needs no extra."""
 
 from comity._api.client.sources import open_source
+from comity._api.documents.certificates.boxes import Box, proven_boxes
 from comity._contracts.audit.replay import ContractReplay
 from comity._contracts.proofs.assessment.result import Assessment, Comparison, Current, InOrder, Remark, Severity
 from comity._contracts.proofs.file_verifier import verify_file
@@ -15,6 +16,7 @@ from comity._ledger.tlog.proof_check import Check, Verdict
 __all__ = [
     "Assessment",
     "AuditReport",
+    "Box",
     "Check",
     "Comparison",
     "Context",
@@ -37,5 +39,6 @@ __all__ = [
     "open_source",
     "parse_policy",
     "parse_statement",
+    "proven_boxes",
     "verify_file",
 ]

@@ -37,6 +37,7 @@ SUBJECTS: dict[str, str] = {
     "large declaration": "contracts.declaration.content_schemas:MAX_LISTED_ITEMS,MAX_LISTED_DANGERS"
     " contracts.declaration.goods_list contracts.declaration.list_summary",
     "private fields": "contracts.declaration.commitments contracts.proofs.disclosure",
+    "printed certificate": "contracts.proofs.pdf_attachments api.gateway.routes.proofs.party_names",
     "movements of one declaration": "contracts.declaration.consignment:MAX_UNDER_WAY",
     "movement": "contracts.escort.base.fields contracts.escort.v3.exception_guards contracts.escort.rules.*"
     " contracts.escort.timeline",

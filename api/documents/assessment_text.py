@@ -21,7 +21,7 @@ from comity._contracts.proofs.assessment.result import (
 )
 
 _ORDINARY_PLACES = {place for place, severity in TOPICS["goods"].values.items() if severity is None}
-_ONLY_IF_TRUE = ("later_format", "stale")
+_ONLY_IF_TRUE = ("later_format", "stale", "pdf")
 
 
 class Answer(NamedTuple):
@@ -50,13 +50,17 @@ def answers(assessment: Assessment, language: str = "en") -> list[Answer]:
 
     if not assessment.authentic:
         unknown = (answer(question, "unknown", None) for question in ("in_order", "current"))
+        if assessment.pdf in ("no_proof", "unreadable"):
+            return [answer("authentic", f"authentic.{assessment.pdf}", None), *unknown]
         return [answer("authentic", "authentic.later" if assessment.later_format else "authentic.no", False), *unknown]
     in_order, current = assessment.in_order, assessment.current
     has_resolved = in_order is InOrder.YES and any(each.resolved for each in assessment.remarks)
     comparisons = assessment.comparisons
     wording = "stale" if current is Current.NOT_SHOWN and assessment.stale else current
     return [
-        answer("authentic", "authentic.yes", True),
+        answer("authentic", "authentic.attached", None)
+        if assessment.pdf
+        else answer("authentic", "authentic.yes", True),
         answer(
             "in_order",
             f"in_order.{'resolved' if has_resolved else in_order}",

@@ -26,6 +26,8 @@ def labelled(language: str, label: str, text: str) -> str:
 
 def mass(mass_g: int, language: str = "en") -> str:
     """Format a mass in kilograms with gram precision, as both customs services' forms do."""
+    if mass_g < 0:
+        return f"-{mass(-mass_g, language)}"
     kilograms, grams = divmod(mass_g, _GRAMS_A_KILOGRAM)
     return translate(language, "unit.kg", n=_number(kilograms, f"{grams:03}".rstrip("0"), language)).replace(
         " ", "\u00a0"

@@ -8,6 +8,7 @@ export const word = (language, prefix, name) =>
   known(`${prefix}.${name}`) ? say(language, `${prefix}.${name}`) : name.replaceAll("_", " ");
 
 export function mass(mass_g, language) {
+  if (mass_g < 0) return `-${mass(-mass_g, language)}`;
   const separator = { en: ",", zh: "" }[language] ?? "\u00a0";
   const whole = String(Math.floor(mass_g / 1000)).replace(/\B(?=(\d{3})+$)/g, separator);
   const fraction = String(mass_g - 1000 * Math.floor(mass_g / 1000))
@@ -75,7 +76,7 @@ function goodsLine(goods, language) {
 
 // Return whether a file is authentic, in order and current. `is_good` is null if an answer is neither good nor bad.
 export function answers(assessment, language) {
-  const { authentic, in_order, current, remarks, comparisons, as_of_ms } = assessment;
+  const { authentic, in_order, current, remarks, comparisons, as_of_ms, pdf } = assessment;
   /** @type {(question: string, key: string, is_good: boolean | null, details?: string[], values?: any) => any} */
   const answer = (question, key, is_good, details = [], values = {}) => ({
     question: say(language, `answer.${question}`),
@@ -85,14 +86,16 @@ export function answers(assessment, language) {
   });
   if (!authentic)
     return [
-      answer("authentic", assessment.later_format ? "authentic.later" : "authentic.no", false),
+      ["no_proof", "unreadable"].includes(pdf)
+        ? answer("authentic", `authentic.${pdf}`, null)
+        : answer("authentic", assessment.later_format ? "authentic.later" : "authentic.no", false),
       answer("in_order", "unknown", null),
       answer("current", "unknown", null),
     ];
   const hasResolved = in_order === "yes" && remarks.some(({ resolved }) => resolved);
   const isAsked = current !== "not_asked";
   return [
-    answer("authentic", "authentic.yes", true),
+    pdf ? answer("authentic", "authentic.attached", null) : answer("authentic", "authentic.yes", true),
     answer(
       "in_order",
       `in_order.${hasResolved ? "resolved" : in_order}`,

@@ -5,12 +5,16 @@ import { balanceOf } from "./account.js";
 import { mass, time, word } from "./assessment_text.js";
 import { decode, equal } from "./cbor.js";
 import { known, say } from "./languages.js";
+import { itemName } from "./overview.js";
 import { readMovement } from "./timeline.js";
+import { observationsOf, withoutPlaceholder, witnessedFacts } from "./witnesses.js";
 
 const MAX_RECORD_BYTES = 1024 * 1024;
 const NOTHING = "–";
 // Positions in the records of a declaration and of a participant.
 const [NUMBER, CONTENT, DESCRIPTION] = [15, 16, 8];
+// The fields of an amendment after which a scale no longer weighs the same load.
+const LOAD_FIELDS = ["declarations", "goods_g", "removed_g"];
 const COLUMNS = {
   goods: ["declaration", "box.description", "box.declared", "box.carried"],
   checks: ["box.step", "box.when", "box.by", "box.weighed"],
@@ -28,9 +32,27 @@ export function formOf(certificate, assessment) {
     ...{ departure, destination, carrier, receiver, containers },
     movement: readMovement(certificate.record[0]),
     crossing: assessment.crossings[0],
+    disclosed: new Map(), // by UCR and name
     remarks: assessment.remarks,
     countries: new Map(certificate.genesis.authorities.map(({ name, country }) => [name, country])),
     record: (key) => (states.get(key) ? decode(states.get(key), MAX_RECORD_BYTES) : null),
+  };
+}
+
+// Return the parties, commitments and goods of a declaration's present content, or null if the file lacks its record.
+export function contentOf(form, ucr) {
+  const fields = form.record(`declaration/${ucr}`)?.[CONTENT];
+  if (!fields) return null;
+  if (fields.length === 1) return Object.fromEntries(decode(fields[0], MAX_RECORD_BYTES));
+  // A content that uses nothing of version 3 is stored by position.
+  const [consignor, consignee, , , , goods, , , , commitments, , listed] = fields;
+  const asMap = (members) => new Map(Object.entries(members));
+  return {
+    consignor,
+    consignee,
+    goods: goods.map(([hs]) => asMap({ hs })),
+    commitments: commitments.map(([name, sha256]) => asMap({ name, sha256 })),
+    goods_list: listed && asMap({ sha256: listed[0] }),
   };
 }
 
@@ -52,20 +74,26 @@ export function boxesOf(form, language) {
 // A line break separates the parts of a cell, so a signer's text must have none.
 const oneLine = (text) => text.replaceAll("\n", " ");
 const orElse = (rows, row) => (rows.length ? rows : [row]);
+const amendmentTimes = ({ amendments }, fields) =>
+  amendments
+    .filter(({ changes }) => changes.some(([name]) => fields.includes(name)))
+    .map(({ recorded_ms }) => recorded_ms);
 
 class Filler {
   constructor(form, language) {
     this.form = form;
     this.language = language;
+    this.timeline = form.movement.timeline;
+    this.observations = observationsOf(this.timeline);
+    this.facts = witnessedFacts(form.movement);
   }
 
   rows() {
     const { movement, crossing, departure, destination, carrier, receiver, containers } = this.form;
     const none = [this.t("box.none"), ""];
-    const seals = movement.seals.map(([id, , , , state]) => [
-      id,
-      this.word(state === "removed" ? "box.seal" : "seal.state", state),
-    ]);
+    const seals = movement.seals.map(([id, , , , state]) =>
+      this.number("seal", id, this.word(state === "removed" ? "box.seal" : "seal.state", state)),
+    );
     return {
       consignor: orElse(this.parties("consignor", "seller"), none),
       consignee: orElse(this.parties("consignee", "buyer"), none),
@@ -76,7 +104,7 @@ class Filler {
       crossed: [this.crossed()],
       vehicle: this.vehicles(),
       containers: orElse(
-        containers.map((each) => [each, ""]),
+        containers.map((number) => this.number("container", number)),
         none,
       ),
       seals: orElse(seals, none),
@@ -93,6 +121,7 @@ class Filler {
   t = (key, values = {}) => say(this.language, key, values);
   word = (prefix, name) => word(this.language, prefix, name);
   mass = (mass_g) => (mass_g === null ? NOTHING : mass(mass_g, this.language));
+  disclosed = (ucr, name) => this.form.disclosed.get(`${ucr} ${name}`);
   nameOf = (id) => oneLine(this.form.record(`registry/${id}`)?.[DESCRIPTION] ?? "");
 
   localTime(at_ms, authority) {
@@ -115,17 +144,21 @@ class Filler {
   }
 
   partiesOf(ucr, role, tradeRole) {
-    const fields = this.form.record(`declaration/${ucr}`)?.[CONTENT];
-    if (!fields) return [["", "box.not_shown"]];
-    const [consignor, consignee] = fields;
-    const content =
-      fields.length > 1 ? { consignor, consignee } : Object.fromEntries(decode(fields[0], MAX_RECORD_BYTES));
-    const name = content[role] ?? "";
-    const traders = (content.parties ?? []).filter(
-      (each) => each.get("role") === tradeRole && (each.get("name") ?? name) !== name,
-    );
+    const content = contentOf(this.form, ucr);
+    if (!content) return [["", "box.not_shown"]];
+    const own = this.disclosed(ucr, role);
+    const name = String(own?.isInForce ? own.value : (content[role] ?? ""));
+    // No contract has checked the shape of a disclosed value.
+    const parties = this.disclosed(ucr, "parties")?.value ?? content.parties;
+    const traders = (Array.isArray(parties) ? parties : [])
+      .filter(
+        (party) => party instanceof Map && party.get("role") === tradeRole && (party.get("name") ?? name) !== name,
+      )
+      .map((party) => [String(party.get("name")), `value.${tradeRole}`]);
+    if (own?.isInForce) return [[name, "box.disclosed"], ...traders];
     const ownRole = traders.length ? `box.${role}` : "";
-    return [[name, name ? ownRole : "box.sealed"], ...traders.map((each) => [each.get("name"), `value.${tradeRole}`])];
+    const former = own?.value ? [[String(own.value), "box.superseded"]] : [];
+    return [[name, name ? ownRole : "box.sealed"], ...traders, ...former];
   }
 
   firm(id) {
@@ -148,11 +181,25 @@ class Filler {
     return [there, atHome === there ? "" : atHome];
   }
 
+  source(witness) {
+    const isOneSide = ["departure", "destination"].includes(witness);
+    return isOneSide ? this.service(this.form[witness]) : this.t(`box.witness.${witness}`);
+  }
+
+  // Give the number of a part of the truck, and who has read it.
+  number(part, number, note = "") {
+    const witness = this.facts.find((fact) => fact.part === part && fact.subject === number)?.witness ?? "not_shown";
+    const isMatch = ["vehicle", "trailer"].includes(part) && !["nobody", "not_shown"].includes(witness);
+    const seen = this.t(isMatch ? "box.matched" : "box.read", { who: this.source(witness) });
+    return [number, [note, seen].filter(Boolean).join("; ")];
+  }
+
   vehicles() {
     const { crossing, movement } = this.form;
-    const rows = [[crossing.vehicle, ""]];
-    if (movement.vehicle !== crossing.vehicle) rows.push([movement.vehicle, this.t("box.later_vehicle")]);
-    if (movement.timeline?.trailer) rows.push([movement.timeline.trailer, this.t("field.trailer")]);
+    const rows = [this.number("vehicle", crossing.vehicle)];
+    if (movement.vehicle !== crossing.vehicle)
+      rows.push(this.number("vehicle", movement.vehicle, this.t("box.later_vehicle")));
+    if (this.timeline?.trailer) rows.push(this.number("trailer", this.timeline.trailer, this.t("field.trailer")));
     return rows;
   }
 
@@ -160,10 +207,20 @@ class Filler {
     const more = more_items ? [this.t("answer.more_items", { n: more_items })] : [];
     return [
       [ucr, this.form.record(`declaration/${ucr}`)?.[NUMBER]].filter(Boolean).join("\n"),
-      [...items.map(oneLine), ...more].join("\n") || this.t("answer.goods_not_shown"),
+      [...this.described(ucr, items).map(oneLine), ...more].join("\n") || this.t("answer.goods_not_shown"),
       this.mass(declared_g),
       this.carried(mass_g, declared_g),
     ];
+  }
+
+  described(ucr, names) {
+    const items = [...names];
+    for (const [number, item] of (contentOf(this.form, ucr)?.goods ?? []).entries()) {
+      const description = this.disclosed(ucr, `goods/${number}/description`)?.value;
+      const at = items.indexOf(itemName("", item.get("hs")));
+      if (description && at >= 0) items[at] = itemName(String(description), item.get("hs"));
+    }
+    return items;
   }
 
   // Give the share too, so that nobody pays for a whole declaration of which this truck had a part.
@@ -175,44 +232,92 @@ class Filler {
   }
 
   masses() {
-    const { movement, crossing, remarks } = this.form;
+    const { goods, crossed_ms } = this.form.crossing;
     const unknown = [[this.t("box.not_shown"), ""]];
-    if (!movement.timeline) return { loaded: unknown, arrived: unknown, difference: unknown };
-    const { loaded_g, gained_g, basis } = balanceOf(movement.timeline);
-    const { crossed = 0, ...elsewhere } = crossing.masses_g;
-    const isLoaded = Object.keys(crossing.masses_g).length > 0 && !elsewhere.planned && movement.state !== "refused";
-    const differs = remarks.some(
-      ({ topic, value, resolved }) => ["finding", "dismissal"].includes(topic) && value === "mass" && !resolved,
-    );
-    const rest = Object.entries(elsewhere).map(([place, mass_g]) => [
-      this.mass(mass_g),
-      this.word("timeline.account", place),
-    ]);
-    if (gained_g) rest.push([this.mass(gained_g), this.t("timeline.balance.gained")]);
+    if (!this.timeline) return { loaded: unknown, arrived: unknown, difference: unknown };
+    const arrivals = this.arrivals(crossed_ms);
+    const arrived = arrivals.map((seen) => [this.mass(goods.length ? seen.goods_g : null), this.weighedBy(seen)]);
+    const booked = this.bookedDifferences();
     return {
-      loaded: [
-        [
-          this.mass(isLoaded ? loaded_g : null),
-          isLoaded && basis !== "weighed" ? this.t(`timeline.balance.${basis}`) : "",
-        ],
-      ],
-      arrived: [[this.mass(crossed), differs ? this.t("box.scale_differs") : ""]],
-      difference: orElse(rest, [this.t(differs ? "box.see_remarks" : "box.none"), ""]),
+      loaded: [this.loaded()],
+      arrived: orElse(arrived, [this.t(crossed_ms === null ? "box.not_crossed" : "box.not_weighed"), ""]),
+      difference: booked.length ? booked : this.weighedDifferences(arrivals),
     };
   }
 
+  weighings = (side) => this.observations.filter((seen) => seen.goods_g !== null && seen.reading.authority === side);
+  weighedBy = ({ source }) => this.t("box.weighed_by", { who: this.source(source) });
+  signedMass = (mass_g) => `${mass_g > 0 ? "+" : ""}${this.mass(mass_g)}`;
+
+  loaded() {
+    const { movement, crossing, departure } = this.form;
+    const { masses_g } = crossing;
+    if (!Object.keys(masses_g).length || masses_g.planned || movement.state === "refused") return [NOTHING, ""];
+    const { loaded_g, basis } = balanceOf(this.timeline);
+    const weighings = this.weighings(departure);
+    if (!weighings.length && movement.loaded_mass_g === null) return [this.t("box.not_weighed"), ""];
+    const weighing = weighings.find(({ goods_g }) => goods_g === loaded_g);
+    const notes = [weighing ? this.weighedBy(weighing) : this.t("box.booked")];
+    if (basis !== "weighed") notes.push(this.t(`timeline.balance.${basis}`));
+    return [this.mass(loaded_g), notes.join("; ")];
+  }
+
+  // Return the destination's last weighing of the whole load, after that of its customs if the two differ.
+  arrivals(crossed_ms) {
+    if (crossed_ms === null) return [];
+    const unloadings = this.timeline.readings.filter(({ event }) => event === "unload");
+    const changes_ms = amendmentTimes(this.timeline, LOAD_FIELDS).filter((time_ms) => time_ms > crossed_ms);
+    const end_ms = Math.min(...unloadings.map(({ recorded_ms }) => recorded_ms), Math.min(...changes_ms) - 1);
+    const whole = this.weighings(this.form.destination).filter(({ reading }) => reading.recorded_ms <= end_ms);
+    const official = whole.filter(({ source }) => source === "destination").slice(-1);
+    return official[0]?.goods_g === whole.at(-1)?.goods_g ? official : [...official, whole.at(-1)];
+  }
+
+  bookedDifferences() {
+    const { gained_g } = this.timeline.supplement;
+    const rows = Object.entries(this.form.crossing.masses_g)
+      .filter(([place]) => place !== "crossed")
+      .map(([place, mass_g]) => [this.mass(mass_g), this.word("timeline.account", place)]);
+    return gained_g ? [...rows, [this.mass(gained_g), this.t("timeline.balance.gained")]] : rows;
+  }
+
+  weighedDifferences(arrivals) {
+    const { timeline, form } = this;
+    const isDisputed = form.remarks.some(
+      ({ resolved, severity, topic }) => !resolved && (severity === "critical" || topic === "dismissal"),
+    );
+    const rows = isDisputed ? [[this.t("box.see_remarks"), ""]] : [];
+    if (!arrivals.length || (timeline.lots.length && !this.weighings(form.departure).length))
+      return orElse(rows, [this.t("box.unknown"), ""]);
+    // The file does not prove the tolerance. The contract applied it, and opened a finding for anything beyond it.
+    const hasFinding = timeline.findings.some(({ kind, verdict }) => kind === "mass" && verdict !== "misread");
+    const isRestated = timeline.rulings.length || amendmentTimes(timeline, LOAD_FIELDS).length;
+    const note = this.t(hasFinding || isRestated ? "box.scale_differs" : "box.within_tolerance");
+    const { loaded_g } = balanceOf(timeline);
+    for (const { goods_g } of arrivals)
+      if (goods_g !== loaded_g) rows.push([this.signedMass(goods_g - loaded_g), note]);
+    const { reading } = arrivals.at(-1);
+    const tare_g = reading.tare_g || timeline.tare_g;
+    const isComparable = timeline.lots.length && !amendmentTimes(timeline, ["tare_g"]).length;
+    const allowed_g = reading.mass_g - tare_g - reading.goods_g;
+    if (tare_g && isComparable && allowed_g) rows.push([this.signedMass(allowed_g), this.t("box.of_vehicle")]);
+    return orElse(rows, [this.t("box.none"), ""]);
+  }
+
   checks() {
-    const { readings = [], findings = [] } = this.form.movement.timeline ?? {};
-    return readings.map(({ event, happened_ms, authority, by, goods_g, statement }) => {
-      const finding = findings.findLast(
-        (each) => each.kind === "mass" && each.statement && equal(each.statement, statement),
+    return this.observations.map(({ reading, source }) => {
+      const { event, happened_ms, authority, by, goods_g, statement } = reading;
+      const finding = this.timeline.findings.findLast(
+        (found) => found.kind === "mass" && found.statement && equal(found.statement, statement),
       );
-      const name = this.nameOf(by) || (by.startsWith(`${authority}/`) ? this.service(authority) : "");
+      const isRepeated = source === "repeated";
+      const role = isRepeated ? this.service(authority) : this.source(source);
+      const weighed = isRepeated ? this.t("box.repeated") : this.mass(withoutPlaceholder(this.timeline, goods_g));
       return [
         this.word(known(`box.step.${event}`) ? "box.step" : "event.escort", event),
         this.localTime(happened_ms, authority),
-        name ? `${name}\n${by}` : by,
-        [this.mass(goods_g), ...(finding ? [this.word("verdict", finding.verdict || "open")] : [])].join("\n"),
+        `${role}\n${[this.nameOf(by), by].filter(Boolean).join(", ")}`,
+        [weighed, ...(finding ? [this.word("verdict", finding.verdict || "open")] : [])].join("\n"),
       ];
     });
   }

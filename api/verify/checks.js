@@ -177,6 +177,7 @@ const beginning = (data) => new TextDecoder(encodingOf(data)).decode(data.subarr
 export function kindOf(file) {
   const data = knownPart(file) ?? file;
   const text = beginning(data);
+  if (text.startsWith("%PDF")) return "pdf";
   if (text.startsWith("c2sp.org/tlog-proof@")) return "tlog-proof";
   if (startsWith(data, tagged(7, "comity.status.v1"))) return "status-proof";
   if (
@@ -874,6 +875,7 @@ async function crossing(checks, data, context, report) {
   sayCited(checks, certificate, report);
   if (checks.failed().length) return;
   report.assessment = assessCertificate(certificate, [...checkpoint.times.keys()], told);
+  report.certificate = certificate;
   report.form = formOf(certificate, report.assessment);
 }
 

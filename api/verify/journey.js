@@ -62,6 +62,7 @@ async function checkLeg(raw, trusted) {
     leg: legOf(certificate, report?.assessment),
     notChecked,
     assessment: report?.assessment,
+    report,
   };
 }
 
@@ -163,6 +164,7 @@ export async function verifyJourney(data, policies) {
     differences,
     assessment: assessmentOf(checked, counted, [...gaps, ...differences]),
     checks: checksOf(checked, gaps, differences, agreed),
+    legs: checked.map((leg, at) => ({ ...leg.report, isSuperseded: !counted.includes(at) })),
     agreed,
     summary: text("summary", { countries, result: text(`result.${result}`) }),
     notChecked: unique([...notChecked, ...checked.flatMap((each) => each.notChecked)], String),

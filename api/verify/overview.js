@@ -59,16 +59,18 @@ function vehicleAt({ timeline, vehicle }, crossed_ms) {
   return later.flatMap(({ changes }) => changes).find(([name]) => name === "vehicle")?.[1] ?? vehicle;
 }
 
+export function itemName(description, code) {
+  const chars = [...description];
+  const short =
+    chars.length > MAX_DESCRIPTION_CHARS ? `${chars.slice(0, MAX_DESCRIPTION_CHARS - 1).join("")}…` : description;
+  return short ? `${short} (HS ${code})` : `HS ${code}`;
+}
+
 function goodsOf(ucr, mass_g, value, codes) {
   const declared = value ? itemsOf(value) : [];
   const named = declared.filter(([code]) => codes.some((hs) => code.startsWith(hs) || hs.startsWith(code)));
   const all = named.length ? named : declared;
-  const items = all.slice(0, MAX_ITEMS_NAMED).map(([code, , description]) => {
-    const chars = [...description];
-    const short =
-      chars.length > MAX_DESCRIPTION_CHARS ? `${chars.slice(0, MAX_DESCRIPTION_CHARS - 1).join("")}…` : description;
-    return short ? `${short} (HS ${code})` : `HS ${code}`;
-  });
+  const items = all.slice(0, MAX_ITEMS_NAMED).map(([code, , description]) => itemName(description, code));
   return { ucr, mass_g, items, more_items: all.length - items.length, declared_g: value ? grossMassOf(value) : null };
 }
 

@@ -10,11 +10,14 @@ import { askGateway, NoAnswer, recordsOf } from "./freshness.js";
 import { MAX_JOURNEY_BYTES, verifyJourney } from "./journey.js";
 import { known, LANGUAGES, Said, said, say, words } from "./languages.js";
 import { canVerify, fromBase64, toBase64 } from "./notes.js";
+import { compareWithCode, parsePaperCode } from "./paper_code.js";
+import { verifyPdf } from "./pdf.js";
+import { MAX_PDF_BYTES } from "./tables.js";
 import { describeBalance, describeGoods } from "./timeline.js";
-import { sha256 } from "./trees.js";
 import { continues, parseAnyPolicy } from "./trust.js";
 
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
+const MAX_BYTES_BY_SUFFIX = new Map(Object.entries({ journey: MAX_JOURNEY_BYTES, pdf: MAX_PDF_BYTES }));
 const POLICY_KEY = "comity.policy";
 const OTHER_LEDGERS_KEY = "comity.other_ledgers";
 const LANGUAGE_KEY = "comity.language";
@@ -32,7 +35,7 @@ const KINDS = {
 const BROKEN = {
   ...Object.fromEntries(["log", "quorum", "checkpoint", "receipts", "signatures"].map((name) => [name, "signatures"])),
   ...Object.fromEntries(
-    ["inclusion", "genesis", "block", "blocks", "story", "record"].map((name) => [name, "contents"]),
+    ["inclusion", "genesis", "block", "blocks", "story", "record", "disclosure"].map((name) => [name, "contents"]),
   ),
   ...Object.fromEntries(["time", "movement", "goods"].map((name) => [name, "passing"])),
 };
@@ -45,7 +48,8 @@ let language = localStorage.getItem(LANGUAGE_KEY) ?? navigator.language.slice(0,
 let policy = null;
 /** @type {Policy[]} They count for journey files only, so that a gate never accepts another border's pass. */
 let otherLedgers = [];
-let named = null; // the SHA-256 of the certificate that a scanned code refers to
+/** @type {ReturnType<typeof parsePaperCode>} That of the printed certificate which was scanned last. */
+let paperCode = null;
 let waiting = []; // files that were chosen before there was a policy
 /** @type {MediaStream | null} */
 let camera = null;
@@ -150,7 +154,7 @@ async function take(files) {
   trouble("");
   const read = [];
   for (const file of files) {
-    const most = file.name.toLowerCase().endsWith(".journey") ? MAX_JOURNEY_BYTES : MAX_FILE_BYTES;
+    const most = MAX_BYTES_BY_SUFFIX.get(file.name.toLowerCase().split(".").at(-1)) ?? MAX_FILE_BYTES;
     if (file.type.startsWith("image/")) await takePicture(file);
     else if (file.size > most) trouble(t("verify.tooLarge", { name: file.name, most, got: file.size }));
     else read.push({ name: file.name, bytes: new Uint8Array(await file.arrayBuffer()) });
@@ -224,24 +228,26 @@ async function verifyAll(read) {
   for (const each of bare) if (!shown.has(each)) await report(each.name, each.bytes, null);
 }
 
-async function report(name, bytes, statement) {
+async function report(name, file, statement) {
   const trusted = [policy, ...otherLedgers].map((each) => each?.bytes);
+  const verifyProof = (proof) =>
+    kindOf(proof) === "journey"
+      ? verifyJourney(proof, trusted)
+      : verify(proof, { policy: policy?.bytes, statement, now: Math.floor(Date.now() / 1000) });
   let found;
   try {
-    found = await (kindOf(bytes) === "journey"
-      ? verifyJourney(bytes, trusted)
-      : verify(bytes, { policy: policy?.bytes, statement, now: Math.floor(Date.now() / 1000) }));
+    found = await (kindOf(file) === "pdf" ? verifyPdf(file, verifyProof) : verifyProof(file));
   } catch (error) {
     trouble(t("verify.bug", { name, error }));
     return;
   }
-  const matches = found.kind === "crossing" && named !== null ? hex(await sha256(bytes)) === named : null;
+  const bytes = found.proof ?? file; // a gateway that is asked gets no disclosure
   const shown = make("section");
   const mayAsk = found.holds && (await recordsOf(bytes)) !== null;
   /** @type {Said | null} */
   let failure = null;
   const write = () => {
-    written(shown, name, found, matches);
+    written(shown, name, found);
     if (mayAsk) shown.querySelector(".answers")?.after(askButton(ask, failure));
   };
   // A failure leaves an earlier answer standing: it was proven, and states its time.
@@ -262,25 +268,28 @@ async function report(name, bytes, statement) {
 }
 
 // Render a report in the current language. Open reports are rendered again when it changes.
-function written(shown, name, found, matches) {
+function written(shown, name, found) {
   const own = words(language);
   const assessment = found.assessment ?? NOT_AUTHENTIC;
   // At a gate, the only question is whether the truck may pass now.
   const isPass = found.kind === "pass";
   const isGood = found.holds && (isPass || (assessment.in_order === "yes" && assessment.current !== "no"));
   const isBad = !found.holds || [assessment.in_order, assessment.current].includes("no");
-  shown.className = `report ${isGood ? "holds" : isBad ? "fails" : "undecided"}`;
+  // A PDF is never marked as good, because its page may be forged. One without a proof is not marked as a forgery.
+  const isUnverified = ["no_proof", "unreadable"].includes(assessment.pdf);
+  shown.className = `report ${isGood && !assessment.pdf ? "holds" : isBad && !isUnverified ? "fails" : "undecided"}`;
   shown.replaceChildren(make("h2", "file", `${name}: ${KINDS[found.kind] ? t(KINDS[found.kind]) : found.kind}`));
   if (isPass) shown.append(make("p", `gate ${isGood ? "holds" : "fails"}`, isGood ? own.mayPass : own.mayNotPass));
+  if (assessment.pdf && assessment.authentic) shown.append(make("p", "page-warning", own.pageNotChecked));
   // A certificate's overview says more than its summary.
   if (found.summary && !assessment.crossings.length) shown.append(make("p", "summary", found.summary.in(language)));
   const form = found.holds ? found.form : null;
   if (form) shown.append(make("p", "summary", `${t("box.number")} ${form.crossing.mrn}`), banner(form, assessment));
   else shown.append(...lead(assessment, language).map((line) => make("p", "lead", line)));
   shown.append(answerList(assessment));
-  if (matches !== null)
-    shown.append(make("p", matches ? "holds" : "fails", matches ? own.codeMatches : own.codeDiffers));
-  if (form) shown.appendChild(make("div", "boxes")).append(...boxesOf(form, language).map(box));
+  const legs = (found.legs ?? [found]).filter((leg) => assessment.authentic && leg.certificate && !leg.isSuperseded);
+  if (paperCode && legs.length) shown.append(codeAnswer(compareWithCode(paperCode, legs)));
+  for (const leg of legs) if (leg.form) shown.append(...provenBoxes(leg.form, leg !== found));
   const checks = make("ol", "checks");
   for (const { name: check, verdict, detail } of found.checks) {
     const line = make("li");
@@ -301,7 +310,7 @@ function written(shown, name, found, matches) {
   folded.open = !found.holds;
   folded.append(make("summary", "", own.checks), checks);
   if (found.summary && assessment.crossings.length) folded.append(make("p", "summary", found.summary.in(language)));
-  shown.append(folded);
+  if (found.checks.length) shown.append(folded);
   if (found.account?.length)
     shown.append(
       list(
@@ -352,6 +361,32 @@ function banner(form, { in_order, current }) {
   const shown = make("p", `banner ${{ yes: "holds", no: "fails", outdated: "fails" }[verdict] ?? "undecided"}`);
   shown.append(make("strong", "", t(`box.verdict.${verdict}`)), current === "no" ? "" : outcomeOf(form, language));
   return shown;
+}
+
+function codeAnswer({ result, since }) {
+  const isRefused = ["older", "other"].includes(result);
+  const shown = make("div", "code");
+  shown.append(make("p", isRefused ? "fails" : "", t(`paper_code.${result}`, { mrn: paperCode?.mrn })));
+  shown.appendChild(make("ul")).append(...since.map((event) => make("li", "", t("check.told", event))));
+  return shown;
+}
+
+function provenBoxes(form, isLeg) {
+  const boxes = make("div", "boxes");
+  boxes.append(...boxesOf(form, language).map(box));
+  const fields = [...form.disclosed.values()].filter(({ isInForce }) => isInForce);
+  const lines = fields.map(({ ucr, name, value }) => `${ucr}, ${name}: ${JSON.stringify(value, asJson)}`);
+  return [
+    ...(isLeg ? [make("p", "summary", `${t("box.number")} ${form.crossing.mrn}`)] : []),
+    boxes,
+    ...(lines.length ? [list(t("paper.disclosed"), lines, true)] : []),
+  ];
+}
+
+function asJson(_, value) {
+  if (value instanceof Map) return Object.fromEntries(value);
+  if (value instanceof Uint8Array) return hex(value);
+  return typeof value === "bigint" ? String(value) : value;
 }
 
 function box({ number, key, label, headings, rows }) {
@@ -410,10 +445,11 @@ function list(title, lines, open = false) {
 // --- scanned codes: a pass, or the code on a printed certificate
 
 async function takeCode(text) {
-  const lines = text.split("\n");
-  if (lines[0] === "comity.crossing.v1" && /^[0-9a-f]{64}$/.test(lines[2] ?? "")) {
-    [, , named] = lines;
-    trouble(`${words(language).codeNames} ${named}`);
+  const code = parsePaperCode(text);
+  if (code) {
+    paperCode = code;
+    trouble(t("verify.codeNames", { mrn: code.mrn }));
+    for (const write of open.values()) write();
     return true;
   }
   const bytes = new TextEncoder().encode(text);

@@ -5,8 +5,9 @@ import { accountOf, balanceOf } from "./account.js";
 import { decode, hex } from "./cbor.js";
 import { isResolved, lastDeliveryRuling } from "./cures.js";
 import { isUncorroborated, unruledHandover, wasHeldAt } from "./dismissals.js";
-import { grossMassOf, itemsOf } from "./legs.js";
+import { crossedAt, grossMassOf, itemsOf } from "./legs.js";
 import {
+  BY_CUSTOMS,
   DECISIONS,
   ENDINGS,
   FLAGS,
@@ -18,6 +19,7 @@ import {
   UNKNOWN_VALUE,
 } from "./tables.js";
 import { documentOf, documentRows, listsDocuments, named } from "./timeline.js";
+import { equipmentAt, withoutPlaceholder, witnessedFacts } from "./witnesses.js";
 
 const MAX_RECORD_BYTES = 1024 * 1024;
 // Positions in a declaration's record (contracts/declaration/record.py).
@@ -42,7 +44,7 @@ export function ofMovement(movement) {
   const { controls = [], control_count = 0 } = extension;
   const undone = new Set(steps.filter((step) => step.void).map(({ statement }) => idOf(statement)));
   const found = classified("movement", state);
-  if (timeline) found.push(...ofTimeline(state, timeline));
+  if (timeline) found.push(...ofTimeline(state, timeline), ...ofUnwitnessed(movement));
   else
     for (const seen of [...movement.differences, ...movement.findings])
       found.push(...classified("finding", "reported", "", { seen }));
@@ -122,13 +124,27 @@ function ofOverdraft({ subject, unit, used, quantity }) {
 }
 
 function ofFinding(timeline, finding) {
-  const { number, kind, subject, expected, seen, verdict } = finding;
+  const { number, kind, subject, verdict } = finding;
+  const [expected, seen] = [finding.expected, finding.seen].map((value) => withoutPlaceholder(timeline, value));
   const details = { expected, seen, answer: verdict || "open" };
   const resolved = isResolved(timeline, finding);
   if (resolved && timeline.supplement.additions.awaiting_second?.includes(number))
     return classified("dismissal", kind, subject, details);
   if (resolved && isUncorroborated(timeline, finding)) return classified("sole_dismissal", kind, subject, details);
   return classified("finding", kind, subject, { ...details, resolved });
+}
+
+// Yield what customs did not see of a truck that has crossed, although its mass rests on it.
+function* ofUnwitnessed(movement) {
+  const { tare_basis } = movement.timeline.supplement.additions;
+  const crossed_ms = crossedAt(movement.timeline);
+  if (!tare_basis || crossed_ms === null) return;
+  const attested = tare_basis === "attested" ? equipmentAt(movement, crossed_ms) : [];
+  for (const { part, subject, witness } of witnessedFacts(movement)) {
+    const isAttested = attested.some(([kind, number]) => kind === part && number === subject);
+    if (part === "mass" && ["trade", "not_shown"].includes(witness)) yield* classified("mass", "trade_only");
+    else if (isAttested && !BY_CUSTOMS.includes(witness)) yield* classified("unread", part, subject);
+  }
 }
 
 function* ofAllowances({ tare_basis, weather_gains = [] }) {

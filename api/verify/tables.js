@@ -786,6 +786,37 @@ export const REPORTED_STEPS = [
   "held"
 ];
 
+export const BORDER_STEPS = [
+  "offer",
+  "accept",
+  "accept_with_differences"
+];
+
+export const YARD_STEPS = [
+  "weigh_in",
+  "load",
+  "seal",
+  "arrive",
+  "weigh_out"
+];
+
+export const REPORTING_STEPS = [
+  "unload",
+  "forward"
+];
+
+export const BY_CUSTOMS = [
+  "both",
+  "departure",
+  "destination"
+];
+
+export const MAX_READINGS_KEPT = 64;
+
+export const MAX_PDF_BYTES = 25165824;
+
+export const MAX_PDF_ATTACHMENTS = 256;
+
 export const BY_RULE = "rule";
 
 export const EXTENSION = [
@@ -1223,7 +1254,17 @@ export const TOPICS = {
       "assumed_tare": "notice",
       "not_weighed": "notice",
       "unattested": "notice",
-      "weather": "notice"
+      "weather": "notice",
+      "trade_only": "notice"
+    },
+    "curable": []
+  },
+  "unread": {
+    "words": "remark.unread",
+    "values": {
+      "vehicle": "notice",
+      "trailer": "notice",
+      "container": "notice"
     },
     "curable": []
   },

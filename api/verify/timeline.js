@@ -29,12 +29,12 @@ const declarationsOf = (plan, { parted = [] }) => [...plan[5], ...parted].map(([
 // Return a movement's record of any version, with the fields that an assessment needs.
 export function readMovement(value) {
   const [, plan, custody, seals, , , incidents, progress, , encoded] = decode(value, MAX_RECORD_BYTES);
-  const [mrn, , destination, carrier, , , , exit_post, entry_post] = plan;
+  const [mrn, , destination, carrier, , , containers, exit_post, entry_post] = plan;
   const extension = extensionOf(encoded);
   const [authority, , since_ms] = extension.handed_over ?? custody;
   return {
     ...named(MOVEMENT_PROGRESS, progress),
-    ...{ mrn, carrier, exit_post, entry_post, seals, incidents, extension },
+    ...{ mrn, carrier, containers, exit_post, entry_post, seals, incidents, extension },
     declarations: declarationsOf(plan, extension),
     isAbroad: custody[0] === destination,
     handed_over_ms: authority === destination ? since_ms : null,
@@ -72,7 +72,9 @@ export function readTimeline(value) {
     timeline[name] = timeline[name].map((each) => named(fields, each));
   // The supplement of `escort` 5 is a byte string beside the extension, or null while it has its defaults.
   timeline.supplement = extension[1] ? readSupplement(decode(extension[1], MAX_RECORD_BYTES)) : SUPPLEMENT_DEFAULTS;
-  timeline.tare_g = extensionOf(extension).tare_g ?? null;
+  const { tare_g = null, empty, containers_g } = extensionOf(extension);
+  timeline.tare_g = tare_g;
+  timeline.hasPlaceholder = Boolean(empty) && containers_g === 1;
   timeline.loaded_mass_g = named(MOVEMENT_PROGRESS, progress).loaded_mass_g;
   timeline.departure = plan[1];
   timeline.destination = plan[2];

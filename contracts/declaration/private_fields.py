@@ -47,7 +47,7 @@ COMMITMENTS = "commitments"
 # There are at most 99 goods items and 20 documents, so an index has at most two digits.
 _NAME = re.compile(r"consignor|consignee|value|goods/(0|[1-9]\d?)/(description|value)|documents/(0|[1-9]\d?)", re.ASCII)
 _CURRENCY = re.compile(r"[A-Z]{3}", re.ASCII)
-_PARTIES = ("consignor", "consignee")
+PARTIES = ("consignor", "consignee")
 # These describe the goods, and are neither prices nor personal details.
 _OPEN_BY_DEFAULT = ("description", "specification")
 MAX_DOCUMENTS = 20
@@ -105,7 +105,7 @@ def private_fields_fault(
             part == "documents" and int(rest) >= (max_documents or MAX_DOCUMENTS)
         ):
             return Outcome.COMMITMENT_OF_NOTHING, f"{_path(name)}: committed to, and not there"
-    needed = (*_PARTIES, *(f"goods/{position}/description" for position in range(len(goods))))
+    needed = (*PARTIES, *(f"goods/{position}/description" for position in range(len(goods))))
     for name in needed if names_required else ():
         if name not in committed and _open_value(content, name) is None:
             detail = f"{_path(name)}: expected it open or as a commitment, got neither"

@@ -5,10 +5,12 @@ from __future__ import annotations
 from typing import cast
 
 from comity._contracts.escort.account import account_of, balance_of
+from comity._contracts.escort.additions import UNATTESTED
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, Reading
 from comity._contracts.escort.summary.movement import MovementSummary, added_up, summarise
 from comity._contracts.escort.summary.next_steps import next_steps
+from comity._contracts.escort.summary.witnesses import witnessed_facts
 from comity._contracts.escort.timeline_views import timeline_view
 from comity._contracts.kernel.plain_view import hex_view
 from comity._contracts.view_types.common import PendingView
@@ -39,7 +41,7 @@ def movement_pending(record: Movement) -> list[PendingView]:
     return next_steps(record)
 
 
-def _summary_view(summary: MovementSummary) -> MovementSummaryView:
+def _summary_view(record: Movement, summary: MovementSummary) -> MovementSummaryView:
     return {
         "goods": [{"ucr": each.ucr, "codes": [*each.codes], "masses_g": added_up([each])} for each in summary.goods],
         "loaded_g": summary.loaded_g,
@@ -51,13 +53,17 @@ def _summary_view(summary: MovementSummary) -> MovementSummaryView:
             {"topic": each.topic, "value": each.value, "severity": str(each.severity), "subject": each.subject or None}
             for each in summary.adverse
         ],
+        "witnessed": [
+            {"part": part, "subject": subject or None, "witness": witness}
+            for part, subject, witness in witnessed_facts(record)
+        ],
     }
 
 
 def movement_view(record: Movement) -> MovementView:
     plan, custody, position = record.plan, record.custody, record.position
     summary = summarise(record)
-    return {
+    view: MovementView = {
         "mrn": plan.mrn,
         "state": record.state,
         "since": {"time_ms": record.since_ms, "statement": hex_view(record.since_statement), "by": record.by},
@@ -162,8 +168,11 @@ def movement_view(record: Movement) -> MovementView:
             for each in account_of(record)
         ],
         "balance": cast(BalanceView, balance_of(record)._asdict()),
-        "summary": _summary_view(summary),
+        "summary": _summary_view(record, summary),
     }
+    if any(remark.topic == "unread" for remark in summary.remarks):
+        view["tare_basis"] = UNATTESTED
+    return view
 
 
 def _particulars_view(record: Movement) -> ParticularsView:

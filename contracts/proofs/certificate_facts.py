@@ -89,9 +89,10 @@ def _cited_legs(report: CertificateReport) -> list[tuple[str, Citation]]:
 
 
 def _timeline(story: RecordedHistory) -> Facts:
-    view = dict(movement_view(story.record))
+    view: Facts = dict(movement_view(story.record))
     documents = None if story.documents is None else [_document(each, story.time_ms) for each in story.documents]
     facts = {name: view[key] for name, key in _OF_THE_TIMELINE.items()}
+    facts["witnessed"] = view["summary"]["witnessed"]
     if story.lists_documents or documents is None:
         return {**facts, "documents": documents}
     return {**facts, "documents": None, "visible_documents": documents}  # `documents` is always a complete list

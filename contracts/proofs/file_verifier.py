@@ -13,6 +13,7 @@ imports what it needs only when it is used, so a single proof is verified quickl
 
 | file | what it proves | as of |
 | --- | --- | --- |
+| `.pdf` | [what its attached crossing or journey does](#verify-a-pdf) | that attachment |
 | `.crossing` | [a whole crossing](#the-crossing-certificate) | its checkpoint |
 | `.journey` | [a journey across several borders](docs/reference/journeys.md) | its oldest leg |
 | `.pass` | that this vehicle may cross with these customs seals | now, for `pass_minutes` |
@@ -84,6 +85,7 @@ def kind_of(data: bytes, name: str = "") -> FileKind | None:
 def verify_file(data: bytes, name: str, context: Context) -> Verification:
     """Verify a proof, receipt, status proof, crossing pass, crossing certificate, journey, disclosure or evidence.
 
+    A certificate or journey may be a PDF. Only its attached proof is verified, so show the reader `proven_boxes`.
     An invalid or unrecognised file gives failed checks, never an exception.
 
     Args:
@@ -105,9 +107,10 @@ def verify_file(data: bytes, name: str, context: Context) -> Verification:
     if kind is None:
         known = ", ".join(f"{each.what} ({each.suffix})" for each in KINDS)
         packed = "a compressed file, unpack it first; " if data.startswith(_COMPRESSED) else ""
-        printed = "a PDF, verify the file that it was printed from; " if data.startswith(b"%PDF") else ""
-        checks.fails("kind", f"nothing that can be verified: {packed}{printed}expected one of {known}")
+        checks.fails("kind", f"nothing that can be verified: {packed}expected one of {known}")
         return Verification("unknown", checks.made)
+    if kind.name == "pdf":  # it has its own answer to a file that is too large, and a source gets only its proof
+        return kind.check(data, context)
     if len(data) > kind.max_bytes:
         checks.fails("size", f"too large for {kind.what}: expected at most {kind.max_bytes} bytes, got {len(data)}")
         return Verification(kind.name, checks.made)
@@ -286,6 +289,19 @@ def _check_journey(data: bytes, context: Context) -> Verification:
     return journey_verification(data, context)
 
 
+_MAX_PDF_BYTES = 24 * 1024 * 1024  # a test keeps this equal to that of `contracts.proofs.pdf_attachments`
+
+
+def _check_pdf(data: bytes, context: Context) -> Verification:
+    from comity._contracts.proofs.pdf_verifier import pdf_verification
+
+    def verify_attached(proof: bytes) -> Verification | None:
+        kind = kind_of(proof)
+        return verify_file(proof, "", context) if kind and kind.name in ("crossing", "journey") else None
+
+    return pdf_verification(data, context, verify_attached)
+
+
 KINDS: tuple[FileKind, ...] = (
     FileKind(
         "tlog-proof",
@@ -361,4 +377,5 @@ KINDS: tuple[FileKind, ...] = (
         lambda data: _DISCLOSURE.match(data) is not None,
         _check_disclosure,
     ),
+    FileKind("pdf", "a printed certificate", ".pdf", _MAX_PDF_BYTES, lambda data: data.startswith(b"%PDF"), _check_pdf),
 )

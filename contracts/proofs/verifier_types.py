@@ -4,12 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 from comity._contracts.proofs.assessment.result import NOT_AUTHENTIC, Assessment
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import Pin
 from comity._ledger.tlog.proof_check import Check, Verdict
+
+if TYPE_CHECKING:
+    from comity._contracts.proofs.certificate_check import CertificateReport
+    from comity._contracts.proofs.disclosed_fields import DisclosedField
 
 
 class SourceUnavailable(Exception):
@@ -99,6 +103,8 @@ class Verification:
     tree: Checkpoint | None = None
     pin: Pin | None = None
     assessment: Assessment = NOT_AUTHENTIC
+    # Of a PDF, each certificate with its disclosed fields. `proven_boxes` puts them into words.
+    _printed: tuple[tuple[CertificateReport, list[DisclosedField]], ...] = field(default=(), init=False, repr=False)
 
     @property
     def holds(self) -> bool:

@@ -236,6 +236,17 @@ class AdverseFactView(TypedDict):
     subject: str | None
 
 
+class WitnessedFactView(TypedDict):
+    """Who saw the `mass`, or a `vehicle`, `trailer`, `container` or `seal`.
+
+    `witness` is `both`, `departure` or `destination` for customs, or else `trade`, `nobody` or `not_shown`.
+    """
+
+    part: str
+    subject: str | None
+    witness: str
+
+
 class MovementSummaryView(TypedDict):
     """What became of a truck, by its own record. `vehicle` is the one that crossed, and the worst fact comes first."""
 
@@ -246,6 +257,7 @@ class MovementSummaryView(TypedDict):
     vehicle: str
     stopped_by: str | None
     adverse: list[AdverseFactView]
+    witnessed: list[WitnessedFactView]
 
 
 class MovementView(_CoreView, ParticularsView, TimelineView):

@@ -15,11 +15,12 @@ from comity._contracts.escort.record import BROKEN, OPENED, progress_names
 from comity._contracts.escort.record_extension import MovementExtension
 from comity._contracts.escort.rules.quantities import _MEASURED
 from comity._contracts.escort.special_cases import ENDINGS
-from comity._contracts.escort.summary import table
+from comity._contracts.escort.summary import table, witnesses
 from comity._contracts.escort.summary.movement import PLACES
 from comity._contracts.escort.timeline import (
     BY_RULE,
     JOURNEY,
+    MAX_READINGS_KEPT,
     Amendment,
     Breach,
     CustodyPeriod,
@@ -46,6 +47,7 @@ from comity._contracts.proofs.crossing_history import (
 )
 from comity._contracts.proofs.journey.comparison import ASPECTS
 from comity._contracts.proofs.journey.legs import Tolerance
+from comity._contracts.proofs.pdf_attachments import MAX_PDF_ATTACHMENTS, MAX_PDF_BYTES
 
 _HEAD = """\
 // Generated from the contracts (nodes/docgen/verify_tables.py): `make generate` writes this file.
@@ -98,6 +100,13 @@ def tables_js() -> str:
         "JOURNEY": list(JOURNEY),
         "PLACES": PLACES,
         "REPORTED_STEPS": REPORTED_STEPS,
+        "BORDER_STEPS": witnesses.BORDER_STEPS,
+        "YARD_STEPS": witnesses.YARD_STEPS,
+        "REPORTING_STEPS": witnesses.REPORTING_STEPS,
+        "BY_CUSTOMS": witnesses.BY_CUSTOMS,
+        "MAX_READINGS_KEPT": MAX_READINGS_KEPT,
+        "MAX_PDF_BYTES": MAX_PDF_BYTES,
+        "MAX_PDF_ATTACHMENTS": MAX_PDF_ATTACHMENTS,
         "BY_RULE": BY_RULE,
         "EXTENSION": [each.name for each in fields(MovementExtension)],
         "DOCUMENT": [each.name for each in fields(OfficialDocument)],

@@ -31,5 +31,5 @@ def fetched(port: int, name: str) -> tuple[int, bytes]:
         wait_until(lambda: connection.connect() or connection.sock, retry_on=ConnectionRefusedError)
         connection.request("GET", f"/{name}")
         answer = connection.getresponse()
-        assert name.endswith(("html", "css")) or "javascript" in answer.headers["content-type"], name
+        assert name.endswith(("html", "css", "txt")) or "javascript" in answer.headers["content-type"], name
         return answer.status, answer.read()

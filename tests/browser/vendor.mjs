@@ -1,10 +1,9 @@
-// Copies the console's libraries from node_modules to api/console/vendor, with their licences.
+// Copies the pages' libraries from node_modules to their vendor folders, with their licences.
 // With --check it writes nothing, and fails if a copy differs from the pinned package.
 
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 
 const MODULES = new URL("../../node_modules/", import.meta.url);
-const VENDOR = new URL("../../api/console/vendor/", import.meta.url);
 const PACKAGES = ["preact", "htm", "leaflet", "uplot", "lucide-static", "@fontsource-variable/inter"];
 const ICONS = `
   archive arrow-down arrow-up badge-check bell bell-off calendar camera chart-column chevron-down chevron-left
@@ -26,16 +25,16 @@ function icon(name) {
   return `  "${name}": ${JSON.stringify([...shapes].map(([, tag, source]) => [tag, attributes(source)]))},\n`;
 }
 
-function licence(name) {
+function licence(name, file = "LICENSE") {
   const { version } = JSON.parse(text(`${name}/package.json`));
-  return `===== ${name} ${version} =====\n\n${text(`${name}/LICENSE`).replaceAll("\r", "").trim()}\n`;
+  return `===== ${name} ${version} =====\n\n${text(`${name}/${file}`).replaceAll("\r", "").trim()}\n`;
 }
 
 // The page's security policy forbids markup from strings, so Leaflet is made to insert text instead.
 const leaflet = text("leaflet/dist/leaflet.js").replaceAll(".innerHTML=", ".textContent=");
 
 const files = {
-  "LICENSES.txt": PACKAGES.map(licence).join("\n"),
+  "LICENSES.txt": PACKAGES.map((name) => licence(name)).join("\n"),
   "preact.js": text("preact/dist/preact.mjs"),
   "preact.d.ts": 'export * from "preact";\n',
   "hooks.js": text("preact/hooks/dist/hooks.mjs").replace('from"preact"', 'from"./preact.js"'),
@@ -56,16 +55,35 @@ for (const script of ["latin", "cyrillic", "cyrillic-ext"]) {
   files[`inter-${script}.woff2`] = bytes(`@fontsource-variable/inter/files/inter-${script}-wght-normal.woff2`);
 }
 
-if (process.argv.includes("--check")) {
-  const present = readdirSync(VENDOR);
-  const matches = (name) =>
-    present.includes(name) && name in files && readFileSync(new URL(name, VENDOR)).equals(Buffer.from(files[name]));
-  const wrong = [...new Set([...present, ...Object.keys(files)])].filter((name) => !matches(name));
-  if (wrong.length) {
-    console.error(`api/console/vendor differs from the pinned packages in ${wrong.join(", ")}: run make vendor`);
-    process.exit(1);
+const PDF_LIB = "@cantoo/pdf-lib";
+const ofVerifier = {
+  // The others are part of its bundle.
+  "LICENSES.txt": [
+    licence(PDF_LIB, "LICENSE.md"),
+    licence(PDF_LIB, "src/packages/upng/LICENSE"),
+    licence("tslib", "LICENSE.txt"),
+    ...["culori", "fflate", "html-entities", "node-html-better-parser"].map((name) => licence(name)),
+  ].join("\n"),
+  "pdf-lib.js": text(`${PDF_LIB}/dist/pdf-lib.esm.min.js`),
+  "pdf-lib.d.ts": `export * from "${PDF_LIB}";\n`,
+};
+
+copy("api/console/vendor", files);
+copy("api/verify/vendor", ofVerifier);
+
+function copy(path, files) {
+  const folder = new URL(`../../${path}/`, import.meta.url);
+  if (process.argv.includes("--check")) {
+    const present = readdirSync(folder);
+    const matches = (name) =>
+      present.includes(name) && name in files && readFileSync(new URL(name, folder)).equals(Buffer.from(files[name]));
+    const wrong = [...new Set([...present, ...Object.keys(files)])].filter((name) => !matches(name));
+    if (wrong.length) {
+      console.error(`${path} differs from the pinned packages in ${wrong.join(", ")}: run make vendor`);
+      process.exit(1);
+    }
+  } else {
+    mkdirSync(folder, { recursive: true });
+    for (const [name, content] of Object.entries(files)) writeFileSync(new URL(name, folder), content);
   }
-} else {
-  mkdirSync(VENDOR, { recursive: true });
-  for (const [name, content] of Object.entries(files)) writeFileSync(new URL(name, VENDOR), content);
 }

@@ -437,6 +437,16 @@ class AdverseFact(Record):
     subject: str | None
 
 
+class WitnessedFact(Record):
+    """Who saw the `mass`, or a `vehicle`, `trailer`, `container` or `seal`. `witness` is `both`, `departure`
+    or `destination` for customs, or else `trade`, `nobody` or `not_shown`.
+    """
+
+    part: str
+    subject: str | None
+    witness: str
+
+
 class MovementSummary(Record):
     """What became of a truck, by its own record. `vehicle` is the one that crossed, and the worst fact comes
     first.
@@ -449,6 +459,7 @@ class MovementSummary(Record):
     vehicle: str
     stopped_by: str | None
     adverse: list[AdverseFact]
+    witnessed: list[WitnessedFact]
 
 
 class Movement(Record):

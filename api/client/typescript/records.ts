@@ -402,6 +402,13 @@ export interface AdverseFact {
   subject: string | null;
 }
 
+/** Who saw the `mass`, or a `vehicle`, `trailer`, `container` or `seal`. `witness` is `both`, `departure` or `destination` for customs, or else `trade`, `nobody` or `not_shown`. */
+export interface WitnessedFact {
+  part: string;
+  subject: string | null;
+  witness: string;
+}
+
 /** What became of a truck, by its own record. `vehicle` is the one that crossed, and the worst fact comes first. */
 export interface MovementSummary {
   goods: Array<CarriedGoods>;
@@ -411,6 +418,7 @@ export interface MovementSummary {
   vehicle: string;
   stopped_by: string | null;
   adverse: Array<AdverseFact>;
+  witnessed: Array<WitnessedFact>;
 }
 
 /** One truck's trip across the border: its plan, its state, what was found, and where its goods are. */

@@ -1,12 +1,12 @@
 """Fills in the numbered boxes of a certificate. `api/verify/boxes.js` does the same, and tests compare the two.
 
 The order follows the CMR consignment note: parties, carriers, places, vehicle, goods, masses and signatures. Nothing is
-judged here. The verdict and the masses are those of the assessment.
+judged here. The verdict is that of the assessment, and each weighing and number has the witness that the summary names.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
@@ -14,14 +14,19 @@ from comity._api.documents.assessment_text import _time
 from comity._api.documents.certificates.names import proven_names
 from comity._api.messages import catalogue
 from comity._api.messages.formatting import labelled, mass, translate, word
+from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.declaration.list_summary import listed_codes
 from comity._contracts.escort.account import balance_of
+from comity._contracts.escort.summary import witnesses
+from comity._contracts.escort.summary.witnesses import Observation
 from comity._contracts.kernel.corridor import Corridor
-from comity._contracts.proofs.assessment.certificate import MAX_ITEMS_NAMED, _item_name
+from comity._contracts.proofs.assessment.certificate import MAX_ITEMS_NAMED, _item_name, assess_certificate
 from comity._contracts.proofs.assessment.result import Assessment, Goods, Overview
 from comity._contracts.proofs.certificate import Certificate
 from comity._contracts.proofs.crossing_history import CrossingHistory
+from comity._contracts.proofs.disclosed_fields import DisclosedField
 from comity._contracts.proofs.recorded_history import RecordedHistory
+from comity._contracts.proofs.verifier_types import Verification
 
 NOTHING = "–"
 # The headings of the boxes that are tables. In the others, a row is a value and a note on it.
@@ -29,11 +34,21 @@ COLUMNS = {
     "goods": ("declaration", "box.description", "box.declared", "box.carried"),
     "checks": ("box.step", "box.when", "box.by", "box.weighed"),
 }
+# The fields of an amendment after which a scale no longer weighs the same load.
+_LOAD_FIELDS = ("declarations", "goods_g", "removed_g")
 Row = tuple[str, ...]
 
 
 class Box(NamedTuple):
-    """One box in one language. Every language has the same number of rows."""
+    """One box in one language. Every language has the same number of rows.
+
+    Attributes:
+        number: Its number on the page.
+        key: Its name in every language, such as `consignee` or `arrived`.
+        label: Its title.
+        headings: The columns, if it is a table. Otherwise each row is a value and a note on it.
+        rows: Its texts.
+    """
 
     number: int
     key: str
@@ -44,13 +59,18 @@ class Box(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Form:
-    """A verified crossing. `disclosed` has the private fields that its holder revealed, by UCR and name."""
+    """A verified crossing. `disclosed` has the private fields that its holder revealed."""
 
     certificate: Certificate
     story: CrossingHistory
     assessment: Assessment
     corridor: Corridor
-    disclosed: Mapping[str, Mapping[str, Any]]
+    disclosed: Sequence[DisclosedField]
+
+    def opened(self, ucr: str, *, in_force: bool = True) -> dict[str, Any]:
+        """Return the disclosed values of a declaration's version in force, or else of its other versions."""
+        fields = (field for field in self.disclosed if (field.ucr, field.is_in_force) == (ucr, in_force))
+        return {field.opening.name: field.opening.value for field in fields}
 
     @property
     def overview(self) -> Overview | None:
@@ -73,17 +93,41 @@ class Form:
         return translate(language, f"box.outcome.{key}")
 
 
+def proven_boxes(verification: Verification, language: str = "en") -> dict[str, list[Box]]:
+    """Return what the numbered boxes of a verified PDF must say. Where its visible page differs, these count.
+
+    Args:
+        verification: The result of `verify_file`.
+        language: `en`, `ru`, `kk` or `zh`.
+
+    Returns:
+        The boxes of each movement, by its MRN. It is empty unless the file is a PDF with an authentic proof.
+    """
+    boxes = {}
+    for report, fields in verification._printed:
+        if report.certificate is not None and report.story is not None:
+            corridor = corridor_of(report.certificate.genesis.parameters)
+            form = Form(report.certificate, report.story, assess_certificate(report), corridor, fields)
+            boxes[report.story.mrn] = form.boxes(language)
+    return boxes
+
+
 class _Filler:
     def __init__(self, form: Form, language: str) -> None:
         self._form, self._story, self._language = form, form.story, language
         self._names = {who: _one_line(name) for who, name in proven_names(form.certificate).items()}
         self._countries = {each.name: each.country for each in form.certificate.genesis.authorities}
+        record = form.story.record if isinstance(form.story, RecordedHistory) else None
+        self._observations = witnesses.observations_of(record) if record else []
+        self._facts = witnesses.witnessed_facts(record) if record else ()
 
     def rows(self) -> dict[str, list[Row]]:
         story, none = self._story, [(self._t("box.none"), "")]
         seals: list[Row] = [
-            (each.id, self._word("box.seal" if each.state == "removed" else "seal.state", each.state))
-            for each in story.seals.values()
+            self._number(
+                "seal", seal.id, self._word("box.seal" if seal.state == "removed" else "seal.state", seal.state)
+            )
+            for seal in story.seals.values()
         ]
         return {
             "consignor": self._parties("consignor", "seller") or [*none],
@@ -94,7 +138,7 @@ class _Filler:
             "entry": [self._post(story.plan["entry_post"], story.destination)],
             "crossed": [self._crossed()],
             "vehicle": self._vehicles(),
-            "containers": [(each, "") for each in story.containers] or [*none],
+            "containers": [self._number("container", number) for number in story.containers] or [*none],
             "seals": seals or [*none],
             "goods": [*map(self._goods, story.plan["declarations"])] or [(NOTHING, self._t("answer.empty"), "", "")],
             **self._masses(),
@@ -132,7 +176,7 @@ class _Filler:
         if ucr not in self._story.declarations:
             yield "", "box.not_shown"
             return
-        disclosed = self._form.disclosed.get(ucr, {})
+        disclosed = self._form.opened(ucr)
         content = {**self._story.declarations[ucr].content, **disclosed}
         name = str(content.get(role, ""))
         # No contract has checked the shape of a disclosed value.
@@ -145,6 +189,8 @@ class _Filler:
         own_role = f"box.{role}" if traders else ""
         yield name, "box.disclosed" if role in disclosed else own_role if name else "box.sealed"
         yield from traders
+        if former := self._form.opened(ucr, in_force=False).get(role):
+            yield str(former), "box.superseded"
 
     def _firm(self, participant: str) -> Row:
         name = self._names.get(participant)
@@ -165,19 +211,33 @@ class _Filler:
         there, at_home = (self._local_time(crossing.crossed_ms, each) for each in (story.destination, story.departure))
         return there, "" if at_home == there else at_home
 
+    def _source(self, witness: str) -> str:
+        if witness in (witnesses.DEPARTURE, witnesses.DESTINATION):
+            return self._service(getattr(self._story, witness))
+        return self._t(f"box.witness.{witness}")
+
+    def _number(self, part: str, number: str, note: str = "") -> Row:
+        """Give the number of a part of the truck, and who has read it."""
+        witness = next((fact.witness for fact in self._facts if fact[:2] == (part, number)), witnesses.NOT_SHOWN)
+        is_match = part in ("vehicle", "trailer") and witness not in (witnesses.NOBODY, witnesses.NOT_SHOWN)
+        seen = self._t("box.matched" if is_match else "box.read", who=self._source(witness))
+        return number, "; ".join(filter(None, (note, seen)))
+
     def _vehicles(self) -> list[Row]:
         story, crossing = self._story, self._form.overview
-        rows: list[Row] = [(crossing.vehicle if crossing else story.vehicle, "")]
+        rows = [self._number("vehicle", crossing.vehicle if crossing else story.vehicle)]
         if isinstance(story, RecordedHistory):
-            rows += [(story.vehicle, self._t("box.later_vehicle"))] if story.vehicle != rows[0][0] else []
-            rows += [(story.timeline.trailer, self._t("field.trailer"))] if story.timeline.trailer else []
+            if story.vehicle != rows[0][0]:
+                rows.append(self._number("vehicle", story.vehicle, self._t("box.later_vehicle")))
+            if story.timeline.trailer:
+                rows.append(self._number("trailer", story.timeline.trailer, self._t("field.trailer")))
         return rows
 
     def _goods(self, ucr: str) -> Row:
         crossing, declaration = self._form.overview, self._story.declarations.get(ucr)
         goods = next((each for each in (crossing.goods if crossing else ()) if each.ucr == ucr), Goods(ucr, None))
         if declaration is not None:
-            goods = _described(goods, declaration.content, self._form.disclosed.get(ucr, {}))
+            goods = _described(goods, declaration.content, self._form.opened(ucr))
         more = [self._t("answer.more_items", n=goods.more_items)] if goods.more_items else []
         items = "\n".join([*map(_one_line, goods.items), *more]) or self._t("answer.goods_not_shown")
         numbers = "\n".join(filter(None, (ucr, declaration.number if declaration else "")))
@@ -195,24 +255,79 @@ class _Filler:
         story, crossing = self._story, self._form.overview
         if crossing is None or not isinstance(story, RecordedHistory):  # no account of the goods before `escort` 4
             return {key: [(self._t("box.not_shown"), "")] for key in ("loaded", "arrived", "difference")}
-        balance, masses_g = balance_of(story.record), crossing.masses_g
-        is_loaded = bool(masses_g) and "planned" not in masses_g and story.state != "refused"
-        basis = self._t(f"timeline.balance.{balance.basis}") if is_loaded and balance.basis != "weighed" else ""
-        remarks = self._form.assessment.remarks
-        differs = any(
-            not each.resolved and each.topic in ("finding", "dismissal") and each.value == "mass" for each in remarks
-        )
-        rest: list[Row] = [
+        arrivals = self._arrivals(story, crossing.crossed_ms)
+        arrived: list[Row] = [
+            (self._mass(seen.goods_g if crossing.goods else None), self._weighed_by(seen)) for seen in arrivals
+        ]
+        reason = "box.not_crossed" if crossing.crossed_ms is None else "box.not_weighed"
+        return {
+            "loaded": [self._loaded(story, crossing)],
+            "arrived": arrived or [(self._t(reason), "")],
+            "difference": self._booked_differences(story, crossing) or self._weighed_differences(story, arrivals),
+        }
+
+    def _weighings(self, authority: str) -> list[Observation]:
+        return [seen for seen in self._observations if seen.goods_g is not None and seen.reading.authority == authority]
+
+    def _weighed_by(self, seen: Observation) -> str:
+        return self._t("box.weighed_by", who=self._source(seen.source))
+
+    def _loaded(self, story: RecordedHistory, crossing: Overview) -> Row:
+        if not crossing.masses_g or "planned" in crossing.masses_g or story.state == "refused":
+            return NOTHING, ""
+        balance = balance_of(story.record)
+        weighings = self._weighings(story.departure)
+        if not weighings and story.record.loaded_mass_g is None:
+            return self._t("box.not_weighed"), ""
+        sources = (self._weighed_by(seen) for seen in weighings if seen.goods_g == balance.loaded_g)
+        basis = [] if balance.basis == "weighed" else [self._t(f"timeline.balance.{balance.basis}")]
+        return self._mass(balance.loaded_g), "; ".join([next(sources, self._t("box.booked")), *basis])
+
+    def _arrivals(self, story: RecordedHistory, crossed_ms: int | None) -> list[Observation]:
+        """Return the destination's last weighing of the whole load, after that of its customs if the two differ."""
+        if crossed_ms is None:
+            return []
+        ends_ms = [reading.recorded_ms for reading in story.timeline.readings if reading.event == "unload"]
+        ends_ms += [time_ms - 1 for time_ms in _amendment_times_ms(story, _LOAD_FIELDS) if time_ms > crossed_ms]
+        weighings = self._weighings(story.destination)
+        whole = [seen for seen in weighings if all(seen.reading.recorded_ms <= end_ms for end_ms in ends_ms)]
+        official = [seen for seen in whole if seen.source == witnesses.DESTINATION][-1:]
+        return official if official and official[0].goods_g == whole[-1].goods_g else official + whole[-1:]
+
+    def _booked_differences(self, story: RecordedHistory, crossing: Overview) -> list[Row]:
+        rows: list[Row] = [
             (self._mass(mass_g), self._word("timeline.account", place))
-            for place, mass_g in masses_g.items()
+            for place, mass_g in crossing.masses_g.items()
             if place != "crossed"
         ]
-        rest += [(self._mass(balance.gained_g), self._t("timeline.balance.gained"))] if balance.gained_g else []
-        return {
-            "loaded": [(self._mass(balance.loaded_g if is_loaded else None), basis)],
-            "arrived": [(self._mass(masses_g.get("crossed", 0)), self._t("box.scale_differs") if differs else "")],
-            "difference": rest or [(self._t("box.see_remarks" if differs else "box.none"), "")],
-        }
+        if gained_g := story.timeline.supplement.gained_g:
+            rows.append((self._mass(gained_g), self._t("timeline.balance.gained")))
+        return rows
+
+    def _weighed_differences(self, story: RecordedHistory, arrivals: list[Observation]) -> list[Row]:
+        timeline = story.timeline
+        is_disputed = any(
+            not remark.resolved and (remark.severity == "critical" or remark.topic == "dismissal")
+            for remark in self._form.assessment.remarks
+        )
+        rows: list[Row] = [(self._t("box.see_remarks"), "")] if is_disputed else []
+        if not arrivals or (timeline.lots and not self._weighings(story.departure)):
+            return rows or [(self._t("box.unknown"), "")]
+        # The file does not prove the tolerance. The contract applied it, and opened a finding for anything beyond it.
+        has_finding = any(found.kind == "mass" and found.verdict != "misread" for found in timeline.findings)
+        is_restated = bool(timeline.rulings or _amendment_times_ms(story, _LOAD_FIELDS))
+        note = self._t("box.scale_differs" if has_finding or is_restated else "box.within_tolerance")
+        differences_g = ((seen.goods_g or 0) - balance_of(story.record).loaded_g for seen in arrivals)
+        rows += [(self._signed_mass(difference_g), note) for difference_g in differences_g if difference_g]
+        reading = arrivals[-1].reading
+        tare_g = reading.tare_g or story.record.extension.tare_g
+        is_comparable = timeline.lots and not _amendment_times_ms(story, ("tare_g",))
+        if tare_g and is_comparable and (allowed_g := (reading.mass_g or 0) - tare_g - (reading.goods_g or 0)):
+            rows.append((self._signed_mass(allowed_g), self._t("box.of_vehicle")))
+        return rows or [(self._t("box.none"), "")]
+
+    def _signed_mass(self, mass_g: int) -> str:
+        return f"+{self._mass(mass_g)}" if mass_g > 0 else self._mass(mass_g)
 
     def _checks(self) -> Iterator[Row]:
         story = self._story
@@ -222,15 +337,23 @@ class _Filler:
                 yield *self._check(told.event, told.time_ms, told.authority, told.statement.iss), shown
             return
         verdicts = {each.statement: each.verdict or "open" for each in story.timeline.findings if each.kind == "mass"}
-        for each in story.timeline.readings:
-            verdict = [self._word("verdict", verdicts[each.statement])] if each.statement in verdicts else []
-            weighed = "\n".join([self._mass(each.goods_g), *verdict])
-            yield *self._check(each.event, each.happened_ms, each.authority, each.by), weighed
+        for reading, source, _ in self._observations:
+            goods_g = reading.goods_g and witnesses.without_placeholder(story.record, reading.goods_g)
+            lines = [self._t("box.repeated") if source == witnesses.REPEATED else self._mass(goods_g)]
+            lines += [self._word("verdict", verdicts[reading.statement])] if reading.statement in verdicts else []
+            signer = self._check(reading.event, reading.happened_ms, reading.authority, reading.by, source)
+            yield *signer, "\n".join(lines)
 
-    def _check(self, event: str, at_ms: int, authority: str, by: str) -> Row:
-        name = self._names.get(by) or (self._service(authority) if by.startswith(f"{authority}/") else "")
+    def _check(self, event: str, at_ms: int, authority: str, by: str, source: str = witnesses.NOT_SHOWN) -> Row:
+        role = self._service(authority) if source == witnesses.REPEATED else self._source(source)
         step = self._word("box.step" if f"box.step.{event}" in catalogue("verify") else "event.escort", event)
-        return step, self._local_time(at_ms, authority), f"{name}\n{by}" if name else by
+        signer = ", ".join(filter(None, (self._names.get(by), by)))
+        return step, self._local_time(at_ms, authority), f"{role}\n{signer}"
+
+
+def _amendment_times_ms(story: RecordedHistory, fields: tuple[str, ...]) -> list[int]:
+    amendments = story.timeline.amendments
+    return [amended.recorded_ms for amended in amendments if any(name in fields for name, _, _ in amended.changes)]
 
 
 def _one_line(text: str) -> str:

@@ -1,7 +1,7 @@
 """Lays out a certificate's first page as a form, which is always exactly one page.
 
 What does not fit is cut with a mark, and `continuation` has it in full for the annex. The page has no emblem and
-nothing like a stamp: only the file proves anything.
+nothing like a stamp: only the attached file proves anything.
 """
 
 from __future__ import annotations
@@ -21,6 +21,8 @@ from comity._api.documents.certificates.tables import _BREAK_BEFORE_HEADING, _NO
 from comity._api.documents.certificates.translations import LANGUAGES, join_translations, translate
 from comity._api.documents.certificates.typography import BAND, FAINT, INK, RULE, make_paragraph
 from comity._api.documents.certificates.verdict_panel import clipped, remark_lines, verdict_panel
+from comity._contracts.declaration.private_fields import PARTIES
+from comity._contracts.proofs.disclosed_fields import DisclosedField
 
 
 class _Limits(NamedTuple):
@@ -67,6 +69,20 @@ class FirstPage:
     def texts(self) -> Iterator[str]:
         for box in self._boxes.values():
             yield from (box.label, *box.headings, *(cell for row in box.rows for cell in row))
+
+    def shows(self, field: DisclosedField) -> bool:
+        """Return whether a box has all of a disclosed field, or the start of a long text. `flowable` may cut more."""
+        name, value = field.opening.name, field.opening.value
+        if name == "parties" and isinstance(value, list):
+            # A box has only the name, so a party with an address would reveal more than is printed.
+            texts = [row["name"] if isinstance(row, dict) and row.keys() == {"role", "name"} else None for row in value]
+        else:
+            texts = [value if name in PARTIES or name.endswith("/description") else None]
+        keys = ("goods",) if name.startswith("goods/") else PARTIES
+        cells = [cell for key in keys for row in _cut(self._boxes[key], self._limits).rows for cell in row]
+        return all(
+            isinstance(text, str) and any(text[: _LIMITS[-1].chars - 1] in cell for cell in cells) for text in texts
+        )
 
     def flowable(self, notices: Sequence[Flowable]) -> Flowable:
         """Return the page. `notices` are warnings about the file, which stand below the verdict."""
@@ -148,10 +164,9 @@ class FirstPage:
 
     def _proof(self) -> Table:
         widths = [0.37 * WIDTH, 0.63 * WIDTH - QR_SIZE - 2 * _PADDING, QR_SIZE + 2 * _PADDING]
-        file = f"{self._form.story.mrn}.crossing"
         how = [
             _label(len(self._boxes) + 1, self._t("box.proof"), widths[1]),
-            *(make_paragraph(translate(each, "box.how", file=file), 7) for each in self._languages),
+            *(make_paragraph(translate(each, "box.how"), 7) for each in self._languages),
             Spacer(0, 1 * mm),
             make_paragraph(self._t("box.annex.follows" if self._has_annex else "box.annex.omitted"), 7, color=FAINT),
         ]

@@ -20,11 +20,12 @@ from comity._api.documents.certificates.tables import _BREAK_BEFORE_HEADING, _CE
 from comity._api.documents.certificates.translations import join_translations, mass, translate, utc
 from comity._api.documents.certificates.typography import FAINT, RULE, make_paragraph
 from comity._contracts.proofs.certificate import parse_certificate
-from comity._contracts.proofs.disclosure import parse_disclosure
+from comity._contracts.proofs.disclosed_fields import disclosures_by_certificate
 from comity._contracts.proofs.journey.check import JourneyReport, check_journey
 from comity._contracts.proofs.journey.file import parse_journey
 from comity._contracts.proofs.journey.legs import HOLDS, Leg
 from comity._contracts.proofs.journey.links import Links, cited_positions
+from comity._contracts.proofs.pdf_attachments import with_attachments
 from comity._ledger.errors import Untrue
 
 _COLUMNS = ("journey.column.leg", "journey.column.crossed", "paper.gross", "field.vehicle", "field.seals")
@@ -46,7 +47,9 @@ def journey_pdf(
     for number, each in enumerate(report.legs, 1):
         if each.verdict != HOLDS:
             raise Untrue("journey_does_not_hold", f"leg {number}: {each.detail}")
-    shown, links = _disclosures_by_leg(certificates, disclosures), Links(report.legs)
+    shares = disclosures_by_certificate([*map(parse_certificate, certificates)], disclosures)
+    shown = [[disclosure.encode() for disclosure in own] for own in shares]
+    links = Links(report.legs)
     documents = [
         _verified_document(
             each.policy, certificates[at], shown[at], languages, followed=cited_positions(links, each.leg), annex=annex
@@ -58,15 +61,8 @@ def journey_pdf(
     authors = dict.fromkeys(name for each in documents for name in each.ordered_authorities())
     parts: list[Part] = [_Overview(report, digest, languages), *documents]
     pdf = render(parts, languages, title=f"Journey {report.countries}", author=", ".join(authors), sha256_hex=digest)
-    return pdf, report
-
-
-def _disclosures_by_leg(certificates: Sequence[bytes], disclosures: Sequence[bytes]) -> list[list[bytes]]:
-    entries = [{raw for _, raw in parse_certificate(each).raw_entries} for each in certificates]
-    statements = {raw: parse_disclosure(raw).statement for raw in disclosures}
-    if not all(any(statement in each for each in entries) for statement in statements.values()):
-        raise Untrue("disclosure_of_another", "the disclosure is not for any statement in this journey")
-    return [[raw for raw, statement in statements.items() if statement in each] for each in entries]
+    printed = dict.fromkeys(disclosure for document in documents for disclosure in document.printed_disclosures())
+    return with_attachments(pdf, "proof.journey", raw, [*printed]), report
 
 
 class _Overview:
@@ -101,7 +97,7 @@ class _Overview:
         for key in ("journey.not.others", "journey.not.between"):
             parts += [make_paragraph(f"– {translate(each, key)}", 7.5, color=FAINT) for each in self._languages]
         policies = " --policy POLICY" * len({leg.ledger for leg in self._legs.values()})
-        command = f"{self._t('paper.verify')} comity verify FILE.journey{policies}"
+        command = f"{self._t('paper.verify')} comity verify FILE.pdf{policies}"
         return [*parts, Spacer(0, 2 * mm), make_paragraph(command, 8, bold=True)]
 
     def _t(self, key: str) -> str:

@@ -14,13 +14,18 @@ and stand in full in the annex. A carrier or terminal has the name under which i
 If the file lacks that record, as those before release 0.7.0 do, its id is printed. A customs service is named after
 its country in the genesis record.
 
-The PDF is not signed, and proves nothing by itself. Its QR code identifies the file that does, with one line each for
-`comity.crossing.v1`, the MRN, the file's SHA-256, and the checkpoint's origin, size and root.
+The PDF carries its proof, and only those disclosed fields that it prints: without the annex, no price. A name from a
+version of the declaration that is not in force is marked so.
+
+The QR code has one line each for `comity.crossing.v1`, the MRN, the proof's SHA-256, and the checkpoint's origin, size
+and root. The verifier's page compares it with any certificate of that movement. A later one lists the statements since,
+and an older one does not confirm the paper.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 from hashlib import sha256
 from typing import Any
@@ -84,7 +89,6 @@ from comity._api.documents.certificates.typography import (
 )
 from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.declaration.citations import Citation
-from comity._contracts.declaration.commitments import Opening, check_opening
 from comity._contracts.declaration.list_summary import listed_codes
 from comity._contracts.escort.incidents import INCIDENTS, SAME
 from comity._contracts.kernel.corridor import Corridor, countries_mismatch
@@ -93,10 +97,16 @@ from comity._contracts.proofs.certificate import Certificate
 from comity._contracts.proofs.certificate_check import CertificateReport, check_certificate
 from comity._contracts.proofs.certificate_facts import _cited_legs
 from comity._contracts.proofs.crossing_history import CrossingHistory, DeclarationHistory, HistoryEvent, SealHistory
-from comity._contracts.proofs.disclosure import commitments_in, parse_disclosure
+from comity._contracts.proofs.disclosed_fields import (
+    DisclosedField,
+    disclosed_fields,
+    disclosures_by_certificate,
+    reduced_disclosures,
+)
+from comity._contracts.proofs.disclosure import Disclosure
+from comity._contracts.proofs.pdf_attachments import with_attachments
 from comity._contracts.proofs.recorded_history import RecordedHistory
 from comity._ledger.errors import Untrue
-from comity._ledger.merkle import leaf_hash
 from comity._ledger.tlog.note import encode_base64
 from comity._ledger.tlog.policy import Policy, parse_policy
 from comity._ledger.tlog.proof_check import Verdict
@@ -148,7 +158,8 @@ def certificate_pdf(
     if corridor is not None and not is_own_corridor:
         document.check_corridor()
     title, author = f"Crossing certificate {document.mrn}", ", ".join(document.ordered_authorities())
-    return render([document], languages, title=title, author=author, sha256_hex=sha256(raw).hexdigest())
+    pdf = render([document], languages, title=title, author=author, sha256_hex=sha256(raw).hexdigest())
+    return with_attachments(pdf, f"{document.mrn}.crossing", raw, document.printed_disclosures())
 
 
 def _verified_document(
@@ -168,7 +179,7 @@ def _verified_document(
             raise Untrue("certificate_does_not_hold", f"{check.number} {check.name}: {check.detail}")
     if report.certificate is None or report.story is None:
         raise Untrue("certificate_does_not_hold", "the certificate has no movement history")
-    shown = _disclosed(report.certificate, disclosures)
+    (shown,) = disclosures_by_certificate([report.certificate], disclosures)
     corridor = corridor or corridor_of(report.certificate.genesis.parameters)
     return _Document(
         report.certificate,
@@ -196,23 +207,6 @@ def _texts(value: Any) -> Iterator[str]:
             yield from _texts(each)
 
 
-def _disclosed(certificate: Certificate, disclosures: Sequence[bytes]) -> dict[bytes, tuple[Opening, ...]]:
-    """Verify the disclosures, and return their openings by statement id."""
-    statements = {leaf_hash(raw): raw for _, raw in certificate.raw_entries}
-    shown: dict[bytes, tuple[Opening, ...]] = {}
-    by_id = {statement.id: statement for _, statement in certificate.statements}
-    for raw in disclosures:
-        disclosure = parse_disclosure(raw)
-        name = leaf_hash(disclosure.statement)
-        if name not in statements or name not in by_id:
-            raise Untrue("disclosure_of_another", "the disclosure is not for any statement in this certificate")
-        commitments = commitments_in(by_id[name], disclosure.goods_list)
-        for opening in disclosure.openings:
-            check_opening(opening, commitments)
-        shown[name] = (*shown.get(name, ()), *disclosure.openings)
-    return shown
-
-
 class _Document:
     """Lays out one certificate as a PDF."""
 
@@ -222,7 +216,7 @@ class _Document:
         raw: bytes,
         report: CertificateReport,
         story: CrossingHistory,
-        shown: Mapping[bytes, tuple[Opening, ...]],
+        disclosures: Sequence[Disclosure],
         languages: Sequence[str],
         policy: Policy,
         corridor: Corridor,
@@ -239,7 +233,7 @@ class _Document:
         self._report = report
         self._story = story
         self._assessment = assess_certificate(report)
-        self._shown = shown
+        self._disclosures = disclosures
         self._authorities = {each.name: each.country for each in certificate.genesis.authorities}
         self._colors = {
             name: AUTHORITY_COLORS[n % len(AUTHORITY_COLORS)] for n, name in enumerate(self.ordered_authorities())
@@ -247,14 +241,20 @@ class _Document:
         self._digest = sha256(raw).hexdigest()
         self.mrn = story.mrn
         self.footer = f"{story.mrn}   SHA-256 {self._digest}"
-        disclosed = {ucr: self._opened(each) for ucr, each in story.carried().items()}
-        form = Form(certificate, story, self._assessment, corridor, disclosed)
-        self._first_page = FirstPage(form, languages, qr_code_text(certificate, raw, report), has_annex=has_annex)
+        self._form = Form(certificate, story, self._assessment, corridor, disclosed_fields(report, disclosures))
+        code_text = qr_code_text(certificate, raw, report)
+        self._first_page = FirstPage(self._form, languages, code_text, has_annex=has_annex)
+        if len(printed := self._printed_fields()) < len(self._form.disclosed):
+            # A field that is left out of the attachments must not be printed in part.
+            self._form = replace(self._form, disclosed=printed)
+            self._first_page = FirstPage(self._form, languages, code_text, has_annex=has_annex)
 
-    def _opened(self, declaration: DeclarationHistory) -> dict[str, Any]:
-        """Return the disclosed fields of a declaration's present content."""
-        shown = self._shown.get(declaration.content_of.id, ()) if declaration.content_of is not None else ()
-        return {opening.name: opening.value for opening in shown}
+    def _printed_fields(self) -> list[DisclosedField]:
+        return [field for field in self._form.disclosed if self._has_annex or self._first_page.shows(field)]
+
+    def printed_disclosures(self) -> list[bytes]:
+        """Return the disclosures to attach, once the pages are laid out."""
+        return reduced_disclosures(self._disclosures, self._printed_fields())
 
     def _in_all_languages(self, said: Callable[[str], str]) -> str:
         return join_translations(self._languages, said)
@@ -301,7 +301,7 @@ class _Document:
         yield from (*TITLES, *catalogue_texts(_OWN_WORDS, languages), *answer_texts(self._assessment, languages))
         yield from (self._corridor.post_name(story.plan[name], each) for name in _POSTS for each in languages)
         yield from _texts([statement.payload for _, statement in self._certificate.statements])
-        yield from _texts([opening.value for openings in self._shown.values() for opening in openings])
+        yield from _texts([field.opening.value for field in self._form.disclosed])
         if isinstance(story, RecordedHistory):
             yield from _texts([timeline_sections(story, each) for each in languages])
 
@@ -418,7 +418,7 @@ class _Document:
     def _declaration(self, declaration: DeclarationHistory) -> Table:
         t = self._t
         content = declaration.content
-        opened = self._opened(declaration)
+        opened = self._form.opened(declaration.ucr)
         committed = {each["name"] for each in content.get("commitments", ())}
 
         def field(name: str) -> str:
@@ -635,7 +635,7 @@ class _Document:
         parts += [
             Spacer(0, 2 * mm),
             make_paragraph(
-                f"{self._t('paper.verify')} comity verify {self._story.mrn}.crossing --policy POLICY", 8, bold=True
+                f"{self._t('paper.verify')} comity verify {self._story.mrn}.pdf --policy POLICY", 8, bold=True
             ),
         ]
         return parts

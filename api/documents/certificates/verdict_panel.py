@@ -14,8 +14,8 @@ from reportlab.lib.colors import Color, HexColor, white
 from reportlab.lib.units import mm
 from reportlab.platypus import Flowable, Table
 
-from comity._api.documents.assessment_text import Answer, answers, remark_text
-from comity._api.documents.certificates.answers import BAD, GOOD, UNDECIDED
+from comity._api.documents.assessment_text import Answer, remark_text
+from comity._api.documents.certificates.answers import BAD, GOOD, UNDECIDED, printed_answers
 from comity._api.documents.certificates.boxes import Form
 from comity._api.documents.certificates.graphics import WIDTH
 from comity._api.documents.certificates.translations import join_translations, translate
@@ -64,7 +64,7 @@ def _short_text(remark: Remark, language: str) -> str:
 
 
 def verdict_panel(form: Form, languages: Sequence[str], most_remarks: int) -> Table:
-    said = [answers(form.assessment, language) for language in languages]
+    said = [printed_answers(form.assessment, language) for language in languages]
     authentic, in_order, current = (_answer(translations) for translations in zip(*said, strict=True))
     parts = [_banner(form, languages)]
     if form.assessment.remarks:

@@ -112,6 +112,7 @@ class OpenedDeclaration:
     content: dict[str, Any]
     sealed: tuple[str, ...] = ()
     reason: Problem | None = None
+    openings: tuple[Opening, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -170,7 +171,7 @@ class SealedDataOpener:
                 await self._check_not_importers_envelope(caller, record, signed[ENVELOPE_HASH])
                 openings = await self._open_envelope(caller, record, signed[ENVELOPE_HASH], purpose)
                 content = await self._run(unseal_content, ucr, signed, openings, goods_list)
-                return OpenedDeclaration(record, statement.id, content)
+                return OpenedDeclaration(record, statement.id, content, openings=openings)
             reason = None
         except Problem as problem:
             if required or problem.is_for_later:

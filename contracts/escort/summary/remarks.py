@@ -30,6 +30,7 @@ from comity._contracts.escort.summary.table import (
     UNKNOWN_VALUE,
     classified,
 )
+from comity._contracts.escort.summary.witnesses import unwitnessed_remarks, without_placeholder
 from comity._contracts.escort.timeline import BREACH, JOURNEY, Finding, Timeline
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT, Note
 from comity._contracts.kernel.working_set import WorkingSet
@@ -58,6 +59,7 @@ def of_movement(record: Movement) -> list[Remark]:
     found = classified("movement", record.state)
     if timeline is not None:
         found += _of_timeline(record, timeline)
+        found += unwitnessed_remarks(record)
     else:
         for text in (*record.differences, *record.findings):
             found += classified("finding", "reported", seen=text)
@@ -98,7 +100,7 @@ def of_breaches(timeline: Timeline) -> Iterator[Remark]:
 def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
     yield from of_breaches(timeline)
     for each in timeline.findings:
-        yield from _of_finding(timeline, each)
+        yield from _of_finding(record, timeline, each)
     for entry in account_of(record):
         yield from classified("goods", entry.status, entry.ucr, seen=entry.mass_g)
     yield from _of_mass(record, timeline)
@@ -118,13 +120,14 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
     yield from _of_notes(timeline.notes)
 
 
-def _of_finding(timeline: Timeline, finding: Finding) -> list[Remark]:
+def _of_finding(record: Movement, timeline: Timeline, finding: Finding) -> list[Remark]:
     topic, resolved = "finding", is_resolved(timeline, finding)
     if resolved and finding.number in timeline.supplement.additions.awaiting_second:
         topic, resolved = "dismissal", False
     elif resolved and is_uncorroborated(timeline, finding):
         topic, resolved = "sole_dismissal", False
     details = {"expected": finding.expected, "seen": finding.seen, "answer": finding.verdict or "open"}
+    details |= {name: without_placeholder(record, value) for name, value in details.items() if isinstance(value, int)}
     return classified(topic, finding.kind, finding.subject, resolved=resolved, **details)
 
 

@@ -73,7 +73,9 @@ TOPICS: Mapping[str, Topic] = {
         ),
     ),
     # How the mass was found, unless it is a weighing less an attested tare.
-    "mass": Topic("remark.mass", _values((NOTICE, "assumed_tare not_weighed unattested weather"))),
+    "mass": Topic("remark.mass", _values((NOTICE, "assumed_tare not_weighed unattested weather trade_only"))),
+    # Equipment on which an attested tare rests, and which no customs lane or officer has read.
+    "unread": Topic("remark.unread", _values((NOTICE, "vehicle trailer container"))),
     # What a ruling or an amendment found is also in the state, the findings and the breaches.
     "ruling": Topic("remark.ruling", _values((NOTICE, "departing handed_over delivered returned lost"))),
     "proposal": Topic("remark.proposal", _values((PENDING, "ruling"))),

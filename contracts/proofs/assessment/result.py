@@ -101,6 +101,8 @@ class Assessment:
         comparisons: One for each ledger on which a source was asked; empty unless that was all of the file's ledgers.
         later_format: True if no check failed, but the file claims a format that only a later release can verify.
         stale: True if a source is too old to show that the file is current.
+        pdf: Empty unless the file is a PDF: `attached` if the answers are about its attached proof, and never its
+            visible page; `no_proof` or `unreadable` if nothing could be verified.
     """
 
     authentic: bool
@@ -112,6 +114,7 @@ class Assessment:
     comparisons: tuple[Comparison, ...] = ()
     later_format: bool = False
     stale: bool = False
+    pdf: str = ""
 
     @property
     def in_order(self) -> InOrder:

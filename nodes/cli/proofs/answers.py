@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import json
+
 import click
 
 from comity._api.documents.assessment_text import Answer
+from comity._api.messages.formatting import translate
+from comity._contracts.proofs.verifier_types import Verification
 from comity._ledger.safe_text import escape_controls
 
 _COLOURS = {True: "green", False: "red", None: "yellow"}
@@ -20,3 +24,22 @@ def echo_answer(answer: Answer) -> None:
     click.echo(f"  {f'{answer.question}:':<10} {text}")
     for line in answer.details:
         click.echo(f"    - {plain(line)}")
+
+
+def echo_proven_boxes(found: Verification, language: str) -> None:
+    """Print what the pages of a PDF must say."""
+    from comity._api.documents.certificates.boxes import proven_boxes
+
+    click.secho(f"\n  {translate(language, 'verify.pageNotChecked')}", fg="yellow", bold=True)
+    click.secho(f"\n  {translate(language, f'box.verdict.{found.assessment.in_order}')}", bold=True)
+    for mrn, boxes in proven_boxes(found, language).items():
+        click.echo(f"  {translate(language, 'box.number')} {mrn}")
+        for box in boxes:
+            click.echo(f"  {box.number:>2} {box.label}")
+            for row in filter(None, (box.headings, *box.rows)):
+                cells = (plain(cell.replace("\n", ", ")) for cell in row if cell)
+                click.echo(f"       {' | '.join(cells)}")
+    for field in found.facts["disclosed"]:
+        if field["in_force"]:
+            value = json.dumps(field["value"], ensure_ascii=False)
+            click.echo(plain(f"  {translate(language, 'paper.disclosed')}, {field['ucr']}, {field['name']}: {value}"))

@@ -155,7 +155,7 @@ def crossing_pdf(
     corridor: Corridor | None = None,
     annex: bool = True,
 ) -> None:
-    """Verify the crossing certificate in FILE and print it as a PDF.
+    """Verify the crossing certificate in FILE and print it as a PDF, which carries it as an attachment.
 
     An invalid certificate is not printed. Private fields stay hidden unless a disclosure reveals them (`comity
     disclosure new`). The same files always give the same PDF. Needs the extra `certificate`.

@@ -83,6 +83,13 @@ _START_BYTES = 64
     default=None,
     help="Also print the checks that passed, and what such a file cannot prove. Default: brief only in a terminal.",
 )
+@click.option(
+    "--language",
+    type=click.Choice(("en", "ru", "kk", "zh")),
+    default="en",
+    show_default=True,
+    help="The language of the answers, and of a PDF's proven boxes.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print the answers and the checks as JSON.")
 def verify(
     files: tuple[Path, ...],
@@ -93,11 +100,14 @@ def verify(
     required: tuple[str, ...] = (),
     max_age_s: int | None = None,
     verbose: bool | None = None,
+    language: str = "en",
 ) -> None:
     """Say whether files are authentic, in order and current.
 
     A FILE may be a crossing certificate, journey, proof, receipt, pass, disclosure or evidence. The command prints what
     it is about, the three answers, and each check that fails. Only --against uses a network.
+
+    Of a PDF, only the attached proof is verified. Compare its page with the proven boxes that are printed here.
 
     An authentic file can record a loss, and still exits with 0. To stop on bad news, add --require in-order.
 
@@ -127,7 +137,7 @@ def verify(
         for _, each in found:
             _refuse_old_answers(each, at_s - max_age_s)
     # Scripts may search the lines of the checks, so piped output keeps them.
-    report(found, as_json, required, verbose=not sys.stdout.isatty() if verbose is None else verbose)
+    report(found, as_json, required, verbose=not sys.stdout.isatty() if verbose is None else verbose, language=language)
 
 
 def _verify_one(file: Path, statement_path: Path | None, context: Context) -> Verification:
@@ -135,7 +145,7 @@ def _verify_one(file: Path, statement_path: Path | None, context: Context) -> Ve
 
     data = _read(file)
     kind = kind_of(data, file.name)
-    if context.other_policies and (kind is None or kind.name != "journey"):
+    if context.other_policies and (kind is None or kind.name not in ("journey", "pdf")):
         count = len(context.other_policies) + 1
         stop(f"--policy is given {count} times: {file} is not a journey file, so give it once", EXIT_USAGE)
     return verify_file(data, file.name, replace(context, statement=_statement(file, kind, statement_path)))
@@ -149,9 +159,11 @@ def _read(file: Path) -> bytes:
         if file.is_file():
             with file.open("rb") as opened:
                 start = opened.read(_START_BYTES)
-            for kind in KINDS:
-                if kind.max_bytes > MAX_SMALL_FILE_BYTES and kind.sniff(start):
-                    return read_small_file(file, kind.max_bytes)
+                for kind in KINDS:
+                    if kind.name == "pdf" and kind.sniff(start):  # a large scan is no usage error
+                        return start + opened.read(kind.max_bytes)
+                    if kind.max_bytes > MAX_SMALL_FILE_BYTES and kind.sniff(start):
+                        return read_small_file(file, kind.max_bytes)
     return read_scanned(file)
 
 
@@ -171,18 +183,23 @@ def _refuse_old_answers(found: Verification, oldest_s: int) -> None:
 
 
 def report(
-    found: list[tuple[Path, Verification]], as_json: bool, required: tuple[str, ...] = (), *, verbose: bool = True
+    found: list[tuple[Path, Verification]],
+    as_json: bool,
+    required: tuple[str, ...] = (),
+    *,
+    verbose: bool = True,
+    language: str = "en",
 ) -> None:
     """Print the verification results. Exit with 0 only if all checks pass and each `required` answer is yes."""
     from comity._contracts.proofs.file_verifier import all_not_checked
 
     not_checked = all_not_checked([each for _, each in found])
     if as_json:
-        proofs = [_as_json(file, each) for file, each in found]
+        proofs = [_as_json(file, each, language) for file, each in found]
         click.echo(json.dumps({"proofs": proofs, "not_checked": not_checked}, indent=2))
     else:
         for file, each in found:
-            _print(file, each, verbose=verbose)
+            _print(file, each, language, verbose=verbose)
         if not not_checked:
             click.echo("not checked: the file is not in any known format")
         elif verbose:
@@ -210,21 +227,23 @@ def report(
     raise SystemExit(EXIT_UNAVAILABLE if unverified or unmet else EXIT_OK)
 
 
-def _print(file: Path, found: Verification, *, verbose: bool) -> None:
+def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> None:
     from comity._api.documents.assessment_text import answers, lead
-    from comity._nodes.cli.proofs.answers import echo_answer, plain
+    from comity._nodes.cli.proofs.answers import echo_answer, echo_proven_boxes, plain
 
     # At a gate, the only question is whether the truck may pass now.
     at_gate = "" if found.kind != "pass" else ": MAY PASS" if found.holds else ": MAY NOT PASS"
     click.echo(f"{escape_controls(str(file))}: {found.kind}{at_gate}")
-    for line in lead(found.assessment):
+    for line in lead(found.assessment, language):
         click.echo(f"  {plain(line)}")
     click.echo()
-    for answer in answers(found.assessment):
+    for answer in answers(found.assessment, language):
         echo_answer(answer)
     for each in found.assessment.comparisons:
         age = timedelta(seconds=max(0, int(time.time()) - each.as_of_ms // 1000))
         click.echo(f"    age of the last entry at {escape_controls(each.source)}: {age}")
+    if found.assessment.pdf and found.assessment.authentic:
+        echo_proven_boxes(found, language)
     checks = [each for each in found.checks if verbose or each.verdict.value == "fails"]
     if checks:
         click.echo("\n  checks:")
@@ -268,16 +287,21 @@ def _sibling_statement(file: Path) -> Path:
     return next((each for each in named_alike if each.suffix.lower() == STATEMENT_SUFFIX), usual)
 
 
-def _as_json(file: Path, found: Verification) -> dict[str, Any]:
+def _as_json(file: Path, found: Verification, language: str) -> dict[str, Any]:
     from comity._api.documents.assessment_text import assessment_json
 
+    facts = dict(found.facts)
+    if found.assessment.pdf:
+        from comity._api.documents.certificates.boxes import proven_boxes
+
+        facts["boxes"] = {mrn: [box._asdict() for box in boxes] for mrn, boxes in proven_boxes(found, language).items()}
     return {
         "file": str(file),
         "kind": found.kind,
         "holds": found.holds,
         "summary": found.summary,
         "assessment": assessment_json(found.assessment),
-        **found.facts,
+        **facts,
         "checks": [
             {"number": check.number, "name": check.name, "verdict": check.verdict.value, "detail": check.detail}
             for check in found.checks

@@ -123,6 +123,7 @@ def _of_records() -> Iterator[Question]:
     yield Question("/v1/citations")
     yield Question(f"/v1/movements/{s.WAITING_MRN}", "that waits for a terminal of departure")
     yield Question(f"/v1/movements/{s.MRN}/certificate", found=_certified)
+    yield Question(f"/v1/movements/{s.MRN}/certificate", "", "POST", b"\x00", "application/cbor")
     yield Question(f"/v1/participants/{s.DECLARANT}")
     yield Question(f"/v1/firms/{s.DECLARANT}")
     yield Question(f"/v1/participants/{s.DECLARANT}/status-proof")

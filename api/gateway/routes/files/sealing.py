@@ -39,8 +39,9 @@ from comity._api.gateway.routes.common import (
 from comity._api.messages import message_json, message_of
 from comity._api.protocol.payload_json import payload_from_json
 from comity._api.protocol.problems import Problem
+from comity._contracts.declaration.commitments import encode_openings
 from comity._contracts.declaration.goods_list import fold_if_large, unfold
-from comity._contracts.declaration.private_fields import default_sealed_fields
+from comity._contracts.declaration.private_fields import PARTIES, default_sealed_fields
 from comity._contracts.kernel.identifiers import parse_ucr
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.official_documents.ids import parse_document_id
@@ -78,6 +79,9 @@ class SealedDraft(Model):
     sealed: list[str]
     payload: dict[str, Any] | None = None
     opened: dict[str, Any] | None = Field(None, description="The content of `payload`, as officers will open it.")
+    party_openings: str | None = Field(
+        None, description="The openings of consignor and consignee, as CBOR in hex. Keep them for `printCertificate`."
+    )
 
 
 class SealedFile(Model):
@@ -187,18 +191,18 @@ async def post_declaration(request: Request, gateway: GatewayDep, caller: Caller
         draft = await queue.run(caller, _parse_draft, await read_body(request, MAX_DRAFT_BYTES))
         found = await queue.run(caller, declaration_problems, draft.kind, draft.subject, draft.payload)
         names = [] if found or draft.leave_open else list(default_sealed_fields(draft.payload["content"]))
-        payload = opened = None
+        payload = opened = parties = None
         if not found and not draft.check_only:
             keys = await _envelope_keys(gateway) if names else {}
             try:
-                payload, opened, files = await queue.run(caller, _seal, draft, names, keys)
+                payload, opened, parties, files = await queue.run(caller, _seal, draft, names, keys)
             except (PayloadError, LedgerError) as error:
                 found, files = [FormProblem(message_of(error))], []
             for kind, data in files:
                 await _store(gateway, caller, kind, data)
     shown = [{"field": each.field, "message": each.message} | message_json(each.message) for each in found]
     answer = {"problems": shown, "sealed": names, "payload": as_json(payload), "opened": as_json(opened)}
-    return json_response(answer, 200, NO_STORE)
+    return json_response(answer | {"party_openings": parties}, 200, NO_STORE)
 
 
 def _parse_draft(body: bytes) -> SealingRequest:
@@ -218,8 +222,8 @@ def _parse_draft(body: bytes) -> SealingRequest:
 
 def _seal(
     draft: SealingRequest, names: list[str], keys: dict[str, bytes]
-) -> tuple[dict[str, Any], dict[str, Any], list[tuple[kinds.AttachmentKind, bytes]]]:
-    """Return the payload to sign, its content opened again, and the files that it refers to."""
+) -> tuple[dict[str, Any], dict[str, Any], str | None, list[tuple[kinds.AttachmentKind, bytes]]]:
+    """Return the payload to sign, its content opened again, its parties' openings, and the files that it refers to."""
     files = []
     if names:
         sealed = seal_content(draft.subject, draft.payload["content"], names, keys)
@@ -233,5 +237,6 @@ def _seal(
     payload = draft.payload | {"content": content}
     validate_signable(draft.kind, draft.subject, payload)
     if names:
-        return payload, unseal_content(draft.subject, content, sealed.openings, listed), files
-    return payload, unfold(draft.subject, content, listed), files
+        parties = encode_openings([opening for opening in sealed.openings if opening.name in PARTIES])
+        return payload, unseal_content(draft.subject, content, sealed.openings, listed), parties.hex(), files
+    return payload, unfold(draft.subject, content, listed), None, files

@@ -1,6 +1,7 @@
 """Serves the in-browser verification page (`api/verify`) as public static files.
 
-The page is plain JavaScript with WebCrypto, without libraries or WebAssembly, so that anyone can read what runs.
+The page is plain JavaScript with WebCrypto, so that anyone can read what runs. Its one library only takes the
+attachments out of a PDF, in a worker.
 """
 
 from __future__ import annotations

@@ -7,7 +7,7 @@ certificate is valid under the gateway's own policy file.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import AsyncIterator, Iterable, Sequence
 from contextlib import suppress
 from typing import Annotated, Literal
 
@@ -26,8 +26,13 @@ from comity._api.documents.certificates.names import may_be_included, with_name_
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.queries import fetch_corridor
-from comity._api.gateway.routes.common import AUTHENTICATION, NO_STORE, CallerDep, GatewayDep, problems
+from comity._api.gateway.routes.common import AUTHENTICATION, NO_STORE, CallerDep, GatewayDep, problems, read_body
 from comity._api.gateway.routes.final_movement import final_movement, lagging_problem
+from comity._api.gateway.routes.proofs.party_names import (
+    MAX_PARTY_OPENINGS_BYTES,
+    parse_party_openings,
+    party_disclosures,
+)
 from comity._api.gateway.routes.records.formats import preferred_media_type
 from comity._api.gateway.routes.subjects import MrnInPath, check_sees_movement
 from comity._api.gateway.upstream.feed import PAGE_MAX_ENTRIES, FeedEntry
@@ -56,6 +61,16 @@ PDF = "application/pdf"
 Language = Literal["en", "ru", "kk", "zh"]
 Annex = Annotated[bool, Query(description="Whether the evidence follows the first page of a PDF.")]
 _PRINTING = asyncio.Semaphore(1)  # each PDF takes a second of CPU time
+_PDF_CONTENT = {PDF: {"schema": {"type": "string", "format": "binary"}, "example": "(a PDF)"}}
+_PROBLEMS = (
+    "bad_request",
+    "bad_identifier",
+    *AUTHENTICATION,
+    "not_found",
+    "not_printed",
+    "state_not_final",
+    "validators_unreachable",
+)
 
 router = APIRouter(tags=["formats"])
 
@@ -235,7 +250,7 @@ async def _replayed_certificate(gateway: Gateway, caller: Principal, mrn: str, d
         "movement's record with its proof, which shows whether a statement is missing, "
         "and the records of those declarations and supporting documents that the caller may see. "
         "If the statements do not fit, it is abridged and says what "
-        "it omits. With `Accept: application/pdf`: the same certificate to print, in one language or two, if "
+        "it omits. With `Accept: application/pdf`: a PDF that carries it, in one language or two, if "
         "printing is enabled and the certificate is valid under this gateway's policy file."
     ),
     response_class=Response,
@@ -244,18 +259,10 @@ async def _replayed_certificate(gateway: Gateway, caller: Principal, mrn: str, d
             "description": "The certificate, deterministic CBOR; or as a PDF",
             "content": {
                 MEDIA_TYPE: {"schema": {"type": "string", "format": "binary"}, "example": "(a crossing certificate)"},
-                PDF: {"schema": {"type": "string", "format": "binary"}, "example": "(a PDF)"},
+                **_PDF_CONTENT,
             },
         },
-        **problems(
-            "bad_request",
-            "bad_identifier",
-            *AUTHENTICATION,
-            "not_found",
-            "not_printed",
-            "state_not_final",
-            "validators_unreachable",
-        ),
+        **problems(*_PROBLEMS),
     },
 )
 async def get_certificate(
@@ -281,6 +288,45 @@ async def get_certificate(
     return Response(raw, 200, {**NO_STORE, "Content-Disposition": name}, media_type=media_type)
 
 
+@router.post(
+    "/v1/movements/{mrn}/certificate",
+    operation_id="printCertificate",
+    summary="The crossing certificate as a PDF, with the names of seller and buyer",
+    description=(
+        "The PDF prints and proves each sealed `consignor` and `consignee` whose opening you send. A gateway with the "
+        "envelope key adds those that you may open, and logs that. It keeps nothing that you send."
+    ),
+    response_class=Response,
+    openapi_extra={
+        "requestBody": {
+            "required": True,
+            "description": "`[[salt, name, value], ...]`, which may be empty.",
+            "content": {"application/cbor": {"schema": {"type": "string", "format": "binary"}}},
+        }
+    },
+    responses={
+        200: {"description": "The PDF", "content": _PDF_CONTENT},
+        **problems(*_PROBLEMS, "not_yours_to_open", "attachment_not_copied", "too_large", "body_too_slow"),
+    },
+)
+async def print_certificate(
+    request: Request,
+    mrn: MrnInPath,
+    gateway: GatewayDep,
+    caller: CallerDep,
+    language: Annotated[Language, Query(description="Language of the PDF.")] = "en",
+    second: Annotated[Language | None, Query(description="A second language, beside the first one.")] = None,
+    annex: Annex = True,
+) -> Response:
+    await check_sees_movement(gateway, caller, mrn)
+    openings = parse_party_openings(await read_body(request, MAX_PARTY_OPENINGS_BYTES))
+    async with gateway.work.documents.slot(caller):
+        raw = await _certificate(gateway, caller, mrn, declarations=True)
+        disclosures = await party_disclosures(gateway, caller, raw, openings)
+        pdf = await _render_pdf(gateway, raw, language, second, annex, disclosures)
+    return Response(pdf, 200, {**NO_STORE, "Content-Disposition": f'attachment; filename="{mrn}.pdf"'}, media_type=PDF)
+
+
 async def _present_policy(gateway: Gateway, policy: bytes, certificate: bytes) -> bytes:
     """Return the configured policy or, if keys have changed since it was written, a trust file that continues it."""
     try:
@@ -304,7 +350,14 @@ async def assessment_of(gateway: Gateway, raw: bytes) -> Assessment:
     return await asyncio.to_thread(lambda: assess_certificate(check_certificate(policy, raw)))
 
 
-async def _render_pdf(gateway: Gateway, raw: bytes, language: str, second: str | None, annex: bool = True) -> bytes:
+async def _render_pdf(
+    gateway: Gateway,
+    raw: bytes,
+    language: str,
+    second: str | None,
+    annex: bool = True,
+    disclosures: Sequence[bytes] = (),
+) -> bytes:
     """Render the certificate as a PDF if it is valid under this gateway's policy file. Raises Problem otherwise."""
     if gateway.config.policy is None:
         raise Problem("not_printed")
@@ -318,9 +371,19 @@ async def _render_pdf(gateway: Gateway, raw: bytes, language: str, second: str |
         corridor = await fetch_corridor(gateway.pool)
         async with _PRINTING:
             return await asyncio.to_thread(
-                certificate_pdf, policy, raw, (), language, second or "", corridor, is_own_corridor=True, annex=annex
+                certificate_pdf,
+                policy,
+                raw,
+                disclosures,
+                language,
+                second or "",
+                corridor,
+                is_own_corridor=True,
+                annex=annex,
             )
     except OSError as error:
         raise Problem("not_printed", f"policy: {error.strerror or error}") from error
+    except Misuse as error:
+        raise Problem("not_printed", str(error)) from error
     except Untrue as error:
         raise Problem("not_printed", f"the policy file of this gateway does not confirm it: {error}") from error

@@ -5,7 +5,7 @@ import random
 import pypdfium2
 import pytest
 
-from comity._api.documents.assessment_text import answers
+from comity._api.documents.certificates.answers import printed_answers
 from comity._api.documents.certificates.pdf import certificate_pdf
 from comity.verify import Context, verify_file
 from tests.contracts.crossings import POLICY
@@ -38,6 +38,6 @@ def test_an_incident_that_was_cut_out_is_printed_from_the_record():
 def test_every_sentence_of_the_answers_is_printed(language):
     raw = played("stopped_by_customs", "scale_misread", "theft_confirmed", "recognition_withdrawn").certificate
     assessment = verify_file(raw, "", Context(POLICY, 0)).assessment
-    said = [text for each in answers(assessment, language) for text in (each.text, *each.details)]
+    said = [text for each in printed_answers(assessment, language) for text in (each.text, *each.details)]
     first = pages(raw, language=language)[0].replace(" ", "")
     assert [text for text in said if "".join(text.split()) not in first] == []

@@ -33,7 +33,7 @@ def test_the_first_page_has_the_result_and_each_certificate_follows(legs):
     policies, first, whole, _ = legs
     raw = encode_journey([first, whole])
     overview, *rest = pages(journey_pdf(policies, raw)[0])
-    assert all(text in overview for text in ("KZ/777ABC18", "Authentic Yes.", "In order Yes.", "Current Not checked."))
+    assert all(text in overview for text in ("KZ/777ABC18", "Only a verifier", "In order Yes.", "Current Not checked."))
     assert "in agreement: tariff codes, gross mass, net masses, vehicles, seals, times" in overview
     assert sha256(raw).hexdigest() in overview
     assert sha256(first).hexdigest() in rest[0]

@@ -31,7 +31,9 @@ def weigh(p, mrn, tonnes, step="weigh_in", **seen):
 
 @pytest.mark.parametrize(("tonnes", "found"), [(14.499, ["tare"]), (14.5, []), (15.5, []), (15.501, ["tare"])])
 def test_a_weigh_in_is_compared_with_the_attested_sum_and_never_with_the_last_trip(p, tonnes, found):
-    assert p.view(p.trip(p.declare(), "discharged", 45.5, 15.5, **TRUCK))["tare_basis"] == "attested"
+    earlier = p.trip(p.declare(), "offered", 45.5, 15.5, **TRUCK)
+    assert p.view(earlier)["tare_basis"] == "attested"
+    p.on(earlier, "discharged")
     mrn = p.trip(p.declare(), "planned", **TRUCK)
     assert (weigh(p, mrn, tonnes), p.view(mrn)["tare_g"]) == (found, grams(tonnes))
     assert bool(p.view(mrn)["clearances"]) != bool(found)
@@ -50,7 +52,7 @@ def test_an_answer_restores_the_attested_tare_or_needs_a_second_source(p, verdic
 def test_the_certificate_says_when_a_tare_is_not_attested(p):
     for trailer, values in ((TRUCK["trailer"], []), ("KZ/99OLD16", ["unattested"])):
         mrn = p.trip(p.declare(), "discharged", **TRUCK | {"trailer": trailer})
-        assert [each.value for each in remarks(p, mrn)] == values
+        assert [each.value for each in remarks(p, mrn) if each.topic == "mass"] == values
 
 
 @pytest.mark.parametrize(("empty", "left"), [(15, []), (17.2, BOXES[:1]), (19.4, BOXES)])

@@ -20,8 +20,8 @@ async def test_the_page_and_all_that_it_refers_to_is_served_with_its_type(runnin
         answer = await running.http.get(f"/verify/{name}")
         assert (answer.status_code, answer.headers["content-type"]) == (200, MEDIA_TYPES[name.rpartition(".")[2]])
         waiting += re.findall(r'(?:src|<link [^>]*href)="([^"]+)"', answer.text) if name.endswith("html") else []
-        waiting += re.findall(r'from "\./([^"]+)"', answer.text)
-    assert seen == set(pages()), "a file that nothing refers to, or one that is missing"
+        waiting += re.findall(r'(?:from |new URL\()"\./([^"]+)"', answer.text)
+    assert seen | {"vendor/LICENSES.txt"} == set(pages()), "a file that nothing refers to, or one that is missing"
     root = await running.http.get("/verify/")
     assert root.content == pages()["index.html"]
     moved = await running.http.get("/verify")
@@ -40,7 +40,8 @@ async def test_the_page_may_load_only_its_own_files(running: Running) -> None:
     assert answer.headers["x-content-type-options"] == "nosniff"
     for name, content in pages().items():
         text = content.decode()
-        assert not re.search(r"https?://|XMLHttpRequest|WebSocket|innerHTML|eval\(|sendBeacon", text), name
+        assert name.startswith("vendor/") or not re.search(r"https?://|innerHTML", text), name
+        assert not re.search(r"XMLHttpRequest|WebSocket|eval\(|sendBeacon", text), name
         assert ("fetch(" in text) == (name == "freshness.js"), name
 
 

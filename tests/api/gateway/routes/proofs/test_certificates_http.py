@@ -15,6 +15,7 @@ from comity._api.documents.certificates.builder import certificate_of_archive, r
 from comity._api.protocol.problems import type_of
 from comity._contracts.proofs.certificate import MEDIA_TYPE, parse_certificate
 from comity._contracts.proofs.certificate_check import check_certificate
+from comity._ledger.cbor import encode
 from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN
 from tests.api.people import enrol, participant
@@ -143,3 +144,10 @@ async def test_a_certificate_is_printed_in_two_languages_if_it_is_valid_under_th
     assert (await printed()).status_code == 200
     (tmp_path / "network.policy").write_bytes(b"log nobody\n")
     assert (await printed()).json()["type"] == type_of("not_printed")
+
+
+@pytest.mark.parametrize("openings", [[[bytes(16), "value", 5200]], [["consignee"]], "consignee"])
+async def test_printing_with_names_takes_no_other_opening(running: Running, told: RealLedger, openings) -> None:
+    path = f"/v1/movements/{c.MRN}/certificate"
+    answer = await running.http.post(path, content=encode(openings), headers=running.auth(DECLARANT))
+    assert answer.json()["type"] == type_of("bad_request")

@@ -1,0 +1,166 @@
+"""Says who witnessed each fact of a movement, by its record alone. `api/verify/witnesses.js` does the same.
+
+### Who witnessed a fact
+
+That nobody contradicted the plan does not mean that customs saw it. So `summary.witnessed` names a witness for the
+mass, the vehicle, the trailer, and each container and seal.
+
+| `witness` | who weighed the load, or read exactly this number |
+| --- | --- |
+| `both`, `departure`, `destination` | a customs lane or an officer of these sides |
+| `trade` | only a yard: a terminal that loaded, sealed or received the truck, and took no step at the border |
+| `nobody` | nobody, or only a scale whose weighing was dismissed |
+| `not_shown` | somebody whose role the record does not show, such as a check scale, or a gate before `escort` 8 |
+
+A customs lane is one that offered or accepted the truck. An officer is known by an officer's step on this movement, or
+by an id that begins with the authority's name, so give no yard such an id. An unloading that repeats an earlier
+weighing witnesses nothing. A plate has only *matched the plan*, because a lane may have completed it.
+
+A truck that has crossed gets a notice if customs did not weigh it. It gets another for each attested part that customs
+did not read, and its tare then counts as not attested. The audit lists both. Neither changes the verdict.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+from comity._contracts.escort.additions import ATTESTED
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import Movement
+from comity._contracts.escort.summary.crossing import crossing_time_ms
+from comity._contracts.escort.summary.remark import Remark
+from comity._contracts.escort.summary.table import classified
+from comity._contracts.escort.timeline import MAX_READINGS_KEPT, MISREAD, Reading, Timeline
+
+BOTH = "both"
+DEPARTURE = "departure"
+DESTINATION = "destination"
+TRADE = "trade"
+NOBODY = "nobody"
+NOT_SHOWN = "not_shown"
+REPEATED = "repeated"  # the source of a reading, but never a witness
+BY_CUSTOMS = (BOTH, DEPARTURE, DESTINATION)
+
+BORDER_STEPS = ("offer", "accept", "accept_with_differences")
+YARD_STEPS = ("weigh_in", "load", "seal", "arrive", "weigh_out")
+# A customs system may sign these with figures that it has only been told.
+REPORTING_STEPS = ("unload", "forward")
+
+
+class Observation(NamedTuple):
+    """A reading with its source. `goods_g` is None unless it is a weighing of its own that still stands."""
+
+    reading: Reading
+    source: str
+    goods_g: int | None
+
+
+class WitnessedFact(NamedTuple):
+    part: str  # `mass`, `vehicle`, `trailer`, `container` or `seal`
+    subject: str  # its number; empty for the mass
+    witness: str
+
+
+def witnessed_facts(record: Movement) -> tuple[WitnessedFact, ...]:
+    """Return the witness of the mass, of the equipment at the border and now, and of each seal."""
+    timeline = timeline_of(record)
+    observations = observations_of(record)
+    # A timeline that was derived from a record of `escort` 3 or earlier does not know who planned the movement.
+    has_history = record.timeline is not None and bool(timeline.steps and timeline.steps[0].by)
+    is_complete = has_history and len(timeline.readings) < MAX_READINGS_KEPT
+    parts = [("mass", ""), *_equipment(record, crossing_time_ms(record)), *_equipment(record, None)]
+    parts += [("seal", seal.id) for seal in record.seals]
+    facts = []
+    for part, subject in dict.fromkeys(parts):
+        sources = {seen.source for seen in observations if _shows(seen, part, subject)}
+        facts.append(WitnessedFact(part, subject, _best_witness(sources if is_complete else {*sources, NOT_SHOWN})))
+    return tuple(facts)
+
+
+def unwitnessed_remarks(record: Movement) -> Iterator[Remark]:
+    """Yield what customs did not see of a truck that has crossed, although its mass rests on it."""
+    tare_basis = timeline_of(record).supplement.additions.tare_basis
+    crossed_ms = crossing_time_ms(record)
+    if not tare_basis or crossed_ms is None:
+        return
+    attested = _equipment(record, crossed_ms) if tare_basis == ATTESTED else []
+    for part, subject, witness in witnessed_facts(record):
+        if part == "mass" and witness in (TRADE, NOT_SHOWN):
+            yield from classified("mass", "trade_only")
+        elif (part, subject) in attested and witness not in BY_CUSTOMS:
+            yield from classified("unread", part, subject)
+
+
+def observations_of(record: Movement) -> list[Observation]:
+    timeline = record.timeline
+    if timeline is None:
+        return []
+    roles = _roles(timeline)
+    dismissed = {found.statement for found in timeline.findings if (found.kind, found.verdict) == ("mass", MISREAD)}
+    observations = []
+    for position, reading in enumerate(timeline.readings):
+        source = _role_of(reading, timeline.readings[:position], roles)
+        if source == "customs":
+            source = DEPARTURE if reading.authority == record.plan.departure else DESTINATION
+        goods_g = None
+        if reading.goods_g is not None and source != REPEATED and reading.statement not in dismissed:
+            goods_g = without_placeholder(record, reading.goods_g)
+        observations.append(Observation(reading, source, goods_g))
+    return observations
+
+
+def without_placeholder(record: Movement, goods_g: int) -> int:
+    """Add back the one gram by which the contract marks an empty vehicle's containers as included in its tare."""
+    has_placeholder = record.extension.empty and record.extension.containers_g == 1
+    return goods_g + 1 if has_placeholder and goods_g % 10 == 9 else goods_g
+
+
+def _roles(timeline: Timeline) -> dict[str, str]:
+    """Return what the signers' own steps show of their roles. Later evidence in this function overrules earlier."""
+    additions = timeline.supplement.additions
+    steps = [(step.by, step.event) for step in timeline.steps]
+    steps += [(reading.by, reading.event) for reading in timeline.readings]
+    steps += [(clearance.lane, clearance.step) for clearance in additions.clearances]
+    # Before `escort` 8, which sets the basis at the start, any terminal could take any step.
+    keeps_to_steps = bool(additions.tare_basis)
+    roles = {by: TRADE if keeps_to_steps else NOT_SHOWN for by, step in steps if step in YARD_STEPS}
+    roles |= {by: "customs" if keeps_to_steps else NOT_SHOWN for by, step in steps if step in BORDER_STEPS}
+    roles |= {by: "customs" for by, step in steps if step == "answer"}
+    return roles | {officer.by: "customs" for officer in additions.assistance}
+
+
+def _role_of(reading: Reading, earlier: Iterable[Reading], roles: dict[str, str]) -> str:
+    if reading.event not in REPORTING_STEPS:
+        return roles.get(reading.by, "customs" if reading.by.startswith(f"{reading.authority}/") else NOT_SHOWN)
+    weighings = ((other.authority, other.mass_g, other.goods_g) for other in earlier if other.mass_g)
+    if (reading.authority, reading.mass_g, reading.goods_g) in weighings:
+        return REPEATED
+    return roles.get(reading.by, NOT_SHOWN)
+
+
+def _equipment(record: Movement, time_ms: int | None) -> list[tuple[str, str]]:
+    """Return the parts of the combination at a time, or with None the present ones."""
+    timeline = timeline_of(record)
+    later = [amended for amended in timeline.amendments if time_ms is not None and amended.happened_ms > time_ms]
+    former = {name: old for amended in reversed(later) for name, old, _ in amended.changes}
+    parts = [("vehicle", former.get("vehicle", record.vehicle)), ("trailer", former.get("trailer", timeline.trailer))]
+    parts += [("container", number) for number in former.get("containers", record.plan.containers)]
+    return [(part, number) for part, number in parts if number]
+
+
+def _shows(seen: Observation, part: str, subject: str) -> bool:
+    match part:
+        case "mass":
+            return seen.goods_g is not None
+        case "container":
+            return subject in (seen.reading.containers or ())
+        case "seal":
+            return any(seal == subject and state != "missing" for seal, state in seen.reading.seals or ())
+    return bool(getattr(seen.reading, part) == subject)
+
+
+def _best_witness(sources: set[str]) -> str:
+    if {DEPARTURE, DESTINATION} <= sources:
+        return BOTH
+    return next((source for source in (DEPARTURE, DESTINATION, NOT_SHOWN, TRADE) if source in sources), NOBODY)

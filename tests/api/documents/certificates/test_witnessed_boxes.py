@@ -1,0 +1,107 @@
+"""The boxes say only what somebody saw, and who. The browser fills them alike."""
+
+import shutil
+from functools import cache
+
+import pytest
+
+from comity._api.documents.certificates.boxes import Form
+from comity._contracts.corridors.in_force import pilot_corridor
+from comity._contracts.proofs.assessment.certificate import assess_certificate
+from comity._contracts.proofs.certificate_check import check_certificate
+from tests.api.documents.certificates.witness_support import TRAILER, WitnessedPost
+from tests.browser.cases import Case
+from tests.browser.modules_support import assert_same_answers, run
+from tests.contracts.crossings import POLICY
+from tests.contracts.escort.v4.post_support import box
+
+CHINA = "weighed by: Customs of China"
+YARD = "weighed by: Yard, not customs"
+UNWEIGHED = {"mass_g": None, "not_weighed": "out of order"}
+TRIPS = {
+    "ordinary": {},
+    "coal": {"hs": "270112", "entry": {"mass_g": 44_150_000}, "yard_kg": 44_150},
+    "yard differs": {"yard_kg": 44_900},
+    "fuel": {"manned": True, "border": {"mass_g": 45_300_000}, "yard_kg": None},
+    "unweighed": {"border": UNWEIGHED, "yard_kg": None},
+    "yards only": {"border": UNWEIGHED},
+    "bags": {"unload": {"as_declared": False, "findings": ["200 of 600 bags are missing"]}},
+    "trailer": {"border": {"trailer": None}},
+    "one side": {"entry": {"trailer": None}},
+    "officer": {"border": {"trailer": None}, "officer": {"trailer": TRAILER}},
+    "container": {"hs": "", "containers": [box(1)], "border": {"containers": None, "mass_g": 17_180_000}},
+}
+
+
+@cache
+def certificate(name):
+    post = WitnessedPost()
+    return post.certificate(post.crossing(**TRIPS[name]))
+
+
+def filled(name):
+    report = check_certificate(POLICY, certificate(name))
+    assessment = assess_certificate(report)
+    boxes = Form(report.certificate, report.story, assessment, pilot_corridor(), {}).boxes("en")
+    rows = {shown.key: [" | ".join(filter(None, row)).replace("\xa0", " ") for row in shown.rows] for shown in boxes}
+    return rows, assessment
+
+
+@pytest.mark.parametrize(
+    ("name", "arrived", "difference"),
+    [
+        ("ordinary", [f"30,000 kg | {CHINA}"], ["None"]),
+        ("coal", [f"29,150 kg | {CHINA}"], ["-850 kg | within the tolerance"]),
+        ("yard differs", [f"30,000 kg | {CHINA}", f"29,900 kg | {YARD}"], ["-100 kg | within the tolerance"]),
+        ("unweighed", ["Not weighed"], ["Not known"]),
+        ("yards only", [f"30,000 kg | {YARD}"], ["None"]),
+        ("bags", [f"30,000 kg | {CHINA}"], ["See the remarks"]),
+        ("container", [f"– | {CHINA}"], ["-20 kg | within the tolerance"]),
+    ],
+)
+def test_the_arrival_is_a_weighing_with_its_source(name, arrived, difference):
+    rows, _ = filled(name)
+    assert (rows["arrived"], rows["difference"]) == (arrived, difference)
+
+
+def test_an_allowance_for_fuel_is_printed_with_the_difference():
+    rows, _ = filled("fuel")
+    assert sum(int(row.split()[0]) for row in rows["difference"]) == 300
+    assert "fuel" in rows["difference"][-1]
+
+
+def test_a_figure_that_the_connector_copies_is_not_that_of_customs():
+    rows, _ = filled("yards only")
+    assert rows["loaded"] == [f"30,000 kg | {YARD}"]
+    assert [row for row in rows["checks"] if "Customs of" in row and " kg" in row] == []
+
+
+@pytest.mark.parametrize(
+    ("name", "witness", "remarks"),
+    [
+        ("ordinary", "Customs of both sides", []),
+        ("one side", "Customs of Kazakhstan", []),
+        ("officer", "Customs of China", []),
+        ("trailer", "Yard, not customs", [("unread", "trailer")]),
+        ("container", "Customs of both sides", [("unread", "container")]),
+        ("yards only", "Customs of both sides", [("mass", "trade_only")]),
+    ],
+)
+def test_what_customs_did_not_see_is_noted_and_keeps_the_verdict(name, witness, remarks):
+    rows, assessment = filled(name)
+    assert rows["vehicle"][1] == f"{TRAILER} | Trailer; matched the plan: {witness}"
+    assert [(remark.topic, remark.value) for remark in assessment.remarks] == remarks
+    assert assessment.in_order == "yes"
+
+
+def test_the_view_does_not_call_the_tare_of_an_unread_trailer_attested():
+    post = WitnessedPost()
+    view = post.view(post.crossing(**TRIPS["trailer"]))
+    assert view["tare_basis"] == "unattested"
+    assert {"part": "trailer", "subject": TRAILER, "witness": "trade"} in view["summary"]["witnessed"]
+
+
+@pytest.mark.skipif(not shutil.which("node"), reason="needs Node")
+def test_the_browser_names_the_same_witnesses(tmp_path):
+    cases = tuple(Case(f"{name}.crossing", certificate(name), policy=POLICY) for name in TRIPS)
+    assert_same_answers(cases, run("node", cases, tmp_path))
