@@ -40,16 +40,21 @@ export const download = async (path, name, accept) => saveBlob(await fetchFile(p
  * Call this during a click: later, the browser would block the tab as a pop-up.
  * @param {string} path
  * @param {string} name
+ * @param {() => Promise<import("./gateway.js").RequestOptions>} [prepare] returns what to send
  * @returns {Promise<boolean>} whether a tab was opened
  */
-export async function openPdf(path, name) {
+export async function openPdf(path, name, prepare) {
+  const fetchPdf = async () => getBlob(path, { accept: PDF, timeout_ms: DOWNLOAD_TIMEOUT_MS, ...(await prepare?.()) });
   const tab = navigator.pdfViewerEnabled ? open("", "_blank") : null;
-  if (!tab) return download(path, name, PDF).then(() => false);
+  if (!tab) {
+    saveBlob(await fetchPdf(), name);
+    return false;
+  }
   tab.document.title = name;
   tab.document.body.textContent = t("loading");
   try {
     // The type is forced, so that a file of another type cannot run as a page of this origin.
-    tab.location.href = URL.createObjectURL(new Blob([await fetchFile(path, PDF)], { type: PDF }));
+    tab.location.href = URL.createObjectURL(new Blob([await fetchPdf()], { type: PDF }));
     return true;
   } catch (error) {
     tab.close();

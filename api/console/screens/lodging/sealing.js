@@ -1,8 +1,9 @@
 // Has the gateway check a declaration and seal it with its files, and returns the statement to sign.
 
-import { payloadOf, withBytes, withHex } from "../../core/bytes.js";
+import { fromHex, payloadOf, withBytes, withHex } from "../../core/bytes.js";
 import { get, ifRefused, query, subjectPath } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
+import { keepOpenings } from "../../core/openings.js";
 import { FormError, messageText } from "../../ui/index.js";
 import { contentOf } from "./content.js";
 import { listsOf } from "./lists.js";
@@ -78,7 +79,8 @@ export async function sealedStatement(kind, head, values, refuse) {
     throw new FormError(t("lodge.exists"), "subject");
   }
   const { open, files } = leave_open ? { open: checked, files: [] } : await withFiles(checked, values);
-  const { payload, sealed, opened } = await prepare(open, false);
+  const { payload, sealed, opened, party_openings } = await prepare(open, false);
+  if (party_openings && [LODGE, AMEND].includes(kind)) await keepOpenings(subject, fromHex(party_openings));
   // Missing certificates do not prevent lodging, but they will hold up the release.
   const asked = { method: "POST", json: { home, partner, content: checked } };
   const coverage = await get("v1/document-checks", asked).catch(ifRefused(null));

@@ -1,16 +1,13 @@
 // The page of a movement: where the truck is, what both sides have seen, and what it carries.
 
 import { getCached, preload, useSource } from "../../core/data.js";
-import { download, openPdf } from "../../core/files.js";
 import { dateTime, duration, mass, money } from "../../core/format.js";
-import { query } from "../../core/gateway.js";
-import { LANGUAGES, language, pair, t, word } from "../../core/i18n.js";
+import { pair, t, word } from "../../core/i18n.js";
 import { documentNumber, participantName } from "../../core/names.js";
 import { href } from "../../core/router.js";
 import { session } from "../../core/session.js";
 import { authorityName, postName } from "../../core/terms.js";
 import {
-  ActionButton,
   Badge,
   Button,
   Card,
@@ -25,10 +22,9 @@ import {
   stateName,
 } from "../../ui/index.js";
 import { CorridorMap, corridorOf, preloadMap, vehicleName } from "../../ui/map.js";
-import { useState } from "../../vendor/hooks.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { DangerNotice, Documents, declarationPath, GoodsTable, useContent } from "../clearance/goods.js";
-import { mayPass, secondLanguage } from "../fleet/pass.js";
+import { mayPass } from "../fleet/pass.js";
 import { CitationNotices } from "../journeys/movement.js";
 import { nextText } from "../records/parts.js";
 import { preloadRecord, profiles } from "../records/profiles.js";
@@ -45,6 +41,7 @@ import {
 import { changedFindings, effectsOf, reusedSeals, voidedRulings } from "./effects.js";
 import { Account, Amendments, Findings, Obstacles, Rulings, Sides } from "./evidence.js";
 import { disputeText, FORMS } from "./forms.js";
+import { Papers } from "./papers.js";
 import { SHORT_FORMS } from "./tasks.js";
 
 /** @import { Movement } from "../../records.js" */
@@ -143,36 +140,6 @@ function Body({ view, caller }) {
     ${declarations.map((declaration) => html`<${Cargo} key=${declaration.ucr} declaration=${declaration} caller=${caller} />`)}
     ${!record.empty && html`<${Coverage} collection="movements" subject=${record.mrn} />`}
     <${Amendments} record=${record} />
-  `;
-}
-
-/** Both sides read a printed certificate, so it has the user's language and, by default, the other country's. */
-function Papers(/** @type {{ record: Movement }} */ { record }) {
-  const [chosen, setChosen] = useState(/** @type {string | null} */ (null));
-  const [annex, setAnnex] = useState("true");
-  const { mrn } = record;
-  const second = chosen === null || chosen === language.value ? secondLanguage() : chosen;
-  const path = `v1/movements/${mrn}/certificate`;
-  const print = async () =>
-    (await openPdf(query(path, { language: language.value, second, annex }), `${mrn}.pdf`)) ? null : t("file.saved");
-  const save = () => download(path, `${mrn}.crossing`).then(() => t("file.saved"));
-  const others = Object.entries(LANGUAGES).filter(([code]) => code !== language.value);
-  return html`
-    <${Card} id="papers" class="no-print" title=${t("paper.certificate")}>
-      <div class="actions">
-        <${ActionButton} id="print-certificate" icon="printer" action=${print}>${t("print")}<//>
-        <select aria-label=${t("paper.second_language")} value=${second} onChange=${({ target }) => setChosen(target.value)}>
-          <option value="">${t("paper.one_language")}</option>
-          ${others.map(([code, name]) => html`<option value=${code} lang=${code}>+ ${name}</option>`)}
-        </select>
-        <select aria-label=${t("box.annex")} value=${annex} onChange=${({ target }) => setAnnex(target.value)}>
-          <option value="true">${t("paper.with_annex")}</option>
-          <option value="false">${t("paper.first_page")}</option>
-        </select>
-        <${ActionButton} id="save-certificate" icon="download" action=${save}>${t("paper.proof_file")}<//>
-      </div>
-      <p class="small muted verify-hint">${t("paper.verify.about")} <a href="../verify/">${t("nav.verify")}</a></p>
-    <//>
   `;
 }
 

@@ -1,0 +1,147 @@
+"""A clerk verifies a PDF in the browser, and a declarant prints one with the names of seller and buyer."""
+
+import pytest
+from playwright.sync_api import expect
+
+from comity._api.documents.certificates.journey_pdf import journey_pdf
+from comity._api.documents.certificates.pdf import qr_code_text
+from comity._api.messages.formatting import translate
+from comity._contracts.proofs.certificate_check import check_certificate
+from comity._contracts.proofs.journey.file import encode_journey
+from comity._ledger.cbor import decode, encode
+from comity.verify import Context, proven_boxes, verify_file
+from tests.api.documents.certificates.pdf_support import BUYER, FORMER_BUYER, REFUSED, REWRITES, forged, rewritten, sale
+from tests.browser.console_support import downloaded, go, sign, upload
+from tests.browser.served_support import served_verifier
+from tests.contracts.crossings import POLICY
+
+# Chromium on Linux has no scanner. This one takes the bytes of a picture for the text of its code.
+SCANNER = """() => {
+  globalThis.createImageBitmap = (file) => file.text();
+  globalThis.BarcodeDetector = class { detect = (rawValue) => [{ rawValue }]; };
+}"""
+
+
+@pytest.fixture
+def page(computers):
+    """The verifier with its trust file, after its server has gone."""
+    with served_verifier() as url:
+        page = computers.open(url)
+        page.wait_for_load_state("networkidle")
+    upload(page, "#files", "a.policy", POLICY)
+    expect(page.locator("#keep")).to_be_visible()
+    return page
+
+
+def report_on(page, data, name="a.pdf"):
+    count = page.locator(".report").count()
+    upload(page, "#files", name, data)
+    expect(page.locator(".report")).to_have_count(count + 1)
+    return page.locator(".report").first
+
+
+def assert_same_boxes(report, pdf, language="en"):
+    (boxes,) = proven_boxes(verify_file(pdf, "", Context(POLICY, 0)), language).values()
+    texts = [f"{box.number} {box.label}" + "".join(map("".join, (box.headings, *box.rows))) for box in boxes]
+    assert report.locator(".box").all_text_contents() == [text.replace("\n", "") for text in texts]
+
+
+def test_a_forged_page_gets_the_true_buyer_mass_and_verdict(page):
+    report = report_on(page, forged())
+    for language in ("en", "ru", "zh"):
+        page.select_option("#language", language)
+        expect(report.locator(".page-warning")).to_have_text(translate(language, "verify.pageNotChecked"))
+        expect(report.locator(".banner strong")).to_have_text(translate(language, "box.verdict.no"))
+        expect(report.locator("[data-box=consignee] strong")).to_have_text(BUYER)
+        assert_same_boxes(report, forged(), language)
+
+
+def test_a_superseded_name_and_a_journey_have_the_boxes_of_the_command(page):
+    journey, _ = journey_pdf([POLICY], encode_journey([sale().proof]), [sale().present], annex=False)
+    for pdf, name in ((forged(None, [sale().former]), FORMER_BUYER), (journey, BUYER)):
+        report = report_on(page, pdf)
+        expect(report.locator("[data-box=consignee]")).to_contain_text(name)
+        assert_same_boxes(report, pdf)
+
+
+def test_a_missing_proof_damage_and_forgery_are_told_apart(page):
+    for name, (make, state) in REFUSED.items():
+        report = report_on(page, make())
+        answer = translate("en", f"answer.authentic.{'no' if state == 'attached' else state}")
+        expect(report, name).to_contain_text(answer)
+        expect(report, name).not_to_contain_text("was not read within")
+        expect(report.locator(".box")).to_have_count(0)
+
+
+def test_it_verifies_after_qpdf_has_rewritten_it(page, tmp_path):
+    for options in REWRITES:
+        expect(report_on(page, rewritten(tmp_path, options)), str(options)).to_contain_text(BUYER)
+
+
+def test_the_code_on_paper_is_answered_by_a_later_file_but_not_an_older_one(page):
+    def scan(printed, mrn=None):
+        checked = check_certificate(POLICY, printed)
+        text = qr_code_text(checked.certificate, printed, checked).replace(sale().mrn, mrn or sale().mrn)
+        page.set_input_files("#files", {"name": "a.png", "mimeType": "image/png", "buffer": text.encode()})
+        expect(page.locator("#trouble")).to_contain_text(mrn or sale().mrn)
+
+    def said(*results, mrn=""):
+        return [translate("en", f"paper_code.{result}", mrn=mrn) for result in results]
+
+    page.evaluate(SCANNER)
+    scan(sale().proof)
+    for file in (sale().later, sale().unchanged, forged()):
+        report_on(page, file)
+    expect(page.locator(".code p")).to_have_text(said("same", "unchanged", "later"))
+    expect(page.locator(".code li")).to_contain_text(["Counted again"])
+    scan(sale().later)
+    expect(page.locator(".code p")).to_have_text(said("older", "older", "same"))
+    scan(sale().proof, "ANOTHER")
+    expect(page.locator(".code p")).to_have_text(said("other", mrn="ANOTHER") * 3)
+
+
+def lodged_in_the_console(corridor, page, trip, monkeypatch):
+    """Let the page's declarant lodge the trip's goods, and take the truck on its way."""
+    kilograms = trip.goods.gross_mass_g // 1000
+    page.click("nav a[href='#/lodge']")
+    upload(page, "#import", "goods.csv", f"HS code;Description;Net weight, kg\n843351;Mowers;{kilograms}\n".encode())
+    expect(page.locator("[name='content.goods.0.description']")).to_have_value("Mowers")
+    for name, value in {"consignor": "Abai Agro", "consignee": BUYER, "gross_mass_g": str(kilograms)}.items():
+        page.fill(f"[name='content.{name}']", value)
+    page.fill("[name=subject]", trip.ucr)
+    page.click("[data-add='content.containers']")
+    page.fill("[name='content.containers.0']", trip.container)
+    sign(page)
+    say = trip.traffic.say
+
+    async def unless_lodging(who, side, kind, *more, **options):
+        return None if kind == "declaration.lodge" else await say(who, side, kind, *more, **options)
+
+    monkeypatch.setattr(trip.traffic, "say", unless_lodging)
+    corridor.on_the_road(trip)
+
+
+def test_a_declarant_prints_both_names_and_sends_no_other_opening(corridor, computers, monkeypatch):
+    trip = corridor.trip()
+    own, other = (computers.enter(corridor, "declarant", link={"as": trip.goods.declarant}) for _ in range(2))
+    lodged_in_the_console(corridor, own, trip, monkeypatch)
+    context = Context(own.request.get(own.url.split("/console")[0] + "/log/trust").body(), 0)
+
+    def sent_by(page):
+        page.evaluate("Object.defineProperty(navigator, 'pdfViewerEnabled', { value: false })")
+        with page.expect_request("**/certificate?*") as request:
+            found = verify_file(downloaded(page, "#print-with-names"), "", context)
+        assert [field["value"] for field in found.facts["disclosed"]] == [BUYER, "Abai Agro"]
+        return decode(request.value.post_data_buffer)
+
+    for page in (own, other):
+        go(page, f"#/movement/{trip.mrn}")
+    kept = sent_by(own)
+    assert [name for _, name, _ in kept] == ["consignee", "consignor"]
+    assert sent_by(other) == [], "this gateway has the envelope key"
+    secrets = [[bytes(16), "consignee", "Another customer"], [bytes(16), "value", 5200]]
+    upload(other, "#openings", "a.openings", encode([*kept, *secrets]))
+    assert sent_by(other) == kept
+    upload(other, "#openings", "a.openings", b"an invoice")
+    other.click("#print-with-names")
+    expect(other.locator("#papers [role=alert]")).to_contain_text("not a file of openings")
