@@ -10,14 +10,19 @@ from collections.abc import Iterator
 from typing import Any
 
 from comity._contracts.audit.completed_rulings import RESOLVE, completed_ruling, reasons_of, signers_of
+from comity._contracts.equipment.subjects import unescape_plate
 from comity._contracts.escort.dismissals import is_dismissal
 from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.escort.summary.cures import is_correction
 from comity._contracts.escort.summary.remark import Remark
 from comity._contracts.escort.summary.remarks import of_breaches
-from comity._contracts.escort.timeline import Finding, Timeline
+from comity._contracts.escort.summary.witnesses import unwitnessed_remarks
+from comity._contracts.escort.timeline import CLOSED, Finding, Timeline
 from comity._contracts.governance.record import last_change_key
+from comity._contracts.kernel.machine import OFFICER, SYSTEM, TERMINAL
 from comity._contracts.kernel.working_set import Record, Row, StateView, WorkingSet
+from comity._contracts.registry.record import load_participant
+from comity._contracts.registry.terminal_steps import Standing, standing_of
 from comity._ledger.audit.attention import Category, Notice
 from comity._ledger.statement import Statement
 
@@ -33,6 +38,8 @@ NOTICED_KINDS = {
     "registry.revoke": Category.PARTICIPANT_KEYS,
     "registry.revoke_all": Category.PARTICIPANT_KEYS,
 }
+_APPOINTING = ("registry.enrol", "registry.change_roles", "registry.assign_steps", "registry.rotate")
+_ATTESTING = ("equipment.attest", "equipment.adopt")
 AUTHORITY_KEYS = ("registrar_key", "log_key", "ca")
 _KEY_CHANGES = tuple(last_change_key(f"{kind}/") for kind in AUTHORITY_KEYS)
 
@@ -52,6 +59,7 @@ class NoticingWorkingSet(WorkingSet):
                 timeline.rulings
                 or timeline.breaches
                 or timeline.findings
+                or timeline.phase == CLOSED
                 or timeline.supplement.additions.weather_gains
             )
             if is_eventful and mrn not in self._earlier_breaches:
@@ -64,6 +72,10 @@ class NoticingWorkingSet(WorkingSet):
     def take_notices(self, statement: Statement | None, time_ms: int) -> list[Notice]:
         """Return the notices of an accepted statement, or with None those of the start of the block."""
         notices, self._key_changes = self._key_changes, []
+        if statement is not None and statement.kind in _APPOINTING:
+            notices += _of_appointment(self, statement)
+        elif statement is not None and statement.kind in _ATTESTING:
+            notices.append(_of_attestation(statement))
         if statement is not None and statement.kind in NOTICED_KINDS:
             notices += _of_statement(statement)
         elif statement is not None and statement.kind == RESOLVE:  # it may end a dispute without a timeline
@@ -89,6 +101,10 @@ def _of_movement(
             yield Notice(Category.BREACHES, breach.value, mrn, about=breach.subject)
     if statement is not None and record.timeline is not None:
         yield from _of_corrections(mrn, record.timeline, statement)
+        # Until the discharge, an officer can still read what the lanes have not.
+        if any((step.what, step.statement) == ("discharged", statement.id) for step in record.timeline.steps):
+            for remark in unwitnessed_remarks(record):
+                yield Notice(Category.UNWITNESSED, f"{remark.topic}.{remark.value}", mrn, about=remark.subject)
     if statement is not None and (ruling := completed_ruling(record, statement, time_ms)) is not None:
         yield Notice(
             Category.RULINGS,
@@ -102,9 +118,13 @@ def _of_movement(
 
 
 def _of_corrections(mrn: str, timeline: Timeline, statement: Statement) -> Iterator[Notice]:
+    answered: Any = statement.payload.get("findings", ()) if statement.kind == "escort.answer" else ()
     for finding in timeline.findings:
         if finding.answer_statement == statement.id and (is_correction(finding) or is_dismissal(timeline, finding)):
             yield _of_correction(mrn, finding)
+        elif finding.number in answered and finding.answer_statement not in (None, statement.id):
+            verdict = str(statement.payload["verdict"])
+            yield _of_correction(mrn, finding)._replace(what="second_answer", signers=(statement.iss,), reason=verdict)
     for gain in timeline.supplement.additions.weather_gains[:1]:
         if gain.statement == statement.id:
             yield Notice(Category.WEATHER, "weather", mrn, signers=(statement.iss,), goods_g=gain.mass_g)
@@ -122,6 +142,24 @@ def _of_correction(mrn: str, finding: Finding) -> Notice:
         reason="; ".join(filter(None, (finding.reason_code, finding.reason))),
         goods_g=seen - expected if isinstance(seen, int) and isinstance(expected, int) else None,
     )
+
+
+def _of_appointment(working: WorkingSet, statement: Statement) -> Iterator[Notice]:
+    """One registrar can create both officers that a rule asks for, so an auditor sees who gets to speak for customs."""
+    participant = load_participant(working, statement.sub)
+    if participant is None or "replaces" in statement.payload:
+        return
+    is_lane = TERMINAL in participant.roles and standing_of(working, participant.id) is not Standing.YARD
+    if is_lane or OFFICER in participant.roles or SYSTEM in participant.roles:
+        what = "key_added" if statement.kind == "registry.rotate" else "appointed"
+        about = ", ".join((*participant.roles, *participant.steps))
+        yield Notice(Category.APPOINTMENTS, what, participant.id, about=about, signers=(statement.iss,))
+
+
+def _of_attestation(statement: Statement) -> Notice:
+    payload: Any = statement.payload
+    tare = f"{payload['tare_g'] // 1000} kg"
+    return Notice(Category.ATTESTATIONS, statement.kind, unescape_plate(statement.sub), tare, (statement.iss,))
 
 
 def _of_statement(statement: Statement) -> Iterator[Notice]:

@@ -11,11 +11,14 @@ The report of a valid archive opens with its exceptional events. They do not cha
 | --- | --- |
 | `breaches` | goods that crossed against the rules; one that a later ruling lifted says so |
 | `rulings` | joint rulings, with their result, mass and signers |
-| `corrections` | bad news about the goods that one officer dismissed or corrected, even if the truck is in order |
+| `corrections` | bad news about the goods that one officer dismissed or corrected, and each second answer |
 | `withdrawals` | withdrawn recognitions, official documents and attested tares, and legal bases that were struck out |
 | `authority_keys` | a registrar's key, log key or CA, at the block in which its replacement took effect |
 | `participant_keys` | participants' keys that a registrar replaced or revoked |
 | `weather` | trucks on which a difference in mass was put down to declared snow or slush |
+| `unwitnessed` | discharged trucks that customs did not weigh, or whose attested equipment customs did not read |
+| `appointments` | new officers, customs systems and terminals that may act as customs lanes, and their further keys |
+| `attestations` | tares that a side attested or adopted |
 
 All are counted. Of each kind, the text lists the newest 10, the HTML page 100 and JSON 1,000. The audit of a period
 lists only its own events, and every other audit lists those of the whole log.
@@ -45,10 +48,15 @@ class Category(StrEnum):
     AUTHORITY_KEYS = "authority_keys"
     PARTICIPANT_KEYS = "participant_keys"
     WEATHER = "weather"
+    UNWITNESSED = "unwitnessed"
+    APPOINTMENTS = "appointments"
+    ATTESTATIONS = "attestations"
 
 
-# Release 0.5.0 saved all but the last two, and 0.6.0 all but the last. Their corrections lack the dismissed findings.
-_STORED = sorted(Category, key=lambda each: each in (Category.CORRECTIONS, Category.WEATHER))
+_ROUTINE = (Category.APPOINTMENTS, Category.ATTESTATIONS)
+# Release 0.5.0 saved none of these, 0.6.0 one and 0.7.0 two. The corrections of 0.6.0 lack the dismissed findings.
+_ADDED = (Category.CORRECTIONS, Category.WEATHER, Category.UNWITNESSED, *_ROUTINE)
+_STORED = sorted(Category, key=lambda category: category in _ADDED)
 
 
 class Notice(NamedTuple):
@@ -93,6 +101,12 @@ class Attention:
     counts: dict[Category, int] = field(default_factory=lambda: dict.fromkeys(Category, 0))
     newest: dict[Category, deque[Notice]] = field(default_factory=_empty_lists)
     lacks_corrections: bool = False
+    lacks_appointments: bool = False  # and the two categories that came with them
+
+    @property
+    def has_trouble(self) -> bool:
+        """False if there is nothing but appointments and attestations, which every ledger has."""
+        return any(count for category, count in self.counts.items() if category not in _ROUTINE)
 
     def add(self, notice: Notice) -> None:
         self.counts[notice.category] += 1
@@ -101,6 +115,7 @@ class Attention:
     def extend(self, later: Attention) -> None:
         """Add the notices of the entries that follow."""
         self.lacks_corrections |= later.lacks_corrections
+        self.lacks_appointments |= later.lacks_appointments
         for category in Category:
             self.counts[category] += later.counts[category]
             self.newest[category] += later.newest[category]
@@ -114,8 +129,9 @@ class Attention:
         attention = cls()
         rows: Any = cbor.decode(data, max_bytes=len(data), max_items=len(data))
         try:
-            attention.lacks_corrections = len(rows) < len(_STORED)
-            stored = _STORED[: max(len(rows), len(_STORED) - 2)]
+            attention.lacks_corrections = len(rows) <= _STORED.index(Category.WEATHER)
+            attention.lacks_appointments = len(rows) < len(_STORED)
+            stored = _STORED[: max(len(rows), len(_STORED) - len(_ADDED))]
             for category, (count, notices) in zip(stored, rows, strict=True):
                 attention.counts[category] += count
                 attention.newest[category].extend(_decoded_notice(category, each) for each in notices)

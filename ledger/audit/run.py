@@ -334,6 +334,11 @@ class _Audit:
         period: Period | None = None,
     ) -> AuditReport:
         signers, blocks = view.signers, checks.blocks
+        if blocks.attention.lacks_appointments:
+            signers.remarks.append(
+                "periods that were saved before release 0.8.0 list no unwitnessed trucks, appointments or "
+                "attestations: audit them again to see those"
+            )
         if blocks.attention.lacks_corrections:
             signers.remarks.append(
                 "periods that release 0.5.0 saved list no corrections: audit them again to see those"

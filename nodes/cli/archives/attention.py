@@ -32,6 +32,8 @@ def describe(language: str, notice: Notice, lifted_by_entry: int | None) -> str:
     if notice.category is Category.BREACHES:
         code = f"{TOPICS['breach'].words}.{notice.what}"
         parts = [render(language, code, {}) if code in catalogue() else notice.what]
+    elif notice.category is Category.UNWITNESSED:
+        parts = [word(language, "remark", notice.what)]
     else:
         parts = [_say(language, f"what.{notice.what}")]
     if notice.about:
@@ -81,13 +83,13 @@ def _movement_lines(review: Review) -> Iterator[str]:
 def text_lines(attention: Attention, audited_before: int, review: Review | None = None) -> Iterator[str]:
     if review and review.balance_g:
         yield f"  balance of goods: {masses('en', review.balance_g)}"
-    if not any(attention.counts.values()) and not (review and review.count):
+    if not attention.has_trouble and not (review and review.count):
         yield "  needs attention: no breach, ruling, withdrawal or replaced key, and no adverse fact or correction"
-        return
-    yield "  needs attention:"
+    else:
+        yield "  needs attention:"
     if review and review.count:
         yield from map(escape_controls, _movement_lines(review))
-    if audited_before:
+    if audited_before and (any(attention.counts.values()) or (review and review.count)):
         yield f"    {_say('en', 'since', entry=audited_before)}"
     for category in filter(attention.counts.get, Category):
         yield f"    {heading('en', attention, category)}"

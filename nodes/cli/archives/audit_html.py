@@ -237,7 +237,7 @@ def _needs_attention(body: Element, say: _Texts, report: AuditReport, language: 
     _text(body, "h2", say("attention"))
     if report.movements is not None and report.movements.count:
         _movements(SubElement(body, "section", id="movements"), say, report.movements, language)
-    elif not any(attention.counts.values()):
+    elif not attention.has_trouble:
         _text(body, "p", say("attention.nothing"))
     if report.before and any(attention.counts.values()):
         _text(body, "p", say("attention.since", entry=_number(report.before)), kind="soft")

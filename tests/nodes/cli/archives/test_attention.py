@@ -17,13 +17,27 @@ from comity._contracts.escort.summary.table import DECISIONS, TOPICS
 from comity._contracts.registry.record import lookup
 from comity._ledger import cbor
 from comity._ledger.audit.attention import MAX_NOTICES_PER_CATEGORY, Attention, Category, Notice
+from comity._ledger.statement import parse_statement
 from comity._ledger.tlog.entry import BlockRecord, parse_entry
 from comity._nodes.cli.archives.attention import describe, text_lines
+from tests.api.documents.certificates.witness_support import PLATE, TRAILER, WitnessedPost
 from tests.border_day.chained import ChainedLedger
 from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import CN, CN_REGISTRAR, FAR, GATE, KZ, KZ_REGISTRAR, T1, WHY
+from tests.contracts.escort.v4.post_support import (
+    CN,
+    CN_REGISTRAR,
+    CN_SYSTEM,
+    FAR,
+    GATE,
+    KZ,
+    KZ_REGISTRAR,
+    KZ_SYSTEM,
+    T1,
+    WHY,
+)
+from tests.contracts.escort.v8.customs_support import dismissed_shortage, lane, second_answers
 from tests.contracts.timelines_support import ChainedPost
 from tests.installed import ROOT
 from tests.ledger.archives import edit, flip
@@ -41,6 +55,16 @@ def troubled_day():
     def expect(category, what, subject):
         expected[category].append((last_entry(post), what, subject))
 
+    for entry, raw in enumerate(post.book.chain.entries(0, post.book.size)):
+        if b"registry.enrol" in raw and (subject := parse_statement(raw).sub) in (
+            KZ,
+            CN,
+            KZ_SYSTEM,
+            CN_SYSTEM,
+            GATE,
+            FAR,
+        ):
+            expected["appointments"].append((entry, "appointed", subject))
     post.trip(post.declare(), "discharged")
     lifted = post.trip(post.declare(), "started")
     post.rule(lifted, "handed_over", breach="uncontrolled", goods_g=12_000_500)
@@ -133,7 +157,7 @@ def test_the_page_opens_with_it_in_every_language(tmp_path, language):
     text = (tmp_path / "page").read_text()
     body = fromstring(text[text.index("<body") : text.index("</html>")])
     assert body.findtext("h2") in catalogue()["audit_report.attention"]
-    rows = [[cell.text for cell in row] for table in body.findall("table")[:5] for row in table.find("tbody")]
+    rows = [[cell.text for cell in row] for table in body.findall("table")[:6] for row in table.find("tbody")]
     assert [(int(row[0]), row[2]) for row in rows] == [
         (entry, subject) for found in day.expected.values() for entry, _, subject in reversed(found)
     ]
@@ -237,4 +261,24 @@ def test_a_correction_is_listed_once_although_the_truck_is_in_order(tmp_path, ve
 
 def test_notices_that_were_saved_without_corrections_keep_their_categories():
     attention = Attention.decode(cbor.encode([(count, []) for count in range(1, 6)]))
-    assert (list(attention.counts.values()), attention.lacks_corrections) == ([1, 2, 0, 3, 4, 5, 0], True)
+    assert (list(attention.counts.values()), attention.lacks_corrections) == ([1, 2, 0, 3, 4, 5, 0, 0, 0, 0], True)
+
+
+def test_notices_that_release_0_7_saved_lack_only_the_later_categories():
+    attention = Attention.decode(cbor.encode([(count, []) for count in range(1, 8)]))
+    assert list(attention.counts.values()) == [1, 2, 6, 3, 4, 5, 7, 0, 0, 0]
+    assert (attention.lacks_corrections, attention.lacks_appointments) == (False, True)
+
+
+def test_unread_equipment_appointments_attestations_and_second_answers_are_listed(tmp_path):
+    post = WitnessedPost()
+    unread = post.crossing(border={"trailer": None})
+    second_answers(post, dismissed := dismissed_shortage(post))
+    lane(post, post.far_yard, "accept")
+    lane(post, post.yard, "load")
+    listed = {name: [row[1:] for row in rows] for name, rows in reported(audit(post, tmp_path, "--json")).items()}
+    assert listed["unwitnessed"] == [("unread.trailer", unread)]
+    assert listed["corrections"] == [("misread", dismissed), ("second_answer", dismissed)]
+    assert listed["appointments"][-2:] == [("appointed", f"{KZ}-2"), ("appointed", post.far_yard)]
+    assert listed["attestations"] == [("equipment.attest", PLATE), ("equipment.attest", TRAILER)]
+    assert f"so the tare is not attested ({TRAILER})" in audit_again(tmp_path).stdout
