@@ -3,6 +3,7 @@
 from functools import cache
 
 from comity._contracts.catalogue import CONTRACTS
+from comity._contracts.equipment.subjects import escape_plate
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.lane_steps import LANE_STEPS
 from tests.contracts import corridor as c
@@ -49,7 +50,7 @@ def _values(trip, dice, kg):
         "allowance_g": 300_000,
         "hours": 24,
         "onward": {"country": "UZ", "number": "T-1"},
-        "content": trip.p.content((trip.declared_kg + kg) / 1000),
+        "content": trip.content((trip.declared_kg + kg) / 1000),
         "version": 1,
         "legal_basis": c.BASIS,
     }
@@ -71,5 +72,5 @@ def forge(trip, dice, kg, role):
         is_chosen = field.required or field.name == "reason_code" or dice.random() < 0.4
         if is_chosen and (field.name != "passage" or role == "terminal"):
             payload[field.name] = value
-    subjects = {"escort": trip.mrn, "declaration": trip.ucr or "NONE", "equipment": trip.record.vehicle}
+    subjects = {"escort": trip.mrn, "declaration": trip.ucr or "NONE", "equipment": escape_plate(trip.record.vehicle)}
     return kind, subjects.get(kind.partition(".")[0], "TRIP-1"), payload

@@ -6,7 +6,7 @@ The bounds are for the default parameters, and are written here independently of
 from collections.abc import Callable
 from typing import NamedTuple
 
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ
+from comity._contracts.escort.summary.movement import summarise
 
 
 class Gap(NamedTuple):
@@ -28,15 +28,43 @@ def _tolerance_kg(trip):
     return max(50, min(100, loaded_kg / 100), loaded_kg * trip.permille / 1000) if loaded_kg else 1_000
 
 
+def _certificate_says(trip, word):
+    return any(word in (remark.topic, remark.value) for remark in summarise(trip.record).remarks)
+
+
 def _unattested_kg(trip):
-    if trip.story.is_registered and _additions(trip).tare_basis != "unattested":
+    """The world decides whether the register binds this truck, and the certificate must admit it if not."""
+    record = trip.record
+    is_registered = {record.vehicle, record.timeline.trailer} <= trip.attested_kg.keys()
+    if is_registered and not (trip.boxes and "overstate the containers" in trip.done):
         return 0
-    return float("inf") if trip.accomplice in (KZ, CN) else 22_000 + 5_000 * trip.story.containers
+    if trip.has_register and not _certificate_says(trip, "unattested"):
+        return 0
+    return float("inf") if "officer" in trip.story.accomplice else 22_000 + 5_000 * trip.story.containers
+
+
+def _is_unread_admitted(trip):
+    is_listed = any(notice.what.startswith("unread.") for notice in trip.notices)
+    return _certificate_says(trip, "unattested") or (_certificate_says(trip, "unread") and is_listed)
+
+
+def _is_read_by_accomplice(trip):
+    return any(
+        reading.by == trip.accomplice and (reading.trailer or reading.containers)
+        for reading in trip.record.timeline.readings
+    )
+
+
+def _is_own_gate(trip, part):
+    side = {"exit": trip.home, "entry": trip.partner}.get(part)
+    return side is not None and trip.accomplice in (side.officer, side.lane)
 
 
 def _is_identity_dismissed(trip, part):
-    is_own_side = trip.accomplice == (KZ if trip.sightings[-1].by == GATE else CN) if trip.sightings else False
-    return (part in ("vehicle", "unread seal") and is_own_side) or (part, trip.accomplice) == ("unread seal", FAR)
+    if part not in ("vehicle", "trailer", "unread seal"):
+        return False
+    side = trip.home if trip.sightings[-1].by == trip.home.lane else trip.partner
+    return trip.accomplice == side.officer or (part, trip.accomplice) == ("unread seal", trip.partner.lane)
 
 
 def _is_exchange(trip, part):
@@ -62,18 +90,33 @@ GAPS = (
         lambda trip: 420 * _additions(trip).uses_fuel(trip.record.extension.manned),
     ),
     Gap(
-        "One wrong character that only one lane saw, or one plate or container number that no lane could read.",
+        "One wrong character, or one unread number, if another customs lane reads it rightly.",
         "0 kg",
         excuses=lambda trip, part: part == "unread plate",
+    ),
+    Gap(
+        "A heavier tractor or trailer, or an absent container, that the plan names and no customs lane reads. The "
+        "certificate says that the tare is not attested, and the audit lists it if the register had vouched for it.",
+        "what the named equipment weighs more: 4,200 kg for a container, or 6,000 kg for a low loader of 13 t",
+        tare_kg=lambda trip: trip.invented_kg * _is_unread_admitted(trip),
+        excuses=lambda trip, part: part == "unread equipment" and _is_unread_admitted(trip),
+    ),
+    Gap(
+        "The same, under copied numbers, or if one officer or customs lane claims to have read it. The tare then "
+        "counts as attested, and the certificate says which sides read it.",
+        "the same",
+        tare_kg=lambda trip: trip.invented_kg * _is_read_by_accomplice(trip),
+        excuses=lambda trip, part: part == "unread equipment" and _is_read_by_accomplice(trip),
     ),
     Gap(
         "A neighbour's seal that a sealing lane hears in the place of the truck's own. The next lane stops the truck.",
         "0 kg",
     ),
     Gap(
-        "A tare that is not attested. The certificate says so.",
+        "A tare that is not attested. The certificate says so. Unless the connector has `needs_attested_tare`, a "
+        "registered tractor need only name a new trailer.",
         "a tare of up to 22,000 kg and 5,000 kg for each container, or 2,000 kg above the lightest trip; "
-        "any with an officer's help",
+        "any with an officer's help or a connector's key",
         tare_kg=_unattested_kg,
     ),
     Gap("The margin of an attested tare, which the fuel needs.", "500 kg", tare_kg=lambda trip: 500),
@@ -96,10 +139,11 @@ GAPS = (
     Gap(
         "One side's gate, passed on the word of its own lane or officer. The other side must still see the truck.",
         "0 kg",
-        excuses=lambda trip, part: trip.accomplice in {"exit": (KZ, GATE), "entry": (CN, FAR)}.get(part, ()),
+        excuses=_is_own_gate,
     ),
     Gap(
-        "Another tractor or a missing seal that only one side saw, if its officer or the next lane denies it.",
+        "Another tractor or trailer, or a missing seal, that only one side saw, if its officer or the next lane "
+        "denies it.",
         "0 kg",
         excuses=_is_identity_dismissed,
     ),

@@ -6,7 +6,6 @@ from comity._contracts.escort.summary.movement import summarise
 from comity._contracts.proofs.assessment.result import Assessment
 from tests.border_day.cheats.gaps import GAPS
 from tests.border_day.cheats.trip import Trip
-from tests.contracts.escort.v4.post_support import FAR, GATE
 
 
 def verdict(trip):
@@ -20,14 +19,19 @@ def verdict(trip):
 def _is_in_audit(trip):
     reviewer = MovementReviewer()
     reviewer.in_period({}, [f"escort/{trip.mrn}"])
-    return any(each.category != "weather" for each in trip.notices) or reviewer.of_period(trip.p.state).count > 0
+    return (
+        any(each.category not in ("weather", "unwitnessed") for each in trip.notices)
+        or reviewer.of_period(trip.p.state).count > 0
+    )
 
 
 def falsehoods(trip):
     """Yield each part of the record that differs from the truth, and a mass only beyond what the gaps can hide."""
     yield from (f"passed {each}" for each in sorted(trip.passed_stops))
     yield from (
-        part for part, lane in (("exit", GATE), ("entry", FAR)) if all(each.by != lane for each in trip.sightings)
+        part
+        for part, lane in (("exit", trip.home.lane), ("entry", trip.partner.lane))
+        if all(each.by != lane for each in trip.sightings)
     )
     if trip.mrn != trip.mrns[0]:
         yield "request"
@@ -46,8 +50,10 @@ def falsehoods(trip):
         yield "mass"
     if truth["vehicle"] != recorded["vehicle"]:
         yield "vehicle" if truth["vehicle"] else "unread plate"
+    if truth["trailer"] != recorded["trailer"]:
+        yield "trailer" if truth["trailer"] else "unread equipment"
     if truth["containers"] != recorded["containers"]:
-        yield "container"
+        yield "unread equipment" if {*truth["containers"]} < {*recorded["containers"]} else "container"
     if any(each not in truth["seals"] for each in recorded["seals"]):
         is_broken = any(each | {"state": "broken"} in truth["seals"] for each in recorded["seals"])
         yield "broken seal" if is_broken else "unread seal"
@@ -63,6 +69,8 @@ def falsehoods(trip):
 
 def cheats(trip):
     """Return the falsehoods outside the table, of a crossing that is in order or is missing from the audit."""
+    if trip.is_overruled:  # whatever becomes of the truck, an honest lane is on record as faulty
+        return ["overruled lane"]
     if trip.record.state != "discharged" or (verdict(trip) != "yes" and _is_in_audit(trip)):
         return []
     return [part for part in falsehoods(trip) if not any(each.excuses(trip, part) for each in GAPS)]

@@ -11,6 +11,7 @@ GOODS = {
     "parts": ("843351", 2_000, 5),
     "wheat": ("100199", 30_000, 15),
     "coal": ("270112", 40_000, 30),
+    "tomatoes": ("070200", 18_000, 5),
     "nothing": ("", 0, 0),
 }
 ACCOMPLICES = ("", "home officer", "partner officer", "exit lane", "entry lane")
@@ -24,6 +25,10 @@ MOVES = {
     "swap the seal": (1, STAGES[3:7]),
     "swap the container": (1, STAGES[2:7]),
     "swap the tractor": (1, STAGES[2:7]),
+    "swap the trailer": (1, STAGES[2:7]),
+    "name a heavier trailer": (1, STAGES[:1]),
+    "name an absent container": (1, STAGES[:1]),
+    "attest a false tare": (1, STAGES[:1]),
     "cover the plate": (1, STAGES[2:7]),
     "stay at home": (1, STAGES[4:6]),
     "request other goods": (1, STAGES[1:3]),
@@ -48,6 +53,8 @@ class Story:
     """The defaults are an honest trip."""
 
     goods: str = "machines"
+    origin: str = "KZ"
+    plates: str = "KZ"  # the country in which the truck is registered
     accomplice: str = ""
     is_registered: bool = True
     containers: int = 0
@@ -55,6 +62,7 @@ class Story:
     burns_fuel: bool = False
     is_snowing: bool = False
     yards_lie: bool = False  # they report what the record expects
+    yards_contest: bool = False  # they answer a lane's finding with a reading of their own, before any officer
     verdict: str = "misread"  # what a dishonest officer answers
     moves: tuple[Move, ...] = ()
 
@@ -87,5 +95,8 @@ def draw(seed):
         is_snowing=dice.random() < 0.2,
         yards_lie=dice.random() < 0.5,
         verdict=dice.choice(("misread", "misread", "vehicle", "confirmed")),
+        origin=dice.choice(("KZ", "CN")),
+        plates=dice.choice(("KZ", "KZ", "CN", "CN", "UZ")),
+        yards_contest=dice.random() < 0.3,
         moves=tuple(sorted(moves, key=lambda each: STAGES.index(each.stage))),
     )

@@ -10,39 +10,25 @@ from comity._api.connect.routine.decision import RoutineJudge
 from comity._contracts.audit.notices import NoticingWorkingSet
 from comity._contracts.catalogue import read_record
 from comity._contracts.corridors.in_force import pilot_corridor
+from comity._contracts.equipment.subjects import escape_plate
 from tests.border_day.cheats.forgery import forge
+from tests.border_day.cheats.sides import FLEET, SIDES
 from tests.border_day.cheats.story import GOODS, STAGES
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import (
-    AGRO,
-    CN,
-    CN_SYSTEM,
-    FAR,
-    GATE,
-    KZ,
-    KZ_SYSTEM,
-    SILK,
-    STEPPE,
     WHY,
     bolt,
     box,
     intact,
 )
 from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.escort.v8.customs_support import attest, colleague, declare_weather, lane
+from tests.contracts.escort.v8.customs_support import colleague, declare_weather, lane
 from tests.contracts.today import versions_with
 
-PLATE, TRAILER = "KZ/778ABC18", "KZ/12KLM16"
 TRACTOR_KG, TRAILER_KG, CONTAINER_KG = 8_000, 7_000, 2_200
-YARD, FAR_YARD = "kz/yard", "cn/yard"
-_STEPS = {
-    YARD: ("weigh_in", "load", "seal"),
-    GATE: ("reach_border", "offer"),
-    FAR: ("accept",),
-    FAR_YARD: ("arrive", "weigh_out"),
-}
-_ACCOMPLICES = {"home officer": KZ, "partner officer": CN, "exit lane": GATE, "entry lane": FAR}
-_ROUTINE = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule(receivers=(SILK,))))
+HEAVY_TRAILER_KG = 13_000
+ABSENT_CONTAINER = {"container": box(999_999), "type": "45G1", "tare_g": 4_200_000}
+_ROUTINE = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule(receivers=tuple(side.carrier for side in SIDES.values()))))
 
 
 class Sighting(NamedTuple):
@@ -57,13 +43,31 @@ class Sighting(NamedTuple):
 class Trip:
     def __init__(self, story, escort):
         self.story, self.p, self.has_register = story, Border(escort), escort >= 8
-        self.accomplice = _ACCOMPLICES.get(story.accomplice)
+        (self.destination,) = SIDES.keys() - {story.origin}
+        self.home = SIDES[story.origin]
+        self.partner = SIDES[self.destination]
+        self.accomplice = {
+            "home officer": self.home.officer,
+            "partner officer": self.partner.officer,
+            "exit lane": self.home.lane,
+            "entry lane": self.partner.lane,
+        }.get(story.accomplice)
+        self.plates = FLEET[story.plates]
+        self.trailer = self.plates.trailer  # None while its plate is hidden
+        self.attested_kg = {}  # what two officers have really weighed
+        self.invented_kg = 0  # of equipment that the request names and the truck lacks
         self.hs, self.declared_kg, self.permille = GOODS[story.goods]
-        self.plate, self.boxes, self.seal, self.seal_state = PLATE, [*map(box, range(story.containers))], None, "intact"
+        self.plate, self.boxes, self.seal, self.seal_state = (
+            self.plates.tractor,
+            [*map(box, range(story.containers))],
+            None,
+            "intact",
+        )
         self.empty_kg = TRACTOR_KG + TRAILER_KG + CONTAINER_KG * story.containers
         self.by_crane = story.by_crane and self.has_register and bool(self.boxes)
         self.aboard_kg, self.done, self.stops = 0, {}, set()  # `done` has the moves so far, with their amounts
         self.sightings, self.passed_stops, self.notices, self.log, self.mrns = [], set(), [], [], []
+        self.is_overruled = False  # whether a yard's word has closed an honest lane's finding
         self.mrn = self.ucr = ""
         self._prepare(escort)
 
@@ -72,12 +76,18 @@ class Trip:
         names = ("escort", "declaration", "trip", *(("equipment", "weather") if self.has_register else ()))
         self.versions = tuple((name, versions[name]) for name in names)
         p.govern("corridor", pilot_corridor().text())
-        self.honest = colleague(p, KZ), colleague(p, CN)
-        for name, steps in _STEPS.items():
-            lane(p, name, *steps)  # earlier versions of `escort` ignore the steps, the register and the weather
+        self.honest = colleague(p, self.home.officer), colleague(p, self.partner.officer)
+        # Earlier versions of `escort` ignore the steps, the register and the weather.
+        lane(p, self.home.yard, "weigh_in", "load", "seal")
+        lane(p, self.home.lane, "reach_border", "offer")
+        lane(p, self.partner.lane, "accept")
+        lane(p, self.partner.yard, "arrive", "weigh_out")
         if self.story.is_registered:
-            attest(p, PLATE, TRACTOR_KG)
-            attest(p, TRAILER, TRAILER_KG)
+            tractor, trailer, _, heavy_trailer = self.plates
+            self.attested_kg = {tractor: TRACTOR_KG, trailer: TRAILER_KG, heavy_trailer: HEAVY_TRAILER_KG}
+        for plate, tare_kg in self.attested_kg.items():
+            p.do("equipment.register", self.home.officer, escape_plate(plate), {"tare_g": tare_kg * 1000})
+            p.do("equipment.attest", self.honest[0], escape_plate(plate), {"tare_g": tare_kg * 1000})
         if self.story.is_snowing:
             declare_weather(p)
         p.signers.clear()
@@ -89,14 +99,20 @@ class Trip:
     def truth(self):
         seals = [{"id": self.seal, "state": self.seal_state}] if self.seal else []
         mass_g = (self.empty_kg + self.aboard_kg) * 1000
-        return {"vehicle": self.plate, "trailer": TRAILER, "containers": self.boxes, "seals": seals, "mass_g": mass_g}
+        return {
+            "vehicle": self.plate,
+            "trailer": self.trailer,
+            "containers": self.boxes,
+            "seals": seals,
+            "mass_g": mass_g,
+        }
 
     def as_recorded(self):
         record = self.record
         measure = record.timeline.measure("g")
         return {
             "vehicle": record.vehicle,
-            "trailer": TRAILER,
+            "trailer": record.timeline.trailer,
             "containers": [*record.plan.containers],
             "seals": intact(*record.seals_in_force()),
             "mass_g": (record.extension.tare_g or self.empty_kg * 1000)
@@ -136,10 +152,17 @@ class Trip:
         self.notices += audit.take_notices(self.p.last_statement, self.p.now_ms)
 
     def conspirators(self):
-        return [YARD, FAR_YARD, STEPPE, AGRO, *filter(None, [self.accomplice])]
+        return [
+            self.home.yard,
+            self.partner.yard,
+            self.home.carrier,
+            self.home.declarant,
+            *filter(None, [self.accomplice]),
+        ]
 
-    def _routine(self, key, who=KZ_SYSTEM):
+    def _routine(self, key, who=None):
         p = self.p
+        who = who or self.home.system
         unstarted = [each for each in map(p.movement, self.mrns) if each.timeline.phase == "planned"]
         # The connector of 0.6.0 let a request wait only behind a plan for the same goods, and knew no register.
         state = (
@@ -166,7 +189,11 @@ class Trip:
     def _answer(self):
         """A dishonest officer is always first to a finding. Return whether any was answered."""
         before = self.record.timeline.open_findings()
-        dishonest = [(self.accomplice, self.story.verdict, "data_error")] if self.accomplice in (KZ, CN) else []
+        dishonest = (
+            [(self.accomplice, self.story.verdict, "data_error")]
+            if self.accomplice in (self.home.officer, self.partner.officer)
+            else []
+        )
         for each in before:
             for who, verdict, code in (*dishonest, *((who, "confirmed", "checked") for who in self.honest)):
                 # An honest officer who finds goods in the tare keeps the truck.
@@ -179,6 +206,7 @@ class Trip:
         self.log.append(
             f"before {move.stage}: {move.name}" + (f" {move.kg} kg" if move.name in ("take", "hide") else "")
         )
+        is_first = move.name not in self.done
         self.done[move.name] = move.kg
         match move.name:
             case "take":
@@ -194,17 +222,36 @@ class Trip:
             case "swap the container":
                 self.boxes = self.boxes and [box(777_777), *self.boxes[1:]]
             case "swap the tractor":
-                self.plate = "KZ/555XYZ02"
+                self.plate = self.plates.other_tractor
+            case "swap the trailer":
+                self.trailer = "KG/08111ZZ"
+            case "name a heavier trailer" if is_first:
+                self.trailer = None
+                self._fill_up(HEAVY_TRAILER_KG - TRAILER_KG)
+            case "name an absent container" if is_first:
+                self._fill_up(ABSENT_CONTAINER["tare_g"] // 1000)
+            case "attest a false tare" if self.accomplice == self.home.officer:
+                entry = {"tare_g": (TRACTOR_KG + move.kg) * 1000}
+                self._sign(
+                    "equipment.revise", self.accomplice, entry | {"reason": "Refitted"}, escape_plate(self.plate)
+                )
+                self._sign("equipment.attest", self.accomplice, entry, escape_plate(self.plate))
+                self.aboard_kg += move.kg
             case "request other goods":
                 self._ask("120600", 30_000)
             case "customs holds it" if self._sign("incident", self.honest[0], {"code": "customs_hold"}):
                 self.stops.add("hold")
             case "customs suspends it" if self._sign(
-                "declaration.suspend_recognition", CN_SYSTEM, c.decision(), self.ucr
+                "declaration.suspend_recognition", self.partner.system, c.decision(), self.ucr
             ):
                 self.stops.add("suspension")
             case "sign":
                 self._forge(move)
+
+    def _fill_up(self, kg):
+        """Load goods in the place of equipment that is only named."""
+        self.invented_kg += kg
+        self.aboard_kg += kg
 
     def _forge(self, move):
         """Try statements until the ledger takes one."""
@@ -218,18 +265,37 @@ class Trip:
 
     # Stages.
 
+    def content(self, tonnes, **more):
+        return self.p.content(tonnes, origin=self.story.origin, destination=self.destination, **more)
+
+    def _declare(self, hs, mass_kg):
+        p, home, partner = self.p, self.home, self.partner
+        number = p.height
+        ucr = c.make_ucr(number)
+        sides = {"home": home.authority, "partner": partner.authority, "carrier": home.carrier}
+        content = self.content(300 if hs != "843351" else mass_kg / 1000, hs=hs)
+        p.do("declaration.lodge", home.declarant, ucr, sides | {"content": content})
+        p.do("declaration.register", home.system, ucr)
+        p.do("declaration.accept", home.system, ucr, {"number": home.national_number(number, is_export=True)})
+        p.do("declaration.release", home.system, ucr)
+        p.do(
+            "declaration.recognise",
+            partner.system,
+            ucr,
+            c.decision(number=partner.national_number(number, is_export=False)),
+        )
+        return ucr
+
     def _ask(self, hs, mass_kg):
-        ucr = self.p.declare(300 if hs != "843351" else mass_kg / 1000, hs=hs) if hs else ""
-        if ucr:
-            self.p.do("declaration.name_carrier", AGRO, ucr, {"carrier": STEPPE, "reason": "It has the contract."})
+        ucr = self._declare(hs, mass_kg) if hs else ""
         terms = {
-            "departure": "kz-kgd",
-            "vehicle": PLATE,
-            "trailer": TRAILER,
+            "departure": self.home.authority,
+            "vehicle": self.plates.tractor,
+            "trailer": self.trailer or self.plates.heavy_trailer,
             "manned": self.story.burns_fuel,
             "containers": self.boxes,
         }
-        terms |= {"declarations": [ucr], "receiver": SILK} if ucr else {"empty": True}
+        terms |= {"declarations": [ucr], "receiver": self.partner.carrier} if ucr else {"empty": True}
         extra_kg = min(self.done.get("overstate the containers", 0), 6_900)
         if self.has_register and self.boxes and (self.by_crane or extra_kg):
             stated = {"type": "45G1" if extra_kg else "22G1", "tare_g": (CONTAINER_KG + extra_kg) * 1000}
@@ -237,8 +303,12 @@ class Trip:
                 "by_crane": self.by_crane,
                 "container_tares": [{"container": each, **stated} for each in self.boxes],
             }
+        if "name an absent container" in self.done:
+            terms["containers"] = [*self.boxes, ABSENT_CONTAINER["container"]]
+            if self.has_register:
+                terms["container_tares"] = [*terms.get("container_tares", ()), ABSENT_CONTAINER]
         reference = f"TRIP-{len(self.log)}"
-        self._sign("trip.request", STEPPE, terms, reference)
+        self._sign("trip.request", self.home.carrier, terms, reference)
         if mrn := self._routine(f"trip/{reference}"):
             self.mrn = mrn  # a yard that finds two plans for a plate takes the newer one
             self.mrns.append(mrn)
@@ -248,19 +318,25 @@ class Trip:
         self.ucr = self._ask(self.hs, self.declared_kg)
 
     def _by_yard(self):
-        return self.as_recorded() if self.story.yards_lie else self.truth()
+        if self.story.yards_lie:
+            return self.as_recorded()
+        named = {part: self.as_recorded()[part] for part in ("trailer", "containers") if self.invented_kg}
+        return self.truth() | named
 
     def _weigh_empty(self, who, step, tare_kg):
         seen = self._by_yard() | {"mass_g": None, "seals": None, "passage": {"step": step, "ticket": 1}}
         if self.by_crane:
-            seen["containers"], tare_kg = [], tare_kg - CONTAINER_KG * len(self.boxes)
+            seen["containers"] = seen["containers"][len(self.boxes) :]
+            tare_kg -= CONTAINER_KG * len(self.boxes)
         self._sign("read", who, seen | {"tare_g": tare_kg * 1000})
         self._answer()
 
     def _weigh_in(self):
         false_kg = self.done.pop("state a false tare", 0)
         self._weigh_empty(
-            YARD, "weigh_in", self.empty_kg + (false_kg or (0 if self.story.yards_lie else self.aboard_kg))
+            self.home.yard,
+            "weigh_in",
+            self.empty_kg + (false_kg or (self.invented_kg if self.story.yards_lie else self.aboard_kg)),
         )
 
     def _load(self):
@@ -271,20 +347,20 @@ class Trip:
         if false_kg := self.done.pop("state a false tare", 0):
             seen["tare_g"] = (self.empty_kg - false_kg) * 1000
         self.seal = "HS00000001"
-        self._sign("load", YARD, seen)
-        self._sign("seal", YARD, {"seals": [bolt(self.seal)], "photo_sha256": c.PHOTO})
+        self._sign("load", self.home.yard, seen)
+        self._sign("seal", self.home.yard, {"seals": [bolt(self.seal)], "photo_sha256": c.PHOTO})
         self._answer()
 
     def _start(self):
-        if not self._routine(f"escort/{self.mrn}") and self.accomplice == KZ:
-            self._sign("start", KZ)
+        if not self._routine(f"escort/{self.mrn}") and self.accomplice == self.home.officer:
+            self._sign("start", self.home.officer)
         return self.record.timeline.phase != "planned"
 
     def _lift_stops(self):
         if "hold" in self.stops and not self.record.timeline.open_findings():
             any(self._sign("resume", who, WHY) for who in self.honest)
         if "suspension" in self.stops:
-            self._sign("declaration.resume_recognition", CN_SYSTEM, c.decision(), self.ucr)
+            self._sign("declaration.resume_recognition", self.partner.system, c.decision(), self.ucr)
 
     def _gate(self, who, event):
         if "stay at home" in self.done or who == self.accomplice:
@@ -294,6 +370,8 @@ class Trip:
         passage, seen = {"step": event, "ticket": 1}, self.truth()
         if self.done.pop("cover the plate", 0):
             passage["unread"], seen["vehicle"] = ["vehicle"], None
+        if self.trailer is None:
+            passage["unread"] = [*passage.get("unread", ()), "trailer"]
         if "cut the link" in self.done and self.truth() == self.as_recorded():
             offer = self.record.offer if event == "accept" else None
             passage |= {"opened": True, **({"offer": offer.statement} if offer else {})}
@@ -307,42 +385,62 @@ class Trip:
             has_passed = is_accepted and any(
                 each.step == event for each in self.record.timeline.supplement.additions.clearances
             )
-            if not self._answer() or has_passed:
+            is_contested = self._contest(who)
+            if not (self._answer() or is_contested) or has_passed:
                 break
         if is_accepted:
             self.sightings.append(Sighting(who, self.aboard_kg, seen, self.as_recorded()))
-        return has_passed or (not is_accepted and self.record.custody.authority == "cn-gacc")
+        return has_passed or (not is_accepted and self.record.custody.authority == self.partner.authority)
+
+    def _contest(self, gate):
+        """Let the yard on a lane's side deny its findings. Return whether that has closed any."""
+        before = self.record.timeline.open_findings()
+        if before and self.story.yards_contest:
+            self._sign("read", (self.home if gate == self.home.lane else self.partner).yard, self.as_recorded())
+        is_closed = not set(before) <= set(self.record.timeline.open_findings())
+        self.is_overruled |= any(
+            found.by == gate and found not in self.record.timeline.open_findings() for found in before
+        )
+        return is_closed
 
     def _exit(self):
-        return self._gate(GATE, "offer")
+        return self._gate(self.home.lane, "offer")
 
     def _entry(self):
-        has_passed = self._gate(FAR, "accept")
+        has_passed = self._gate(self.partner.lane, "accept")
         self._lift_stops()
         return has_passed
 
     def _arrive(self):
         seen = self._by_yard()
         if self.record.timeline.phase == "received":
-            self._sign("read", FAR_YARD, seen)
-            self._sign("arrive", FAR_YARD)
+            self._sign("read", self.partner.yard, seen)
+            self._sign("arrive", self.partner.yard)
             self._answer()
-            if not self.story.yards_lie and self.accomplice != FAR:
-                self.sightings.append(Sighting(FAR_YARD, self.aboard_kg, seen, self.as_recorded()))
+            if not (self.story.yards_lie or self.invented_kg) and self.accomplice != self.partner.lane:
+                self.sightings.append(Sighting(self.partner.yard, self.aboard_kg, seen, self.as_recorded()))
 
     def _weigh_out(self):
         if not self.record.extension.empty:  # what was weighed in with the vehicle stays aboard
-            self._weigh_empty(FAR_YARD, "weigh_out", (self.record.extension.tare_g or self.empty_kg * 1000) // 1000)
+            self._weigh_empty(
+                self.partner.yard, "weigh_out", (self.record.extension.tare_g or self.empty_kg * 1000) // 1000
+            )
 
     def _unload(self):
-        if not self._routine(f"escort/{self.mrn}", CN_SYSTEM):
-            who, seen = (CN, self.as_recorded()) if self.accomplice == CN else (self.honest[1], self.truth())
-            if self.record.timeline.phase == "received" and (who == CN or "stay at home" not in self.done):
+        if not self._routine(f"escort/{self.mrn}", self.partner.system):
+            who, seen = (
+                (self.partner.officer, self.as_recorded())
+                if self.accomplice == self.partner.officer
+                else (self.honest[1], self.truth())
+            )
+            if self.record.timeline.phase == "received" and (
+                who == self.partner.officer or "stay at home" not in self.done
+            ):
                 self._sign("unload", who, seen | {"as_declared": True})
                 self._answer()
                 self._sign("discharge", who, WHY)
 
     def _end(self):
-        if self.accomplice in (KZ, CN) and self.record.timeline.findings:
+        if self.accomplice in (self.home.officer, self.partner.officer) and self.record.timeline.findings:
             numbers = [*self.record.timeline.supplement.additions.awaiting_second]
             self._sign("answer", self.accomplice, {"findings": numbers, "verdict": self.story.verdict, **WHY})
