@@ -6,7 +6,7 @@ import { leafHash, sha256, Untrue } from "./trees.js";
 
 const MAX_DISCLOSURE_BYTES = 5 * 1024 * 1024;
 const NO_HASH = new Uint8Array();
-export const PARTIES = ["consignor", "consignee"];
+const PARTIES = ["consignor", "consignee"];
 
 const byName = (commitments = []) => new Map(commitments.map((row) => [row.get("name"), row.get("sha256")]));
 

@@ -1,12 +1,12 @@
 // The openings of sellers and buyers, with which a declarant has their names printed on a certificate.
 
 import { decode, encodedMembers, head } from "../../verify/cbor.js";
-import { PARTIES } from "../../verify/disclosures.js";
 import { concat, hex, sha256 } from "./bytes.js";
 import { openDraft } from "./drafts.js";
 import { ifRefused, statementsAbout } from "./gateway.js";
 
 export const MAX_OPENINGS_BYTES = 1792 * 1024;
+const PARTIES = ["consignor", "consignee"];
 // Every review seals the declaration anew, and only the ledger knows which one was signed.
 const OPENINGS_KEPT = 64;
 

@@ -133,8 +133,8 @@ def _roles(timeline: Timeline) -> dict[str, str]:
 def _role_of(reading: Reading, earlier: Iterable[Reading], roles: dict[str, str]) -> str:
     if reading.event not in REPORTING_STEPS:
         return roles.get(reading.by, "customs" if reading.by.startswith(f"{reading.authority}/") else NOT_SHOWN)
-    weighings = ((other.authority, other.mass_g, other.goods_g) for other in earlier if other.mass_g)
-    if (reading.authority, reading.mass_g, reading.goods_g) in weighings:
+    weighings = ((other.authority, other.mass_g, other.goods_g) for other in earlier)
+    if reading.mass_g and (reading.authority, reading.mass_g, reading.goods_g) in weighings:
         return REPEATED
     return roles.get(reading.by, NOT_SHOWN)
 
