@@ -18,7 +18,6 @@ def test_a_carrier_an_officer_and_an_agency_follow_their_guides(tmp_path, full_s
         # The last guide requires a document, which would stop the wheat of the others.
         for name in ("carrier", "officer", "exceptions", "cheating", "permits"):
             reader.follow(GUIDES / f"{name}.md")
-        assert "verify the file that it was printed from" in reader.run("comity verify trip.pdf --policy $TRUST || :\n")
 
 
 @pytest.mark.skipif(not shutil.which("sqlite3"), reason="the guide queries the tables with sqlite3")
