@@ -14,7 +14,7 @@ are [connected by configuration](docs/guides/equipment.md), or by an adapter tha
 | `xk3190` | Yaohua A9; sends the displayed mass, so set no tare | frames published with an open-source reader |
 | `xk3190-a12` | `ww0033400kg`, or `wn` for the net mass | open-source weighing programs |
 | `xk3190-d2` | `=` and reversed digits; set `protocol` and `unit` | the XK3190-A26 manual, continuous format 1 |
-| `tenzo-m` | binary, with CRC; set `protocol`, `unit` and `address` | the source of the library TensoMLib |
+| `tenzo-m`, `tenzo-m-no-crc` | binary; set `protocol`, `unit` and `address` | the source of the library TensoMLib |
 | `mt-sics` | asked with `SI` and `TA`; gross is net plus tare | the Node.js library `mt-sics`; a public simulator |
 | OPC UA | OPC 40200; writes without timestamps, as Siemens S7 requires | asyncua's server, with `Basic256Sha256` |
 | `hikvision` | HTTP listening in XML; stored events are ignored | events published with open-source receivers |

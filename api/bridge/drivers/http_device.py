@@ -13,10 +13,11 @@
 | `check_url` | an address that moves nothing, at which `comity bridge check` tries the login |
 | `go`, `wait`, `aside`, `back_out` | for a sign: the words that replace `{state}` in `url` and `body` |
 
-- **A refused login** alerts the officers at once. The lane then sends nothing for ten minutes, because cameras lock an
-  account after a few failures. Correct the password file, and restart the lane.
-- **A command whose answer was lost** is never repeated, because a second opening could let the next truck through. It
-  counts as an opening, and the officers are asked to look at the barrier. This also holds for MQTT and OPC UA.
+- **A refused login** is tried once more, and then alerts the officers. The lane sends nothing for ten minutes, because
+  cameras lock an account after a few failures. Correct the password file, and restart the lane.
+- **A command whose answer was lost** is never repeated, because a second opening could let the next truck through. The
+  officers are asked to look at the barrier. This also holds for MQTT, OPC UA, a redirect, and 500, 502 and 504.
+- **A command that broke off before its Digest login** is repeated. So set `username` only if the device demands it.
 - **A sign** shows [the instruction](#instructions) of the first truck, and `go` only until the next vehicle is read.
   It shows `wait` for `aside` and `back_out` unless these have words, which suits a traffic light. `{place}` in a word
   is replaced by the place. A faulty sign is reported, and delays nobody.
@@ -27,6 +28,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import Annotated, Final
@@ -42,6 +44,12 @@ from comity._api.runtime.settings import Matches, OneOf
 RESPONSE_TIMEOUT_S: Final = 5.0
 _ANSWER_BYTES_READ: Final = 64 * 1024
 _NOT_SENT: Final = (httpx.ConnectError, httpx.ConnectTimeout, httpx.ProxyError, httpx.InvalidURL)
+_UNCERTAIN: Final = (httpx.codes.INTERNAL_SERVER_ERROR, httpx.codes.BAD_GATEWAY, httpx.codes.GATEWAY_TIMEOUT)
+_STALE: Final = re.compile(r'\bstale\s*=\s*"?true', re.IGNORECASE)
+
+
+class _StaleNonce(BarrierFailed):
+    """The password was right, and the challenge had expired (RFC 7616, section 3.3)."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,35 +70,54 @@ class HttpCommand:
     async def send(self) -> None:
         """Raises BarrierFailed."""
         try:
+            await self._send_once()
+        except (LoginRefused, _StaleNonce):  # the device has done nothing, and may only have been busy
+            await self._send_once()
+
+    async def _send_once(self) -> None:
+        requests: list[httpx.Request] = []
+        try:
             async with asyncio.timeout(3 * RESPONSE_TIMEOUT_S):  # a login takes two requests
-                response, answer = await self._exchange()
+                response, answer = await self._exchange(requests)
         except _NOT_SENT as error:
             raise BarrierFailed(self._about(f"cannot be reached: {str(error) or 'no answer'}")) from error
         except (httpx.HTTPError, TimeoutError) as error:
-            if self.answers:
-                raise AnswerLost(self._about("gave no answer")) from error
-            return
+            if not self.answers:
+                return
+            if self.username and not any("authorization" in request.headers for request in requests):
+                raise BarrierFailed(self._about("gave no answer before the login")) from error
+            raise AnswerLost(self._about("gave no answer")) from error
         except (KeyError, ValueError, NotImplementedError) as error:
             raise LoginRefused(self._about("asks for a kind of Digest login that is not supported")) from error
         status = f"answers {response.status_code} {response.reason_phrase}"
         if response.status_code in (httpx.codes.UNAUTHORIZED, httpx.codes.FORBIDDEN):
-            scheme = response.headers.get("www-authenticate", "").partition(" ")[0].lower()
+            challenge = response.headers.get("www-authenticate", "")
+            if self.username and _STALE.search(challenge):
+                raise _StaleNonce(self._about(f"{status}: its Digest challenge has expired"))
+            scheme = challenge.partition(" ")[0].lower()
             hint = f', with login = "{scheme}"' if scheme in ("basic", "digest") else ""
             raise LoginRefused(self._about(f"{status}: set the right `username` and `password_file`{hint}"))
-        if response.status_code == httpx.codes.GATEWAY_TIMEOUT:
+        if response.is_redirect or response.status_code in _UNCERTAIN:
             raise AnswerLost(self._about(status))
         if not response.is_success:
             raise BarrierFailed(self._about(status))
         if self.expect not in answer:
             raise BarrierFailed(self._about(f"answers {answer[:200]!r}, which lacks {self.expect!r}"))
 
-    async def _exchange(self) -> tuple[httpx.Response, str]:
+    async def _exchange(self, requests: list[httpx.Request]) -> tuple[httpx.Response, str]:
+        """Each request is added to `requests` before it is sent."""
+
+        async def note(request: httpx.Request) -> None:
+            requests.append(request)
+
         scheme = httpx.DigestAuth if self.login == "digest" else httpx.BasicAuth
         auth = scheme(self.username, self.password) if self.username else None
         headers = {"Content-Type": self.content_type} if self.content_type else {}
         content, answer = None if self.method == "GET" else self.body, b""
         async with (
-            httpx.AsyncClient(auth=auth, timeout=RESPONSE_TIMEOUT_S, mounts=httpx_mounts(self.url)) as client,
+            httpx.AsyncClient(
+                auth=auth, timeout=RESPONSE_TIMEOUT_S, mounts=httpx_mounts(self.url), event_hooks={"request": [note]}
+            ) as client,
             client.stream(self.method, self.url, content=content, headers=headers) as response,
         ):
             if self.expect and response.is_success:
@@ -106,11 +133,11 @@ class HttpCommand:
         """
         if self.check_url:
             query = replace(self, url=self.check_url, method="GET", expect="", answers=True)
-            await query.send()
+            await query._send_once()
             if not self.username:
                 return False
             try:
-                await replace(query, username="").send()
+                await replace(query, username="")._send_once()
             except LoginRefused:
                 return True
             return False

@@ -17,7 +17,12 @@ Positions are in WGS 84. `at_border` needs `movement`.
 Traccar decodes Wialon IPS, EGTS, JT/T 808 and many other protocols. Set its `forward.type` and `event.forward.type` to
 `mqtt`, their `url` to the broker, and their `topic` to those in `traccar.topics`. A truck's `traccar`, or a key of its
 `seals`, is the device's unique id. A position that Traccar calls invalid is left out, but its alarm is not. Traccar
-does not report the border, so the exit lane first waits `reread_s` for that report.
+does not report the border, so the exit lane first waits `reread_s` for that report. It also drops the door alarm
+of JT/T 808, so connect such terminals through the fleet's own `jt808`.
+
+A lock among the truck's `seals` has two more words, which are both 01 unless `alarms` says otherwise. `rope_cut` is
+Traccar's `powerCut`, and `unlocked` means that its `blocked` has turned false, as with a Jointech JT701. A lock that is
+already open when the bridge first hears it is only reported to the officers, because it may not be in use.
 
 ### Alarms
 
@@ -36,7 +41,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from comity._api.bridge.report import (
     MAX_NAME_CHARS,
@@ -61,7 +66,12 @@ MAX_ALARMS: Final = 64
 IGNORE: Final = "ignore"
 CODES: Final = tuple(code for code, rule in INCIDENTS.items() if TRUCK in rule.reporters and not rule.changes_vehicle)
 _UNAUTHORISED_ACT: Final = "07"
-TRACCAR_ALARMS: Final = {"tampering": _UNAUTHORISED_ACT, "removing": _UNAUTHORISED_ACT}
+TRACCAR_ALARMS: Final = {
+    "tampering": _UNAUTHORISED_ACT,
+    "removing": _UNAUTHORISED_ACT,
+    "rope_cut": "01",
+    "unlocked": "01",
+}
 _KMH_M_S, _KNOT_M_S = 1000 / 3600, 1852 / 3600
 _TEXT: Final = {"type": "string", "minLength": 1, "maxLength": MAX_NAME_CHARS}
 _FIELDS: Final = {
@@ -85,12 +95,32 @@ SCHEMA: Final = {
 }
 
 
+class _MotorState(NamedTuple):
+    at_ms: int
+    is_locked: bool
+    alarm: str
+
+
 @dataclass(frozen=True, slots=True)
 class AlarmCodes:
     """The incident code of each word, in lower case, and the devices that are customs seals."""
 
     codes: Mapping[str, str] = field(default_factory=dict)
     locks: Collection[str] = ()
+    _motors: dict[str, _MotorState] = field(default_factory=dict, init=False, compare=False)
+
+    def _motor_alarm(self, lock: str, is_locked: bool, at_ms: int) -> str:
+        """Return the alarm, if any. An open lock says so in every position, also on a trip that it does not seal."""
+        last = self._motors.get(lock)
+        if last is not None and (last.at_ms, last.is_locked) == (at_ms, is_locked):
+            return last.alarm  # the message was delivered again
+        is_late = last is not None and UNDATED != at_ms < last.at_ms
+        alarm = ""
+        if not is_locked and (last is None or last.is_locked):
+            alarm = "found_open" if last is None or is_late else "unlocked"
+        if not is_late:
+            self._motors[lock] = _MotorState(at_ms, is_locked, alarm)
+        return alarm
 
     def added_to(self, report: Report, alarms: Iterable[object]) -> Report:
         incidents, unknown = [], []
@@ -133,7 +163,7 @@ def read_traccar(_: str, payload: bytes, alarms: AlarmCodes) -> tuple[Report, ..
     if not position and not event:
         raise Unreadable("expected a position or an event")
     reports = []
-    if position.get("valid") is True and not position.get("outdated") and not event:
+    if position.get("valid") is True and not event:
         fixed_ms = parts.read(parse_time_ms, position.get("fixTime")) or UNDATED
         place, speed = parts.read(_place, position), parts.read(_speed, position, "speed", _KNOT_M_S)
         reports.append(Report(device, fixed_ms, place, speed, remark=parts.remark))
@@ -141,9 +171,13 @@ def read_traccar(_: str, payload: bytes, alarms: AlarmCodes) -> tuple[Report, ..
     words = [word for text in texts if text is not None for word in str(text).split(",")]
     if not words and event.get("type") == "alarm":
         words = ["alarm"]
-    if words:
-        # A position and its event have the same alarm and this same time, so the alarm is signed once.
-        at_ms = parts.read(parse_time_ms, position.get("deviceTime") or event.get("eventTime")) or UNDATED
+    # A position and its event have the same alarm and this same time, so the alarm is signed once.
+    at_ms = parts.read(parse_time_ms, position.get("deviceTime") or event.get("eventTime")) or UNDATED
+    if device in alarms.locks:
+        words = ["rope_cut" if word == "powerCut" else word for word in words]
+        if isinstance(is_locked := _object(position, "attributes").get("blocked"), bool):
+            words.append(alarms._motor_alarm(device, is_locked, at_ms))
+    if any(words):
         is_at_fix = reports and reports[0].at_ms == at_ms
         reports.append(alarms.added_to(reports.pop() if is_at_fix else Report(device, at_ms), words))
     return tuple(reports)

@@ -12,7 +12,7 @@ from comity._api.bridge.drivers.indicators.cas import CasDriver
 from comity._api.bridge.drivers.indicators.described import FORMATS, DescribedDriver, FrameFormat
 from comity._api.bridge.drivers.indicators.driver import LONGEST_FRAME, Driver, Weighing
 from comity._api.bridge.drivers.indicators.mt_sics import MtSicsDriver
-from comity._api.bridge.drivers.indicators.tenzo_m import TenzoMDriver
+from comity._api.bridge.drivers.indicators.tenzo_m import TenzoMDriver, TenzoMWithoutCrcDriver
 from comity._api.bridge.drivers.indicators.toledo import ToledoDriver
 
 # CAS comes first, because A&D's pattern also matches its frames.
@@ -23,9 +23,10 @@ DRIVERS: Final[dict[str, Callable[[str, int], Driver]]] = {
     "toledo": ToledoDriver,
     **{name: partial(DescribedDriver, description) for name, description in FORMATS.items()},
     "tenzo-m": TenzoMDriver,
+    "tenzo-m-no-crc": TenzoMWithoutCrcDriver,
 }
 # Nothing in a frame such as `=0040000` shows which digit comes first, and Tenzo-M sends nothing unasked.
-_ONLY_BY_NAME: Final = ("xk3190-d2", "tenzo-m")
+_ONLY_BY_NAME: Final = ("xk3190-d2", "tenzo-m", "tenzo-m-no-crc")
 # Many indicators send seven bits and parity, and their serial server passes on all eight.
 _WITHOUT_PARITY: Final = bytes(range(128)) * 2
 _split = re.compile(rb"[\r\n\x02\x03]+").split

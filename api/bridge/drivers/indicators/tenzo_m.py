@@ -16,18 +16,23 @@ _NEGATIVE, _STABLE, _OVERLOAD, _DECIMALS = 0x80, 0x10, 0x08, 0x07
 
 
 class TenzoMDriver(Driver):
-    frame = re.compile(rb"\xff{1,8}((?:[^\xff]|\xff\xfe){3,16})\xff\xff")
+    frame = re.compile(rb"\xff{1,8}((?:[^\xff]|\xff\xfe){2,16})\xff\xff")
     is_binary = True
+    has_crc = True
 
     def request(self) -> bytes:
         body = bytes((self.address, _GROSS_MASS))
-        return b"\xff%s\xff\xff" % (body + bytes((_crc(body),))).replace(b"\xff", b"\xff\xfe")
+        if self.has_crc:
+            body += bytes((_crc(body),))
+        return b"\xff%s\xff\xff" % body.replace(b"\xff", b"\xff\xfe")
 
     def parse(self, found: re.Match[bytes]) -> Weighing | None:
         body = found[1].replace(b"\xff\xfe", b"\xff")
-        if _crc(body):
-            raise ValueError("wrong checksum")
-        address, command, *data, _ = body
+        if self.has_crc:
+            if _crc(body):
+                raise ValueError("wrong checksum")
+            body = body[:-1]
+        address, command, *data = body
         if address != self.address or not data:
             return None  # another indicator on the bus, or the echo of the request
         if command != _GROSS_MASS:
@@ -37,6 +42,12 @@ class TenzoMDriver(Driver):
             return OUT_OF_RANGE
         mass_g = int(bytes((high, middle, low)).hex()) * GRAMS[self.unit] // 10 ** (status & _DECIMALS)
         return Weighing(bool(status & _STABLE), gross_g=-mass_g if status & _NEGATIVE else mass_g)
+
+
+class TenzoMWithoutCrcDriver(TenzoMDriver):
+    """For an indicator whose CRC is switched off. This is never guessed: a frame that lost a byte looks the same."""
+
+    has_crc = False
 
 
 def _crc(data: bytes) -> int:

@@ -10,6 +10,7 @@ from urllib.request import parse_http_list, parse_keqv_list
 import pytest
 
 from comity._api.bridge.drivers.barrier import BarrierFailed
+from comity._api.bridge.drivers.command_errors import AnswerLost, LoginRefused
 from comity._api.bridge.health import DeviceHealth
 from comity._api.bridge.lane.instruction import Instruction
 from comity._api.bridge.lane.outputs import SupervisedBarrier, drive_sign
@@ -95,7 +96,7 @@ def test_check_tries_a_presets_login_and_opens_only_when_asked(camera, tmp_path,
 async def test_a_refused_login_pauses_and_alerts(camera):
     health, clock = DeviceHealth(), [0]
     barrier = SupervisedBarrier(devices(settings(camera, user="other")).barrier, health, id, lambda: clock[0])
-    for clock[0], refusals in ((1, 1), (600, 1), (602, 2)):
+    for clock[0], refusals in ((1, 2), (600, 2), (602, 4)):
         with pytest.raises(BarrierFailed, match='login = "digest"'):
             await barrier.open()
         assert (camera.refusals, health.is_faulty("barrier")) == (refusals, True)
@@ -148,3 +149,36 @@ async def test_a_lane_that_stops_leaves_its_sign_at_wait(camera):
 async def test_a_login_that_nobody_asked_for_does_not_count_as_tried(camera, monkeypatch):
     monkeypatch.setattr(Camera, "is_logged_in", lambda _: True)
     assert await devices(settings(camera, more='preset = "dahua"')).barrier.probe() is False
+
+
+@pytest.mark.parametrize(
+    ("script", "outcome"),
+    [
+        (["hang up"], "failed"),
+        ([401, "hang up"], "uncertain"),
+        ([401, 303], "uncertain"),
+        ([401, 502], "uncertain"),
+        ([401, 403, 401, 200], "opened"),
+        ([401, 403, 401, 403], "refused"),
+        ([401, "stale", 401, 200], "opened"),
+        ([401, "stale", 401, "stale"], "failed"),
+    ],
+)
+async def test_a_command_is_repeated_only_if_it_cannot_have_opened(camera, monkeypatch, script, outcome):
+    answered = []
+
+    def answer(handler):
+        step = script[len(answered)]
+        answered.append(step)
+        if step != "hang up":
+            handler.send_response(401 if step == "stale" else step)
+            handler.send_header("WWW-Authenticate", f'Digest realm="camera", nonce="4e", stale={step == "stale"}')
+            handler.end_headers()
+
+    monkeypatch.setattr(Camera, "do_GET", answer)
+    result = "opened"
+    try:
+        await devices(settings(camera, "/open", 'method = "GET"')).barrier.open()
+    except BarrierFailed as error:
+        result = {AnswerLost: "uncertain", LoginRefused: "refused"}.get(type(error), "failed")
+    assert (result, answered) == (outcome, script)

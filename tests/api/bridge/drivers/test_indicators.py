@@ -146,3 +146,11 @@ def test_a_configured_indicator_gives_its_mass_wherever_the_stream_begins(settin
         reader = FrameReader(source.format or source.protocol, source.unit, source.address)
         found = {each for byte in (frame * 4)[start:] for each in reader.feed(bytes([byte]))}
         assert {each for each in found if isinstance(each, Weighing)} == {expected} - {None}
+
+
+def test_tenzo_m_without_its_crc_is_read_only_when_the_settings_say_so():
+    reader = FrameReader("tenzo-m-no-crc")
+    frame = bytes.fromhex("ff01c300340310ffff")
+    assert reader.request() == bytes.fromhex("ff01c3ffff")
+    assert list(reader.feed(reader.request() + frame)) == [Weighing(True, gross_g=33_400_000)]
+    assert list(FrameReader("tenzo-m").feed(frame)) == [frame]

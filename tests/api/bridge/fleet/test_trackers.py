@@ -99,3 +99,21 @@ def test_a_passed_border_node_is_inferred_only_within_a_released_order(tmp_path,
     after = {"orderId": order, "lastNodeId": "YARD", "lastNodeSequenceId": visit, "nodeStates": []}
     signed, _, _ = run(tmp_path, *(("uagv/v2/ACME/1/state", each) for each in (before, after)))
     assert signed == [("escort.reach_border", None)] * count
+
+
+@pytest.mark.parametrize(
+    ("device", "states", "incidents", "reported"),
+    [
+        ("42", [{"blocked": True}, {"blocked": False}, {"blocked": False}], 1, []),
+        ("42", [{"blocked": True, "alarm": "powerCut"}], 1, []),
+        ("42", [{"blocked": False}, {"blocked": False}, {"blocked": True}], 0, ["'found_open' of 42"]),
+        ("8613", [{"blocked": True}, {"blocked": False, "alarm": "powerCut"}], 0, ["'powerCut' of 8613"]),
+    ],
+)
+def test_only_a_lock_that_is_opened_or_cut_is_a_broken_seal(tmp_path, device, states, incidents, reported):
+    messages = [
+        ("positions", position(device, attributes=state, deviceTime=TIME.replace(":40:", f":{38 + minute}:")))
+        for minute, state in enumerate(states)
+    ]
+    signed, _, unknown = run(tmp_path, *messages)
+    assert (signed, unknown) == ([("01", "KZE0000001")] * incidents, reported)
