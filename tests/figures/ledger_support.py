@@ -80,7 +80,10 @@ class ChainedBorder(Border):
     def send(self, kind, who, subject, payload, *, age_s=0, **_):
         fields = {"kind": kind, "iss": who, "sub": subject, "iat_s": self.now_ms // 1000 - age_s}
         cti = next(self._serials).to_bytes(16, "big")
-        self.last_statement = statement = sign_statement(_key(who), **fields, cti=cti, payload=dict(payload))
+        return self.take(sign_statement(_key(who), **fields, cti=cti, payload=dict(payload)))
+
+    def take(self, statement):
+        self.last_statement = statement
         execution = self._begin()
         outcome = execution.execute(statement, lambda *_: None)
         self.detail = execution.detail

@@ -539,6 +539,14 @@ class StepObstacle(Model):
     version: int | None
 
 
+class SideHold(Model):
+    """The hold of this gateway's authority on a truck. Only that authority learns who has placed it."""
+
+    authority: str
+    by: str | None
+    since_ms: int
+
+
 class DescribedRecord(Model):
     """A record of any contract, with the steps that it waits for."""
 
@@ -551,6 +559,8 @@ class DescribedRecord(Model):
     urgent: bool = False
     priority: str | None = Field(None, description="Why it is served before others.")
     obstacles: list[StepObstacle] = Field(default_factory=list, description="For customs, in the queue and in a view.")
+    hold: SideHold | None = None
+    answer_first: list[int] = Field([], description="The findings of a held truck that your `resume` would confirm.")
     record: dict[str, Any]
 
 
@@ -583,6 +593,7 @@ class RecordView(DescribedRecord):
     """A record with its history and the statements that the caller may sign about it."""
 
     size: int
+    expected_gross_g: int | None = Field(None, description="For customs: what a movement's truck should weigh.")
     contract_title: str
     state_meaning: str | None
     history: list[PastStatement]

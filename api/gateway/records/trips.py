@@ -16,6 +16,7 @@ from comity._api.gateway.records.periods import Period, records_within
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
+from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
 from comity._contracts.escort.summary.movement import MovementSummary, summarise
 from comity._contracts.queries.figures.posts import concerns_post, posts_of
@@ -61,6 +62,7 @@ class Trip(Model):
     mrn: str
     state: str
     stage: str
+    milestone: str = ""
     trouble: str | None = None
     adverse: WorstFact | None = None
     obstacles: list[dict[str, Any]] | None = None
@@ -88,6 +90,7 @@ def trip_row(record: Movement, summary: MovementSummary) -> dict[str, Any]:
     return {
         **{name: getattr(plan, name) for name in _OF_THE_PLAN},
         "state": record.state,
+        "milestone": timeline_of(record).milestone,
         "stage": _STAGE_OF.get(state, _ENDED),
         "trouble": summary.stopped_by,
         "adverse": next(

@@ -17,9 +17,10 @@ from comity._contracts.escort.rules.crossing import UNWEIGHED_LOAD, as_findings,
 from comity._contracts.escort.rules.documents import carried_g, matches
 from comity._contracts.escort.rules.draft import MovementDraft, RecordContext, Violation
 from comity._contracts.escort.rules.order import movements_of
+from comity._contracts.escort.rules.quantities import tare_of
 from comity._contracts.escort.rules.settlement import used_g, write_off
 from comity._contracts.escort.rules.versions import Rules, rules_in_force
-from comity._contracts.escort.timeline import DEPARTING, OFFERED, PLANNED
+from comity._contracts.escort.timeline import DEPARTING, GRAMS, OFFERED, PLANNED
 from comity._contracts.kernel.machine import Context
 from comity._contracts.kernel.parameters import Parameters
 from comity._contracts.kernel.working_set import WorkingSet
@@ -76,6 +77,17 @@ def step_obstacles(
 
     found = as_findings(obstacles(draft, starting=phase == PLANNED))
     return [(each, undecided(each)) for each in found if each != UNWEIGHED_LOAD]
+
+
+def expected_gross_g(working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement) -> int | None:
+    """Return what the truck should weigh with its load, or None until the record has a tare."""
+    rules = rules_in_force(working)
+    timeline = timeline_of(record)
+    if rules is None or (record.extension.tare_g is None and timeline.assumed_tare_g is None):
+        return None
+    draft = MovementDraft(rules, RecordContext(working, parameters, time_ms, record))
+    goods_g = 0 if timeline.measure(GRAMS) is None else draft.on_vehicle_g()
+    return tare_of(draft, 0) + goods_g
 
 
 def required_documents(working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement) -> list[Coverage]:

@@ -9,8 +9,9 @@ from collections.abc import Iterator
 from heapq import nlargest
 
 from comity._contracts.catalogue import read_record
-from comity._contracts.escort.record import container_key, movement_key, seal_key, vehicle_key
+from comity._contracts.escort.record import container_key, decode_movement, movement_key, seal_key, vehicle_key
 from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.queries.lists import OPEN, phase_of
 from comity._contracts.queries.mentions import BATCH, Mention, mentions
 from comity._contracts.queries.work import LISTINGS
 from comity._ledger.chain.chain import Chain
@@ -57,16 +58,27 @@ class RecentMovements:
         self._scanned = 0
         # By identifier and MRN: the last entry that names both.
         self._named: dict[Mention, dict[str, int]] = {}
+        self._maybe_open: set[str] = set()
 
     def find(self, kind: str, text: str) -> list[LookupMatch]:
-        """Return the newest first. The number of an entry that is not at hand is 0."""
+        """Return the newest first. The number of an entry that is not at hand is 0.
+
+        An empty MRN finds all open movements that recent entries name.
+        """
         self._scan()
+        if (kind, text) == ("mrn", ""):
+            self._maybe_open = set(filter(self._is_open, self._maybe_open))
+            return [LookupMatch(movement_key(mrn), 0, 0, b"") for mrn in sorted(self._maybe_open)]
         named = dict(nlargest(_MOST_FOUND, self._named.get((kind, text), {}).items(), key=lambda each: each[1]))
         if kind == "mrn" and self._chain.state.get(movement_key(text)) is not None:
             named.setdefault(text, 0)
         if kind in _STATE_KEYS and (row := WorkingSet(self._chain.state).row(_STATE_KEYS[kind](text))):
             named.setdefault(str(row[0]), 0)
         return sorted((self._match(*each) for each in named.items()), key=lambda each: each.position, reverse=True)
+
+    def _is_open(self, mrn: str) -> bool:
+        raw = self._chain.state.get(movement_key(mrn))
+        return raw is not None and phase_of(decode_movement(raw).state) == OPEN
 
     def _scan(self) -> None:
         size = self._chain.size
@@ -76,6 +88,7 @@ class RecentMovements:
             kind = parse_statement_header(raw)[1] if raw.startswith(STATEMENT_START) else ""
             if kind.startswith("escort.") and kind != "escort.position":
                 statement = parse_statement(raw)
+                self._maybe_open.add(statement.sub)
                 for mention in mentions(kind, statement.sub, statement.payload):
                     if mention[0] != BATCH:
                         self._named.setdefault(mention, {})[statement.sub] = index

@@ -18,6 +18,7 @@ from comity._api.gateway.routes.common import AUTHENTICATION, CallerDep, Gateway
 from comity._api.gateway.routes.paging import list_response, position_of
 from comity._api.gateway.routes.proofs.proofs import STATUS_PROOF_RESPONSES, status_proof_response
 from comity._api.gateway.routes.subjects import ParticipantInPath
+from comity._api.gateway.upstream.recent import RecentMovementSource
 from comity._api.protocol.problems import Problem
 from comity._contracts.declaration.record import declaration_key
 from comity._contracts.escort.record import Movement, decode_movement
@@ -85,6 +86,19 @@ async def _movements(gateway: Gateway, states: Sequence[str], after: str) -> tup
     return [decode_movement(each.value) for each in reply.records], following
 
 
+async def _with_plates_in_use(gateway: Gateway, after: str) -> tuple[list[Movement], str | None]:
+    try:
+        return await _movements(gateway, UNDER_WAY, after)
+    except Problem as problem:
+        if problem.code != "index_incomplete":
+            raise
+        recent = await RecentMovementSource(gateway.pool).find("mrn", "", b"", 0)
+        if not recent.found:  # a validator of an earlier release always says so
+            raise
+    raws = await gateway.pool.records([match.key for match in recent.found])
+    return [decode_movement(raw) for raw in raws.values()], None
+
+
 def _filters(gateway: Gateway, caller: Principal, what: str) -> str:
     return "\n".join((gateway.config.origin, caller.id, "lanes", what))
 
@@ -123,13 +137,16 @@ async def list_expected_trucks(
     "/v1/lanes/plates",
     operation_id="listPlatesInUse",
     summary="Plates of the open movements whose route has this terminal",
-    description="For terminals. An offline lane never takes such a plate for a misreading of another.",
+    description=(
+        "For terminals. An offline lane never takes such a plate for a misreading of another. While the validators"
+        " rebuild their lists, only movements with a recent statement are listed."
+    ),
     response_model=PlatePage,
     responses={200: example({"plates": [{"id": "KZ/778ABC18"}], "next": None}), **_PROBLEMS},
 )
 async def list_plates_in_use(gateway: GatewayDep, caller: CallerDep, cursor: Cursor = None) -> Response:
     terminal, filters = await _terminal(gateway, caller.id), _filters(gateway, caller, "plates")
-    found, following = await _movements(gateway, UNDER_WAY, position_of(cursor, filters, gateway.cursors))
+    found, following = await _with_plates_in_use(gateway, position_of(cursor, filters, gateway.cursors))
     rows = plate_rows(each for each in found if is_on_open_route(terminal, each))
     return list_response("plates", rows, following, filters, gateway.cursors)
 

@@ -36,6 +36,7 @@ from comity._api.gateway.routes.spelling import require_one_of
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import contract_of, kind_parts, read_record
 from comity._contracts.equipment.subjects import ledger_subject
+from comity._contracts.escort.rules.queries import expected_gross_g
 from comity._contracts.kernel.machine import ROLES, Contract
 from comity._contracts.official_documents.kinds import document_kinds
 from comity._contracts.queries import lists
@@ -220,6 +221,11 @@ async def view_record(
     found: Found = (key, record, record_type.view(record))
     (described,) = await describe(gateway, caller, [found])
     await add_obstacles(gateway, caller, [described], [found])
+    if contract == "escort" and caller.sees_all:
+        time_ms = int(gateway.access.now_s * 1000)
+        described["expected_gross_g"] = await evaluate(
+            gateway, lambda working, parameters: expected_gross_g(working, parameters, time_ms, record)
+        )
     possible = (await _AllowedActions.of(gateway, caller)).possible(contract, record)
     document = {
         **described,

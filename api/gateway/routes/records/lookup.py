@@ -21,6 +21,7 @@ from comity._api.gateway.routes.common import (
     problems,
 )
 from comity._api.gateway.routes.paging import Limit, decode_cursor, encode_cursor, page_size
+from comity._api.gateway.upstream.current_movements import CurrentMovementSource
 from comity._api.gateway.upstream.recent import RecentMovementSource, lacks_index
 from comity._api.protocol.problems import Problem
 from comity._contracts.kernel.identify import MAX_TEXT_CHARS
@@ -75,7 +76,8 @@ def _identifier_query(description: str) -> object:
         "form. You get the whole history, newest first: for a container, each of its crossings. You get "
         "only records that you may see, each with all its identifiers, its key in the state, and the "
         "numbers of two entries: the one that began the record, and the last one that mentions the "
-        "identifier. You can get a proof of both."
+        "identifier. You can get a proof of both. A terminal that names a vehicle, container, seal, MRN or "
+        "participant gets only its open movements and the two newest closed ones."
     ),
     response_model=LookupPage,
     responses={
@@ -126,7 +128,10 @@ async def get_lookup(
     is_lane = TERMINAL in caller.roles
     urgent = [each for each in questions if each.kind in (_READ_BY_LANES if is_lane else ("vehicle",))]
     is_partial = bool(urgent) and cursor is None and lacks_index(gateway.pool)
-    if is_partial:
+    if is_lane and urgent and named:
+        source = CurrentMovementSource(gateway.pool)
+        page = await look_up(source, gateway.access, caller, urgent, start, page_size(gateway, limit))
+    elif is_partial:
         page = await look_up(
             RecentMovementSource(gateway.pool), gateway.access, caller, urgent, start, page_size(gateway, limit)
         )

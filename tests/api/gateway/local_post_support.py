@@ -1,0 +1,80 @@
+"""One side's gateway over real contracts and a validator's indexes, in one process and on the ledger's clock."""
+
+import secrets
+from contextlib import contextmanager
+
+import httpx
+from anyio.from_thread import start_blocking_portal
+
+from comity._api.gateway.config import GatewayConfig, ValidatorEndpoint
+from comity._api.gateway.core import Gateway
+from comity._api.gateway.server.http import create_app
+from comity._api.gateway.upstream.submit_results import Accepted
+from comity._ledger.statement import parse_statement, sign_statement
+from tests.api.conftest import bearer
+from tests.api.tales import key_of
+from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ
+from tests.figures.ledger_support import ChainedBorder, _LocalPool
+from tests.ledger.corridor import ORIGIN
+
+
+class LocalPost:
+    def __init__(self, authority, portal):
+        self.border = ChainedBorder(8)
+        self.officer, self.partner, self.terminal = (KZ, CN, GATE) if authority == "kz-kgd" else (CN, KZ, FAR)
+        endpoints = (ValidatorEndpoint(f"{authority}-1", "127.0.0.1", 1),)  # never dialled
+        config = GatewayConfig(name="gateway", authority=authority, origin=ORIGIN, validators=endpoints)
+        self.gateway = portal.call(
+            lambda: Gateway(config, _LocalPool(self.border, endpoints), wall_clock=lambda: self.border.now_ms / 1000)
+        )
+        self.gateway.pool.streams.submit = self._execute
+        self._http = httpx.AsyncClient(
+            transport=httpx.ASGITransport(create_app(self.gateway)), base_url="http://gateway"
+        )
+        self._portal = portal
+        self._entries = {}
+
+    def _execute(self, _, raw, callback):
+        is_duplicate = raw in self._entries
+        if not is_duplicate:
+            self._entries[raw] = (self.border.chain.size, self.border.height, self.border.now_ms)
+            assert self.border.take(parse_statement(raw)).name == "ACCEPTED"
+        callback(Accepted(*self._entries[raw], is_duplicate))
+
+    def request(self, method, path, who="", media_type="application/json", **body):
+        who = who or self.officer
+        now_s = self.border.now_ms // 1000
+        token = bearer(key_of(who), who, aud=ORIGIN, iat=now_s, exp=now_s + 60)
+        headers = {"authorization": f"Bearer {token}", "content-type": media_type}
+        return self._portal.call(lambda: self._http.request(method, f"/v1/{path}", headers=headers, **body))
+
+    def ask(self, path, who="", method="GET", **body):
+        response = self.request(method, path, who, **body)
+        assert response.status_code == 200, response.text
+        return response.json()
+
+    def sign(self, event, mrn, who="", **payload):
+        who = who or self.officer
+        fields = {"iat_s": self.border.now_ms // 1000, "cti": secrets.token_bytes(16), "payload": payload}
+        return sign_statement(key_of(who), kind=f"escort.{event}", iss=who, sub=mrn, **fields)
+
+    def submit(self, statement):
+        self.ask("statements?wait=committed", method="POST", media_type="application/cose", content=statement.raw)
+        return statement
+
+    def report(self, status):
+        return self.ask("lanes/status", self.terminal, "PUT", json=status)
+
+    def set_hold(self, mrn, held):
+        self.ask(f"movements/{mrn}/hold", method="PUT", json={"held": held})
+
+    def is_held(self, mrn):
+        return "hold" in self.ask(f"view/escort/{mrn}")
+
+
+@contextmanager
+def local_post(authority="kz-kgd"):
+    with start_blocking_portal() as portal:
+        post = LocalPost(authority, portal)
+        yield post
+        post.gateway.notices.close()
