@@ -290,6 +290,14 @@ class Operations:
     def _put_lane_photo(self, sha256: str, photo: bytes) -> None:
         self._run(self._driver._put(f"/v1/lanes/photos/{sha256}", "image/jpeg", photo))
 
+    def _set_truck_hold(self, mrn: str, *, held: bool) -> None:
+        path = f"/v1/movements/{exchange.segment(mrn)}/hold"
+        self._run(self._driver._put(path, "application/json", json.dumps({"held": held}).encode()))
+
+    def _obstacles(self, mrn: str) -> dict[str, Any]:
+        path = f"/v1/movements/{exchange.segment(mrn)}/obstacles"
+        return self._run(self._driver.document(path, authenticated=True))
+
     def _instructions(self, mrn: str) -> dict[str, Any]:
         path = f"/v1/movements/{exchange.segment(mrn)}/instructions"
         return self._run(self._driver.document(path, authenticated=True))

@@ -290,6 +290,14 @@ class AsyncOperations:
     async def _put_lane_photo(self, sha256: str, photo: bytes) -> None:
         await self._run(self._driver._put(f"/v1/lanes/photos/{sha256}", "image/jpeg", photo))
 
+    async def _set_truck_hold(self, mrn: str, *, held: bool) -> None:
+        path = f"/v1/movements/{exchange.segment(mrn)}/hold"
+        await self._run(self._driver._put(path, "application/json", json.dumps({"held": held}).encode()))
+
+    async def _obstacles(self, mrn: str) -> dict[str, Any]:
+        path = f"/v1/movements/{exchange.segment(mrn)}/obstacles"
+        return await self._run(self._driver.document(path, authenticated=True))
+
     async def _instructions(self, mrn: str) -> dict[str, Any]:
         path = f"/v1/movements/{exchange.segment(mrn)}/instructions"
         return await self._run(self._driver.document(path, authenticated=True))

@@ -48,6 +48,7 @@ from comity._api.gateway.metrics import GatewayMetrics
 from comity._api.gateway.queries import fetch_visible_statement, may_see_entry
 from comity._api.gateway.reference_check import ReferenceChecker
 from comity._api.gateway.rejection_filter import RejectionFilter
+from comity._api.gateway.signed_holds import SignedHolds
 from comity._api.gateway.upstream.feed import EntryFeed
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.read_barrier import ReadBarrier
@@ -148,6 +149,7 @@ class Gateway:
         )
         self.code_tables = CodeTables(config.code_tables)
         self.refusals = RejectionFilter(pool, access)
+        self.submit = SignedHolds(config.authority, self.lane_board.holds, pool, access, self.refusals.submit).submit
         self._release = current_release()  # now, before an upgrade replaces it on disk
         # Read once at startup, as TLS does.
         self.endings = _own_expiries(config)

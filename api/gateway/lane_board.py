@@ -5,7 +5,8 @@
 None of this is on the ledger or in Comity's backups. Gateways that share their storage show the same lanes.
 
 - A lane reports every three seconds, and every second while it has a stopped truck. After eight seconds without a
-  report it is silent: its trucks, photos and instructions are no longer shown. After an hour it is forgotten.
+  report it is silent: its trucks, photos and instructions are no longer shown. After 30 seconds it is in the
+  officers' queue, and after a day it is forgotten.
 - A photo of at most 2 MiB is kept while its truck is stopped or stands aside. One that has been erased is neither taken
   nor shown. The photo that the lane signs is kept with its statement, like any other.
 - An order that the lane has not fetched within ten seconds expires.
@@ -22,11 +23,15 @@ from typing import Any, Final
 
 from comity._api.gateway.files.notices import Notice, NoticeRules, NoticeStore
 from comity._api.gateway.gate_alerts import MAX_LANES, MAX_LANES_PER_TERMINAL
+from comity._api.gateway.truck_holds import TruckHolds, holds_naming
 from comity._api.protocol.lanes import MAX_ORDERS_PER_LANE, SILENT_AFTER_S
 from comity._api.protocol.problems import Problem
+from comity._contracts.escort.lane_steps import LANE_STEPS
 
 MAX_PHOTOS, MAX_PHOTOS_PER_LANE = 512, 48
-_STATES: Final = NoticeRules("lane", 3600.0, MAX_LANES, MAX_LANES_PER_TERMINAL, "too many lanes report their state")
+# A lane that only restarts calls nobody.
+_ALERT_AFTER_MS: Final = 30_000
+_STATES: Final = NoticeRules("lane", 86_400.0, MAX_LANES, MAX_LANES_PER_TERMINAL, "too many lanes report their state")
 _PHOTOS: Final = NoticeRules("lane_photo", 3600.0, MAX_PHOTOS, MAX_PHOTOS_PER_LANE, "too many photos of stopped trucks")
 _ORDERS: Final = NoticeRules("lane_order", 10.0, MAX_LANES, MAX_ORDERS_PER_LANE, "too many orders wait for this lane")
 
@@ -39,6 +44,20 @@ def _photos_in(status: Mapping[str, Any]) -> list[str]:
     return [photo["sha256"] for truck in status["trucks"] for photo in truck["photos"]][:MAX_PHOTOS_PER_LANE]
 
 
+def _assumed_orders(truck: Mapping[str, Any]) -> list[str]:
+    """A lane of 0.7.0 does not list its orders. It answers `not_now` to one that does not fit."""
+    orders = ["read_again", "aside"] if truck["in_lane"] and truck["action"] == "wait" else ["recall", "dismiss"]
+    return [*orders, "release" if truck["held"] else "hold"]
+
+
+def _milestones_at(step: str) -> list[str]:
+    if step not in LANE_STEPS:
+        return []
+    # A lane that seals also loads, and a truck may come to the entry without an offer.
+    earlier = {"seal": LANE_STEPS["load"].due, "accept": ("at_border",)}.get(step, ())
+    return [*earlier, *LANE_STEPS[step].due, *LANE_STEPS[step].done]
+
+
 class LaneBoard:
     """Calls block on the disk, and raise a Problem. `is_erased` takes the SHA-256 of a photo."""
 
@@ -46,17 +65,22 @@ class LaneBoard:
         self, notices: NoticeStore, is_erased: Callable[[bytes], bool], clock_s: Callable[[], float] = time.time
     ) -> None:
         self._notices, self._is_erased, self._clock_s = notices, is_erased, clock_s
+        self.holds = TruckHolds(notices, clock_s)
 
     def report(self, terminal: str, status: dict[str, Any]) -> dict[str, Any]:
-        """Store a lane's state. Return its open orders, and the photos that it should upload."""
+        """Store a lane's state. Return its open orders, this side's holds, and the photos that it should upload."""
         key, now_s, shown = _key(terminal, status["lane"]), self._clock_s(), _photos_in(status)
-        self._notices.put(_STATES, Notice(key, terminal, now_s, status))
+        state = {name: value for name, value in status.items() if name != "holds"}
+        self._notices.put(_STATES, Notice(key, terminal, now_s, state))
         kept = self._notices.senders(_PHOTOS, now_s)
         for name in [name for name, sender in kept.items() if sender == key and name not in shown]:
             self._notices.remove_notice(_PHOTOS, name)
         wanted = [each for each in shown if each not in kept and not self._is_erased(bytes.fromhex(each))]
         orders = (each for each in self._notices.all(_ORDERS, now_s) if each.sender == key)
+        holds = self.holds.all()
         return {
+            "holds": [{"id": hold.id, "names": hold.names, "by": hold.by} for hold in holds],
+            "lifted": self.holds.lifted_among(sorted({*status.get("holds", ())} - {hold.id for hold in holds})),
             "orders": [{"id": each.name, **each.content} for each in orders if each.name not in status["results"]],
             "wanted_photos": wanted[: max(0, MAX_PHOTOS - len(kept))],
         }
@@ -69,17 +93,46 @@ class LaneBoard:
             lane_ms, is_silent = status.pop("now_ms") + age_ms, age_ms >= SILENT_AFTER_S * 1000
             for truck in status["trucks"]:
                 truck["waited_ms"] = max(0, lane_ms - truck["since_ms"])
+                if truck.get("orders") is None:
+                    truck["orders"] = _assumed_orders(truck)
+            status["milestones"] = _milestones_at(status["step"])
             withheld: dict[str, Any] = {"trucks": [], "devices": []} if is_silent else {}
             rows.append({"terminal": notice.sender, **status, "age_ms": age_ms, "silent": is_silent, **withheld})
         return rows
 
+    def silence_alerts(self) -> list[dict[str, Any]]:
+        """Return a gate's alert for each lane that has stopped reporting."""
+        now_s = self._clock_s()
+        alert = {"why": "lane_silent", "detail": "", "movement": "", "there": [], "missing": [], "device": ""}
+        return [
+            {"terminal": notice.sender, "lane": notice.content["lane"], "since_ms": int(notice.at_s * 1000), **alert}
+            for notice in self._notices.all(_STATES, now_s)
+            if abs(now_s - notice.at_s) * 1000 >= _ALERT_AFTER_MS
+        ]
+
     def order(self, terminal: str, lane: str, order: dict[str, Any]) -> str:
-        """Leave an order for a lane, and return its id."""
-        if all(each["silent"] for each in self.lanes() if (each["terminal"], each["lane"]) == (terminal, lane)):
+        """Leave an order for a lane, and return its id. A hold or its lifting counts for every lane."""
+        status = next((row for row in self.lanes() if (row["terminal"], row["lane"]) == (terminal, lane)), None)
+        if status is None or status["silent"]:
             raise Problem("bad_request", "lane: it does not report to this gateway now, so the order was not sent")
         name = secrets.token_hex(8)
-        self._notices.put(_ORDERS, Notice(name, _key(terminal, lane), self._clock_s(), order))
+        truck = next((truck for truck in status["trucks"] if truck["visit"] == order.get("visit")), None)
+        with self._notices._transaction("notices"):
+            if truck and truck["orders"] and order["movement"] in ("", truck["movement"]):
+                self._change_holds(name, order, truck)
+            self._notices.put(_ORDERS, Notice(name, _key(terminal, lane), self._clock_s(), order))
         return name
+
+    def _change_holds(self, order_id: str, order: Mapping[str, Any], truck: Mapping[str, Any]) -> None:
+        known_as = [truck["movement"], truck["vehicle"]]  # all that a lane of 0.7.0 tells
+        if order["order"] == "hold":
+            for number, names in enumerate(truck.get("hold_names") or [known_as]):
+                self.holds.place(f"{order_id}-{number}", names, order["by"])
+        elif order["order"] == "release":
+            hold_ids = truck.get("holds")
+            if hold_ids is None:
+                hold_ids = [hold.id for hold in holds_naming(self.holds.all(), known_as)]
+            self.holds.lift(hold_ids, order["by"])
 
     def _lanes_showing(self, name: str) -> list[dict[str, Any]]:
         lanes = [each for each in self.lanes() if name in _photos_in(each)]

@@ -6,6 +6,8 @@ Action = Literal["go", "wait", "aside", "back_out", "return"]
 Order = Literal["read_again", "aside", "hold", "release", "recall", "dismiss"]
 # `gone`: that visit is over. `not_now`: the order does not fit where the truck is.
 OrderResult = Literal["done", "gone", "not_now"]
+# The incident by which an officer holds a truck, and the obstacle that a gateway shows for its own side's hold.
+CUSTOMS_HOLD: Final = "customs_hold"
 
 MAX_TRUCKS_ASIDE: Final = 20
 MAX_PHOTOS_PER_VISIT: Final = 6

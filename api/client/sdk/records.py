@@ -1277,6 +1277,14 @@ class StepObstacle(Record):
     version: int | None
 
 
+class SideHold(Record):
+    """The hold of this gateway's authority on a truck. Only that authority learns who has placed it."""
+
+    authority: str
+    by: str | None
+    since_ms: int
+
+
 class Refusal(Record):
     """A contract outcome that rejects a statement. `/v1/outcomes/{outcome_code}` explains it."""
 
@@ -1324,6 +1332,7 @@ class Work(Record):
 
     - `priority`: Why it is served before others.
     - `obstacles`: For customs, in the queue and in a view.
+    - `answer_first`: The findings of a held truck that your `resume` would confirm.
     """
 
     key: str
@@ -1335,6 +1344,8 @@ class Work(Record):
     urgent: bool | None
     priority: str | None
     obstacles: list[StepObstacle] | None
+    hold: SideHold | None
+    answer_first: list[int] | None
     record: dict[str, Any]
     possible: list[PossibleEvent]
 

@@ -1125,6 +1125,13 @@ export interface StepObstacle {
   version: number | null;
 }
 
+/** The hold of this gateway's authority on a truck. Only that authority learns who has placed it. */
+export interface SideHold {
+  authority: string;
+  by: string | null;
+  since_ms: number;
+}
+
 /** A contract outcome that rejects a statement. `/v1/outcomes/{outcome_code}` explains it. */
 export interface Refusal {
   outcome_code: number;
@@ -1172,6 +1179,9 @@ export interface Work {
   priority?: string | null;
   /** For customs, in the queue and in a view. */
   obstacles?: Array<StepObstacle>;
+  hold?: SideHold | null;
+  /** The findings of a held truck that your `resume` would confirm. */
+  answer_first?: Array<number>;
   record: Record<string, any>;
   possible: Array<PossibleEvent>;
 }

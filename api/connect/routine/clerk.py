@@ -21,6 +21,7 @@ from comity._api.connect.routine.referrals import referral_of
 from comity._api.connect.routine.sampling import is_kept_back, is_selected_and_unstarted
 from comity._api.connect.session import Session
 from comity._api.connect.store import Store
+from comity._api.protocol.lanes import CUSTOMS_HOLD
 from comity._api.protocol.routine import MAX_RECORDS_LEFT_TO_OFFICERS
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
@@ -161,7 +162,20 @@ class RoutineClerk:
                 return key, self._signer.sign(intent, self._records.cti(intent)).statement
         return None
 
+    def _is_held(self, statement: Statement) -> bool:
+        """Only the gateway knows a hold that the ledger could not take, or that the other side has resumed."""
+        contract, _, event = statement.kind.partition(".")
+        if contract != "escort" or event == "plan" or "left_to_officer" in statement.payload:
+            return False
+        obstacles = self._session.ledger.client._obstacles(statement.sub)["obstacles"]
+        return any(obstacle["kind"] == CUSTOMS_HOLD for obstacle in obstacles)
+
     def _send(self, key: str, statement: Statement) -> None:
+        if self._is_held(statement):
+            with self._store.transaction():
+                self._agenda.put(key, "an officer holds the truck")
+            self._left.add(key)
+            return
         (result,) = send_in_order(self._session.ledger.client, [statement.raw])
         if isinstance(result, Receipt):
             _log.info("routine: signed %s about %s", statement.kind, statement.sub)

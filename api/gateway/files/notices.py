@@ -41,6 +41,7 @@ DIRECTORY_MODE = 0o700
 RETRY_AFTER_MS = 60_000
 _OUTAGE_RETRY_MS = 2_000
 _LONGEST_TTL_S = 3_600.0
+LASTING_KINDS = ("truck_hold", "lifted_hold")  # those of `api.gateway.truck_holds`, which outlive that time
 KEY_BYTES = 32
 # Gateways of several releases may use one file: tables and columns may be added, and none changed.
 _TABLES = """

@@ -8,6 +8,8 @@ from pydantic import BaseModel, ConfigDict, Field
 
 from comity._api.gateway.models.records import Model
 from comity._api.protocol.lanes import (
+    MAX_HOLDS,
+    MAX_HOLDS_PER_ORDER,
     MAX_ORDERS_PER_LANE,
     MAX_PHOTOS_PER_VISIT,
     MAX_TRUCKS_ASIDE,
@@ -19,6 +21,7 @@ from comity._api.protocol.lanes import (
 SHA256_PATTERN = r"^[0-9a-f]{64}$"
 Text = Annotated[str, Field(max_length=200)]
 Name = Annotated[str, Field(min_length=1, max_length=200, pattern=r"^[^\x00]+$")]
+Texts = Annotated[list[Text], Field(max_length=16)]
 Mrn = Annotated[str, Field(pattern=r"^([0-9A-Z]{18})?$")]
 Number = Annotated[int, Field(strict=True, ge=0, lt=2**53)]
 
@@ -31,6 +34,7 @@ class LaneSeal(BaseModel):
 class LaneReading(BaseModel):
     vehicle: Text
     other_plates: Annotated[list[Text], Field(max_length=16)] = []
+    reported_plates: Texts = Field([], description="As the cameras sent them.")
     trailer: Text
     containers: Annotated[list[Text], Field(max_length=16)]
     seals: Annotated[list[LaneSeal], Field(max_length=16)]
@@ -65,6 +69,11 @@ class LaneTruck(BaseModel):
     why: Text = Field(description="What has stopped it, as in a gate's alert; empty if nothing has.")
     detail: Text
     held: bool
+    holds: list[Name] | None = Field(None, max_length=16, description="The ids of the holds that concern it.")
+    hold_names: list[Texts] = Field(
+        [], max_length=MAX_HOLDS_PER_ORDER, description="The holds that `hold` would place."
+    )
+    orders: Texts | None = Field(None, description="Those that are possible now.")
     overdue: bool
     read: LaneReading
     photos: Annotated[list[LanePhoto], Field(max_length=MAX_PHOTOS_PER_VISIT)]
@@ -80,6 +89,7 @@ class _LaneState(BaseModel):
 
 class LaneStatus(_LaneState):
     now_ms: Number
+    holds: list[Name] = Field([], max_length=MAX_HOLDS, description="The ids of the holds that the lane keeps.")
     trucks: Annotated[list[LaneTruck], Field(max_length=MAX_TRUCKS_ASIDE + 1)]
 
 
@@ -93,6 +103,7 @@ class LiveLane(_LaneState):
     terminal: str
     age_ms: int
     silent: bool
+    milestones: list[str] = Field([], description="Those of the movements whose trucks may stand here.")
     trucks: list[LiveTruck]
 
 
@@ -122,7 +133,19 @@ class LaneOrder(Model):
     by: str
 
 
+class LaneHold(Model):
+    id: str
+    names: list[str]
+    by: str
+
+
+class HoldState(Model):
+    held: bool
+
+
 class LaneAnswer(Model):
+    holds: list[LaneHold] = Field([], description="All holds of this side.")
+    lifted: list[str] = Field([], description="Those of the lane's holds that an officer has lifted.")
     orders: list[LaneOrder]
     wanted_photos: list[str]
 

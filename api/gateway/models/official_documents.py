@@ -85,7 +85,7 @@ class RequiredDocuments(BaseModel):
 
 
 class Obstacle(BaseModel):
-    kind: str = Field(description="A kind of finding, or `finding` for one that is open.")
+    kind: str = Field(description="A kind of finding, `finding` for an open one, or this side's `customs_hold`.")
     subject: str | None = Field(description="A UCR, a seal or the like; the number of an open finding.")
     outcome: str
     meaning: str

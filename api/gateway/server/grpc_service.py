@@ -103,7 +103,7 @@ class SubmitSession:
                 self._push(_refusal(self._gateway.id_of(raw), fault))
                 continue
             self._unanswered += 1
-            self._gateway.refusals.submit(signed.id, raw, partial(self._answered, signed.id, until_final))
+            self._gateway.submit(signed.id, raw, partial(self._answered, signed.id, until_final))
 
     async def _room_for_more(self) -> None:
         """Yield to other tasks, then wait until the gRPC stream has capacity for more statements."""

@@ -27,6 +27,7 @@ from comity._nodes.cli.sending import send_one
 from comity._nodes.cli.session import Session, with_decision
 from comity._nodes.cli.statements import defaults
 from comity._nodes.cli.statements.options import check_complete, is_typeable, options_of, payload_of
+from comity._nodes.cli.statements.truck_holds import settle_without_ledger
 from comity._nodes.cli.subject_completion import completer
 from comity._nodes.cli.subjects import NOUNS, subject_of
 
@@ -39,6 +40,7 @@ _MORE_HELP = {
     "corridor gives the route, its width and its time limits, and the posts if only one pair fits.",
     _REQUEST: "Without REQUEST, a reference is made and printed. `comity movement requests` shows the answer.",
     "escort.amend": "Without --tare, another tractor or trailer gets the tare that is attested in the register.",
+    "escort.resume": "It also lifts this side's hold. Answer a held truck's findings first.",
     "declaration.register": "In the console, this step is called Receive.",
 }
 
@@ -111,6 +113,8 @@ def decide(session: Session, kind: str, subject: str, payload: dict[str, Any], *
     if kind == _PLAN and "guarantee" in payload and not session.as_json:
         amount = money_text(payload["guarantee"])
         click.echo(f"the guarantee is {amount}: its amount is given in the currency's smallest unit", err=True)
+    if settle_without_ledger(session, kind, subject, payload):
+        return
     key, fields = private_key(session.key), dict[str | int, Any](payload.items())
     statement = signed_statement(key, kind, session.participant, subject, fields, client=session.client)
     try:

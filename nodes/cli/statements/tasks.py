@@ -47,9 +47,9 @@ def _with_fields(kind: str, *names: str) -> Callable[[click.Command], click.Comm
 @click.option("--reason", "--note", help="Why. It can never be erased: do not name a person.")
 @with_decision
 def hold(session: Session, truck: str, reason: str | None, **given: Any) -> None:
-    """Stop a truck, until an officer signs `resume`.
+    """Stop a truck at every lane of this side, until one of its officers runs `resume`.
 
-    The trip must have started. While the link between the authorities is down, use `comity bridge stop`.
+    It is also signed if the ledger accepts it. For a lane that cannot reach its gateway, use `comity bridge stop`.
     """
     kind = "escort.incident"
     payload = payload_of(schema_of(kind), given) | {"code": "customs_hold"} | ({"note": reason} if reason else {})

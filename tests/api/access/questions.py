@@ -239,6 +239,7 @@ def _of_writers(story: s.Story[Any]) -> Iterator[Question]:
     yield Question(f"/v1/lanes/photos/{'0' * 64}", "", "PUT", b"no photo", "image/jpeg", sided=True)
     yield Question(f"/v1/lanes/photos/{LANE_PHOTO}")
     yield Question(f"/v1/movements/{s.MRN}/instructions", sided=True)
+    yield Question(f"/v1/movements/{s.MRN}/hold", "", "PUT", b"{}", "application/json", sided=True)
     yield Question("/v1/lanes/trucks")
     yield Question("/v1/lanes/plates")
     yield Question(f"/v1/lanes/keys/{s.GATE}")

@@ -34,9 +34,11 @@ from comity._api.gateway.routes.common import (
 from comity._api.gateway.routes.downloads import Download, download_headers
 from comity._api.gateway.routes.files.attachments import Sha256, attachment_hash
 from comity._api.gateway.routes.files.documents import served_media_type
+from comity._api.gateway.routes.held_trucks import HELD_HERE, hold_on
 from comity._api.gateway.routes.proofs.proofs import STATUS_PROOF_RESPONSES, status_proof_response
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.subjects import MrnInPath, UcrInPath, check_sees_declaration, check_sees_movement
+from comity._api.protocol.lanes import CUSTOMS_HOLD
 from comity._api.protocol.problems import Problem
 from comity._contracts.declaration.record import load_declaration
 from comity._contracts.declaration.required_documents import declaration_coverage, draft_goods
@@ -281,6 +283,7 @@ async def _may_see_documents(gateway: Gateway, caller: Principal, ucr: str, carr
 async def get_movement_obstacles(mrn: MrnInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
     await check_sees_movement(gateway, caller, mrn)
     time_ms = _now_ms(gateway)
+    holds = await gateway.lane_board.holds.known()
 
     def read(working: WorkingSet, parameters: Parameters) -> dict[str, Any]:
         record = _found(load_movement(working, mrn))
@@ -295,6 +298,9 @@ async def get_movement_obstacles(mrn: MrnInPath, gateway: GatewayDep, caller: Ca
             }
             for each in crossing_obstacles(working, parameters, time_ms, record)
         ]
+        if hold_on(holds, record):
+            held = {"kind": CUSTOMS_HOLD, "outcome": "may_not_pass", "meaning": HELD_HERE}
+            obstacles.append({**held, "subject": None, "summary": None, "detail": None})
         return {"may_cross": not obstacles if awaits_crossing(working, record) else None, "obstacles": obstacles}
 
     return json_response(await evaluate(gateway, read), 200, NO_STORE)

@@ -207,7 +207,7 @@ async def _submit_one(gateway: Gateway, raw: bytes, until_final: bool, deadline_
         raise Problem("empty_body")
     signed = gateway.signed(raw)
     await _require(gateway, signed, deadline_s)
-    batch = SubmissionBatch(gateway.pool, [signed], gateway.refusals.submit, until_final=until_final)
+    batch = SubmissionBatch(gateway.pool, [signed], gateway.submit, until_final=until_final)
     (submitted,) = await batch.wait(deadline_s - asyncio.get_running_loop().time())
     gateway.metrics.count_answer(submitted.answer)
     problem = problem_of(submitted.answer)
@@ -243,7 +243,7 @@ async def _submit_sequence(gateway: Gateway, data: bytes, until_final: bool, dea
             if problem.is_for_later:
                 retry_after_ms = max(retry_after_ms, problem.retry_after_ms, 1)
     submitted = iter(
-        await SubmissionBatch(gateway.pool, good, gateway.refusals.submit, until_final=until_final).wait(
+        await SubmissionBatch(gateway.pool, good, gateway.submit, until_final=until_final).wait(
             deadline_s - asyncio.get_running_loop().time()
         )
     )

@@ -12,6 +12,7 @@ from fastapi.responses import Response
 
 from comity._api.gateway.core import STATUS_PROOF_TYPE
 from comity._api.gateway.routes.common import AUTHENTICATION, COSE, NO_STORE, CallerDep, GatewayDep, problems
+from comity._api.gateway.routes.held_trucks import refuse_pass_if_held
 from comity._api.gateway.routes.log.statements import StatementId, statement_id_of
 from comity._api.gateway.routes.records.records import get_participant
 from comity._api.gateway.routes.subjects import (
@@ -186,4 +187,5 @@ async def get_pass(
     except Problem as problem:
         if problem.code != "not_found" or form < 3 or not await gateway.access.expects_to_accept(caller, mrn):
             raise
+    await refuse_pass_if_held(gateway, caller, mrn)
     return Response(await gateway.crossing_pass(mrn, form), media_type=PASS_TYPE, headers=NO_STORE)

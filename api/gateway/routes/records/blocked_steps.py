@@ -9,7 +9,9 @@ from typing import Any
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.records.summaries import Found
+from comity._api.gateway.routes.held_trucks import hold_fields, hold_on
 from comity._api.gateway.routes.remote_state import evaluate
+from comity._api.protocol.lanes import CUSTOMS_HOLD
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, load_movement
@@ -27,8 +29,12 @@ _STEP_IN_PHASE = {PLANNED: "start", DEPARTING: "offer", OFFERED: "accept"}
 async def add_obstacles(
     gateway: Gateway, caller: Principal, rows: Sequence[dict[str, Any]], found: Sequence[Found]
 ) -> None:
-    """Give `obstacles` to the rows of trucks that wait to start, to be offered or to be taken over."""
-    waiting = [(row, record) for row, (_, record, _) in zip(rows, found, strict=True) if _awaits_step(row, record)]
+    """Give `obstacles` to the rows of trucks that wait to start, to be offered or to be taken over. Add holds."""
+    trucks = [(row, record) for row, (_, record, _) in zip(rows, found, strict=True) if isinstance(record, Movement)]
+    holds = await gateway.lane_board.holds.known() if trucks else []
+    for row, record in trucks:
+        row.update(hold_fields(gateway, caller, hold_on(holds, record), record))
+    waiting = [(row, record) for row, record in trucks if _awaits_step(row, record)]
     lists = await obstacles_of(gateway, caller, [record for _, record in waiting])
     for (row, _), obstacles in zip(waiting, lists, strict=True):
         row["obstacles"] = obstacles
@@ -40,6 +46,11 @@ async def obstacles_of(gateway: Gateway, caller: Principal, records: Sequence[Mo
         return []
     time_ms = int(gateway.access.now_s * 1000)
     lists = await evaluate(gateway, lambda working, parameters: _obstacles(working, parameters, time_ms, records))
+    holds = await gateway.lane_board.holds.known()
+    for record, obstacles in zip(records, lists, strict=True):
+        if hold_on(holds, record) and (step := _STEP_IN_PHASE.get(timeline_of(record).phase)):
+            unused = dict.fromkeys(("subject", "summary", "recognition_by", "version"))
+            obstacles.append({"event": step, "kind": CUSTOMS_HOLD, **unused})
     hidden = {} if caller.sees_all else {"recognition_by": None, "version": None}
     return [[each | hidden for each in obstacles] for obstacles in lists]
 
@@ -99,8 +110,6 @@ def _obstacles(
     return lists
 
 
-def _awaits_step(row: dict[str, Any], record: Any) -> bool:
-    if not isinstance(record, Movement):
-        return False
+def _awaits_step(row: dict[str, Any], record: Movement) -> bool:
     awaits_start = any(task["event"].split()[0].rstrip(",") == "start" for task in row["tasks"])
     return awaits_start or timeline_of(record).phase in (DEPARTING, OFFERED)

@@ -28,6 +28,7 @@ from comity._api.gateway.routes.common import (
     json_response,
     problems,
 )
+from comity._api.gateway.routes.held_trucks import refuse_pass_if_held
 from comity._api.gateway.routes.paging import Limit, list_response, page_size, position_of
 from comity._api.gateway.routes.records.blocked_steps import obstacles_of
 from comity._api.gateway.routes.reports.filters import PostDep
@@ -319,6 +320,7 @@ async def list_trips(
 )
 async def get_pass_code(mrn: MrnInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
     await check_sees_movement(gateway, caller, mrn)
+    await refuse_pass_if_held(gateway, caller, mrn)
     raw = await gateway.crossing_pass(mrn)
     facts, text = parse_pass(raw).facts, encode_pass_code(raw)
     code = await gateway.work.pass_codes.run(caller, lambda: segno.make(text, error="l", micro=False))

@@ -187,6 +187,8 @@ async def list_gates(gateway: GatewayDep, caller: CallerDep, post: PostDep = "")
     if {OFFICER, SYSTEM}.isdisjoint(caller.roles) or caller.authority != gateway.config.authority:
         raise Problem("not_found")
     gates = await in_storage_thread(gateway.attended.rows)
+    gates += await in_storage_thread(gateway.lane_board.silence_alerts)
+    gates.sort(key=lambda gate: gate["since_ms"])
     return json_response({"gates": await at_post(gateway, gates, post) if post else gates}, 200, NO_STORE)
 
 

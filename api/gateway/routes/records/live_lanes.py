@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import secrets
 from typing import Annotated, Any, cast
 
 from fastapi import APIRouter, Path, Request
@@ -30,6 +31,7 @@ from comity._api.gateway.routes.records.gates import Told, at_post
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.subjects import MrnInPath, check_sees_movement
+from comity._api.gateway.truck_holds import holds_naming, names_of
 from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.base.guards import may_act_on_route
@@ -40,7 +42,7 @@ from comity._contracts.proofs.expected_trucks import plate_rows
 from comity._contracts.registry.record import load_participant
 from comity._ledger.errors import Malformed
 
-MAX_STATUS_BYTES = 128 * 1024
+MAX_STATUS_BYTES = 256 * 1024
 MAX_ORDER_BYTES = 2 * 1024
 
 router = APIRouter(tags=["gates"])
@@ -131,6 +133,39 @@ async def order_lane(request: Request, gateway: GatewayDep, caller: CallerDep) -
     return json_response(
         {"id": await in_storage_thread(gateway.lane_board.order, given.terminal, given.lane, order)}, 200, NO_STORE
     )
+
+
+async def _names_to_hold(gateway: Gateway, caller: Principal, mrn: str) -> list[str]:
+    _require(OFFICER, gateway, caller)
+    await check_sees_movement(gateway, caller, mrn)
+    record = await evaluate(gateway, lambda working, _: load_movement(working, mrn))
+    if record is None:
+        raise Problem("not_found")
+    return names_of(record)
+
+
+@router.put(
+    "/v1/movements/{mrn}/hold",
+    operation_id="setTruckHold",
+    summary="Place or lift this side's hold on a truck",
+    description=(
+        "For officers of this gateway's authority. It works without the other side, and changes nothing on the ledger."
+        " Their incident `customs_hold` and their `resume` do the same once the ledger has accepted them."
+    ),
+    openapi_extra=_body(models.HoldState, {"held": True}),
+    response_model=models.HoldState,
+    responses={200: example({"held": True}), **problems(*_WRITING, "bad_identifier")},
+)
+async def set_truck_hold(mrn: MrnInPath, request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
+    names = await _names_to_hold(gateway, caller, mrn)
+    wanted = await read_model(request, models.HoldState, MAX_ORDER_BYTES)
+    holds = gateway.lane_board.holds
+    if wanted.held:
+        await in_storage_thread(holds.place, secrets.token_hex(8), names, caller.id)
+    else:
+        placed = holds_naming(await in_storage_thread(holds.all), names)
+        await in_storage_thread(holds.lift, [hold.id for hold in placed], caller.id)
+    return json_response({"held": wanted.held}, 200, NO_STORE)
 
 
 @router.put(

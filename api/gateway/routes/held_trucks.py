@@ -1,0 +1,51 @@
+"""What this side's hold changes in the answers about a truck."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from comity._api.gateway.access.access import Principal
+from comity._api.gateway.core import Gateway
+from comity._api.gateway.truck_holds import TruckHold, holds_naming, names_of
+from comity._api.protocol.lanes import CUSTOMS_HOLD
+from comity._api.protocol.problems import Problem
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import Movement, decode_movement, movement_key
+from comity._contracts.escort.rules.answers import answerable
+from comity._contracts.escort.timeline import CLOSED, HELD
+from comity._contracts.kernel.machine import OFFICER, TERMINAL
+
+HELD_HERE = "an officer of this side holds the truck"
+
+
+def hold_on(holds: Sequence[TruckHold], record: Movement) -> TruckHold | None:
+    """Return the oldest hold on a movement. A vehicle's hold does not show on the trips that it has finished."""
+    if not holds:
+        return None
+    names = [record.plan.mrn] if timeline_of(record).phase == CLOSED else names_of(record)
+    return next(iter(holds_naming(holds, names)), None)
+
+
+def hold_fields(gateway: Gateway, caller: Principal, hold: TruckHold | None, record: Movement) -> dict[str, Any]:
+    """Return `hold` and `answer_first` of a record's description, where they apply."""
+    fields: dict[str, Any] = {}
+    authority = gateway.config.authority
+    if hold is not None:
+        by = hold.by if caller.sees_all and caller.authority == authority else None
+        fields["hold"] = {"authority": authority, "by": by, "since_ms": int(hold.at_s * 1000)}
+    timeline = timeline_of(record)
+    is_signed = HELD in timeline.flags and any(incident.code == CUSTOMS_HOLD for incident in record.incidents)
+    if OFFICER in caller.roles and (hold is not None or is_signed):
+        fields["answer_first"] = [finding.number for finding in answerable(timeline, caller.authority)]
+    return fields
+
+
+async def refuse_pass_if_held(gateway: Gateway, caller: Principal, mrn: str) -> None:
+    """This side's lanes know the hold, and need the pass in case it is lifted during an outage."""
+    if TERMINAL in caller.roles and caller.authority == gateway.config.authority:
+        return
+    if holds := await gateway.lane_board.holds.known():
+        raws = await gateway.pool.records([movement_key(mrn)])
+        if any(hold_on(holds, decode_movement(raw)) for raw in raws.values()):
+            raise Problem("may_not_pass", HELD_HERE)

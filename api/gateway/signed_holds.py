@@ -1,0 +1,82 @@
+"""Makes this side's holds follow the statements that its officers send through this gateway, from any program."""
+
+from __future__ import annotations
+
+import asyncio
+
+import structlog
+
+from comity._api.gateway.access.access import AccessControl
+from comity._api.gateway.files.storage.threads import in_storage_thread
+from comity._api.gateway.truck_holds import TruckHolds, holds_naming, names_of
+from comity._api.gateway.upstream.channel import Callback
+from comity._api.gateway.upstream.pool import ValidatorPool
+from comity._api.gateway.upstream.submission import Submit
+from comity._api.gateway.upstream.submit_results import Accepted, Answer
+from comity._api.protocol.lanes import CUSTOMS_HOLD
+from comity._api.protocol.problems import Problem
+from comity._contracts.escort.record import HELD, Movement, decode_movement, movement_key
+from comity._ledger.statement import Statement, parse_statement, parse_statement_header
+
+_INCIDENT = "escort.incident"
+_RESUME = "escort.resume"
+_UNDO = "escort.undo"
+
+log = structlog.get_logger("comity.api.gateway.signed_holds")
+
+
+class SignedHolds:
+    def __init__(
+        self, authority: str, holds: TruckHolds, pool: ValidatorPool, access: AccessControl, forward: Submit
+    ) -> None:
+        self._authority = authority
+        self._holds = holds
+        self._pool = pool
+        self._access = access
+        self._forward = forward
+        self._in_order = asyncio.Lock()
+        self._tasks: set[asyncio.Task[None]] = set()
+
+    def submit(self, statement_id: bytes, raw: bytes, callback: Callback) -> None:
+        """Forward a statement. If it places or lifts a hold, that is stored before `callback` is called."""
+
+        def answered(answer: Answer) -> None:
+            if not isinstance(answer, Accepted):
+                callback(answer)
+                return
+            task = asyncio.create_task(self._follow(parse_statement(raw), answer, callback))
+            self._tasks.add(task)
+            task.add_done_callback(self._tasks.discard)
+
+        kind = parse_statement_header(raw)[1]
+        is_hold = kind == _INCIDENT and parse_statement(raw).payload.get("code") == CUSTOMS_HOLD
+        self._forward(statement_id, raw, answered if is_hold or kind in (_RESUME, _UNDO) else callback)
+
+    async def _follow(self, statement: Statement, answer: Accepted, callback: Callback) -> None:
+        key = movement_key(statement.sub)
+        try:
+            async with self._in_order:
+                signer = await self._access.principal(statement.iss, statement.kid)
+                raw = (await self._pool.records([key])).get(key)
+                if raw and signer and signer.authority == self._authority:
+                    await in_storage_thread(self._apply, statement, answer, decode_movement(raw))
+        except Problem as problem:  # the statement stands, and in either case the truck is still stopped
+            log.error("hold_not_updated", movement=statement.sub, error=str(problem))
+        finally:
+            callback(answer)
+
+    def _apply(self, statement: Statement, answer: Accepted, record: Movement) -> None:
+        """Anybody who has an old statement can send it again, which must neither hold nor free the truck."""
+        if statement.kind == _INCIDENT:
+            if not answer.duplicate or record.state == HELD:
+                self._holds.place(statement.id_hex, names_of(record), statement.iss, answer.index)
+            return
+        holds = holds_naming(self._holds.all(), names_of(record))
+        signed = [hold for hold in holds if 0 < hold.entry < answer.index]
+        if statement.kind == _UNDO:
+            signed = [hold for hold in signed if bytes.fromhex(hold.id) == statement.payload.get("statement")]
+            holds = [hold for hold in holds if any(hold.by == undone.by for undone in signed)]
+        # A statement may have waited out an outage. Its signer knew nothing of the holds that were placed meanwhile.
+        known_s = max([min(statement.iat_s + 1, answer.block_time_ms / 1000), *(hold.at_s for hold in signed)])
+        unsigned = [hold for hold in holds if not hold.entry and hold.at_s <= known_s]
+        self._holds.lift([hold.id for hold in (*signed, *unsigned)], statement.iss)

@@ -1,0 +1,85 @@
+"""Stores the holds that this authority's officers have placed on trucks.
+
+### This side's holds
+
+A hold lasts until an officer of this side lifts it, and also stops that vehicle's next trip. It needs no link to the
+other side. Gateways that share their storage have the same holds, and one without an attachments folder forgets them
+when it stops. They are not in Comity's backups, but a lane keeps its copy until it is told that the hold was lifted.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
+from typing import Final, NamedTuple
+
+from comity._api.gateway.files.notices import LASTING_KINDS, Notice, NoticeRules, NoticeStore
+from comity._api.gateway.files.storage.threads import in_storage_thread
+from comity._api.protocol.lanes import MAX_HOLDS
+from comity._api.protocol.problems import Problem
+from comity._contracts.escort.record import Movement
+
+_HELD_KIND, _LIFTED_KIND = LASTING_KINDS
+_HELD: Final = NoticeRules(_HELD_KIND, math.inf, MAX_HOLDS, MAX_HOLDS, "too many trucks are held: lift some holds")
+# A lifting is stored, because a hold may also be unknown here after the storage was lost.
+_LIFTED: Final = NoticeRules(_LIFTED_KIND, 366 * 86_400.0, 10**6, 10**6, "too many holds were lifted within a year")
+
+
+class TruckHold(NamedTuple):
+    """It concerns a truck with any of the `names`. `entry` is the log index of its statement, or 0 without one."""
+
+    id: str
+    by: str
+    at_s: float
+    names: Sequence[str]
+    entry: int
+
+
+def names_of(record: Movement) -> list[str]:
+    return [record.plan.mrn, record.vehicle]
+
+
+def holds_naming(holds: Iterable[TruckHold], names: Sequence[str]) -> list[TruckHold]:
+    return [hold for hold in holds if any(name in hold.names for name in names)]
+
+
+class TruckHolds:
+    """All calls but `known` block on the disk, and raise a Problem."""
+
+    def __init__(self, notices: NoticeStore, clock_s: Callable[[], float]) -> None:
+        self._notices = notices
+        self._clock_s = clock_s
+        self._last_read: list[TruckHold] = []
+
+    def all(self) -> list[TruckHold]:
+        """Return the holds, oldest first."""
+        notices = self._notices.all(_HELD, self._clock_s())
+        holds = [TruckHold(name, by, at_s, content["names"], content["entry"]) for name, by, at_s, content in notices]
+        self._last_read = holds
+        return holds
+
+    async def known(self) -> list[TruckHold]:
+        """Return the holds, or those last read while the storage is down, so that other trucks keep crossing."""
+        with suppress(Problem):
+            return await in_storage_thread(self.all)
+        return self._last_read
+
+    def place(self, hold_id: str, names: Sequence[str], by: str, entry: int = 0) -> None:
+        """Store a hold, unless it has been stored before."""
+        now_s = self._clock_s()
+        content = {"names": [name for name in names if name], "entry": entry}
+        with self._notices._transaction("notices"):
+            if content["names"] and not any(self._notices.one(rules, hold_id, now_s) for rules in (_HELD, _LIFTED)):
+                self._notices.put(_HELD, Notice(hold_id, by, now_s, content))
+            self.all()  # for `known`
+
+    def lift(self, hold_ids: Iterable[str], by: str) -> None:
+        with self._notices._transaction("notices"):
+            for hold_id in hold_ids:
+                self._notices.put(_LIFTED, Notice(hold_id, by, self._clock_s(), {}))
+                self._notices.remove_notice(_HELD, hold_id)
+            self.all()  # for `known`
+
+    def lifted_among(self, hold_ids: Iterable[str]) -> list[str]:
+        return [hold_id for hold_id in hold_ids if self._notices.one(_LIFTED, hold_id, self._clock_s())]

@@ -1,0 +1,157 @@
+"""An officer's hold binds this side until this side lifts it, however it was placed."""
+
+from contextlib import closing
+from types import SimpleNamespace
+from unittest import mock
+
+import click
+import pytest
+
+from comity._api.connect.config import Routine, RoutineRule
+from comity._api.connect.routine import clerk
+from comity._api.connect.store import Store
+from comity._api.gateway.files.notices import NoticeStore
+from comity._api.gateway.lane_board import LaneBoard
+from comity._api.protocol.problems import Problem
+from comity._nodes.cli.statements.truck_holds import settle_without_ledger
+from tests.api.gateway.local_post_support import local_post
+from tests.api.lane_status_support import status_of
+from tests.api.people import MRNS
+from tests.contracts.escort.v4.post_support import CN, GATE, KZ, KZ_SYSTEM, STEPPE
+
+HOLD = {"code": "customs_hold"}
+
+
+@pytest.fixture(params=["kz-kgd", "cn-gacc"])
+def post(request):
+    with local_post(request.param) as post:
+        yield post
+
+
+from_departure = pytest.mark.parametrize("post", ["kz-kgd"], indirect=True)
+
+
+def trip(post, state="offered"):
+    return post.border.trip(post.border.declare(), state)
+
+
+def test_a_hold_without_the_ledger_shows_wherever_the_truck_does(post):
+    mrn, other = trip(post), trip(post)
+    for who in (post.partner, post.terminal, STEPPE):
+        assert post.request("PUT", f"movements/{mrn}/hold", who, json={"held": True}).status_code == 404
+    post.set_hold(mrn, True)
+    (hold,) = post.report(status_of(other))["holds"]
+    assert hold["names"] == [mrn, post.border.movement(mrn).vehicle]
+    assert [post.ask(f"movements/{name}/obstacles")["may_cross"] for name in (mrn, other)] == [False, True]
+    for path in ("pass", "pass/code"):
+        assert "holds the truck" in post.request("GET", f"movements/{mrn}/{path}", STEPPE).text
+    assert [post.ask(f"view/escort/{mrn}", who)["hold"]["by"] for who in ("", STEPPE)] == [post.officer, None]
+    assert [row["subject"] for row in post.ask("work", CN)["work"] if "hold" in row] == [mrn]
+    post.set_hold(mrn, False)
+    answer = post.report(status_of(other) | {"holds": [hold["id"], "unknown"]})
+    assert (answer["holds"], answer["lifted"]) == ([], [hold["id"]])
+
+
+@pytest.mark.parametrize("post", ["cn-gacc"], indirect=True)
+def test_the_other_sides_resume_frees_nothing_here(post):
+    mrn = trip(post)
+    post.submit(post.sign("incident", mrn, **HOLD))
+    post.submit(post.sign("resume", mrn, post.partner))
+    assert "held" not in post.border.view(mrn)["flags"]
+    assert post.is_held(mrn)
+    assert command(post, "resume", mrn)
+    assert not post.is_held(mrn)
+
+
+@pytest.mark.parametrize("event", ["resume", "undo"])
+def test_this_sides_statement_lifts_the_hold_and_a_repeated_one_changes_nothing(post, event):
+    mrn = trip(post)
+    assert not command(post, "incident", mrn, **HOLD)
+    assert post.is_held(mrn)
+    hold = post.submit(post.sign("incident", mrn, **HOLD))
+    payload = {"statement": hold.id, "reason_code": "checked"} if event == "undo" else {}
+    lifting = post.submit(post.sign(event, mrn, **payload))
+    post.submit(hold)
+    assert not post.is_held(mrn)
+    post.set_hold(mrn, True)
+    post.submit(lifting)
+    assert post.is_held(mrn)
+
+
+def test_a_resume_that_waited_out_an_outage_leaves_a_later_hold(post):
+    mrn = trip(post)
+    post.submit(post.sign("incident", mrn, **HOLD))
+    waiting = post.sign("resume", mrn)
+    post.border.now_ms += 60_000
+    post.set_hold(mrn, True)
+    post.submit(waiting)
+    assert post.is_held(mrn)
+
+
+def command(post, event, mrn, **payload):
+    client = SimpleNamespace(_view=lambda *_: post.ask(f"view/escort/{mrn}"), _set_truck_hold=post.set_hold)
+    with click.Context(click.Command(event)):
+        return settle_without_ledger(mock.Mock(client=client), f"escort.{event}", mrn, payload)
+
+
+@from_departure
+def test_the_command_lifts_a_hold_only_after_its_findings_are_answered(post):
+    mrn = trip(post, "at_border")
+    post.border.do("read", GATE, mrn, post.border.weighed(mrn, 40))
+    post.submit(post.sign("incident", mrn, **HOLD))
+    with pytest.raises(click.ClickException, match="--finding 1"):
+        command(post, "resume", mrn)
+    post.border.answer(KZ, mrn, "misread")
+    assert post.is_held(mrn)
+    assert not command(post, "resume", mrn)
+
+
+@from_departure
+def test_a_truck_that_is_held_before_its_start_gets_no_routine_step(post, tmp_path, monkeypatch):
+    mrn = trip(post, "sealed")
+    session = mock.Mock(me=post.border.participant(KZ_SYSTEM), ledger=mock.Mock(genesis_sha256=bytes(32)))
+    session.ledger.client._obstacles = lambda mrn: post.ask(f"movements/{mrn}/obstacles", KZ_SYSTEM)
+    monkeypatch.setattr(clerk, "send_in_order", mock.Mock(return_value=[mock.Mock(clerk.Receipt, index=1)]))
+    with closing(Store(tmp_path)) as store:
+        routine = clerk.RoutineClerk(Routine({"start": RoutineRule()}), session, store, id)
+        for event, payload, sent in (("incident", HOLD, 0), ("resume", {}, 1)):
+            assert command(post, event, mrn, **payload)
+            routine._send(f"escort/{mrn}", post.sign("start", mrn, KZ_SYSTEM))
+            assert clerk.send_in_order.call_count == sent
+
+
+@from_departure
+def test_known_holds_stand_while_the_storage_is_down(post, monkeypatch):
+    mrn, other = trip(post), trip(post)
+    post.set_hold(mrn, True)
+    monkeypatch.setattr(post.gateway.notices, "all", mock.Mock(side_effect=Problem("storage_unavailable")))
+    assert (post.is_held(mrn), post.is_held(other)) == (True, False)
+
+
+@pytest.mark.parametrize("names", [None, [["visit 5", "~118ABC18"], ["visit 5", "~778ABC18"]]])
+def test_an_ordered_hold_reaches_every_lane_and_outlasts_a_restart_and_years(tmp_path, names):
+    status = status_of(MRNS[0])
+    truck = status["trucks"][0]
+    truck.update(hold_names=names, held=True)
+    order = {"order": "hold", "visit": 5, "movement": "", "by": KZ}
+    board = LaneBoard(NoticeStore(tmp_path, "kz"), lambda _: False, lambda: 1000)
+    board.report(GATE, status | {"holds": ["made up"]})
+    board.order(GATE, "1", order | {"visit": 4})
+    board.order(GATE, "1", order | {"movement": MRNS[1]})
+    order_id = board.order(GATE, "1", order)
+    board = LaneBoard(NoticeStore(tmp_path, "kz"), lambda _: False, lambda: 10**9)
+    board.sweep()
+    holds = {hold["id"]: hold["names"] for hold in board.report(GATE, status | {"lane": "2"})["holds"]}
+    assert holds == {f"{order_id}-{n}": entry for n, entry in enumerate(names or [[MRNS[0], truck["vehicle"]]])}
+    truck["holds"] = names and [*holds]
+    board.report(GATE, status | {"lane": "2"})
+    board.order(GATE, "2", order | {"order": "release"})
+    answer = board.report(GATE, status | {"holds": [*holds]})
+    assert (answer["holds"], answer["lifted"]) == ([], [*holds])
+
+
+def test_a_silent_lane_is_in_the_queue_until_it_reports_again(post):
+    for silent_s, alerts in ((20, []), (30, ["lane_silent"]), (36_000, ["lane_silent"]), (0, [])):
+        post.report(status_of(MRNS[0]))
+        post.border.now_ms += silent_s * 1000
+        assert [gate["why"] for gate in post.ask("gates")["gates"]] == alerts
