@@ -2,6 +2,7 @@
 
 Real bridges run at the exit and at the entry. A truck's identifiers are read as it drives in, and its stable mass is
 the last reading. The baseline is the time in which a small statement becomes final through the same gateway, in turns.
+With `--shuttle-trips 1000`, new trucks take turns with a shuttle that has crossed so often.
 """
 
 import argparse
@@ -14,6 +15,7 @@ from pathlib import Path
 from statistics import median
 from types import SimpleNamespace
 
+from comity._api.client.receipt import Receipt
 from comity._contracts.catalogue import default_versions
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._nodes.demo.lanes import trucks
@@ -26,18 +28,22 @@ from tests.nodes.slow_link_support import SlowLink
 
 DRIVING_IN_S = 3
 GROSS_KG = trucks.TARE_KG + trucks.GOODS_KG
+SHUTTLE = "KZ/001SHT18"
+BATCH_STATEMENTS = 200
 
 
-async def plan_truck(cast, scenario, number):
+async def plan_truck(cast, scenario, number, plate=""):
     terms, marks = await trucks.declare(cast, scenario, number)
+    if plate:
+        terms["vehicle"] = marks["plate"] = plate
     mrn = trucks.with_check_digit(f"{time.strftime('%y')}KZBKT{number:09}J")
     terms |= {"manned": True, "tare_g": trucks.TARE_KG * 1000, "carrier": trucks.CARRIER, "receiver": trucks.CARRIER}
     await cast.say(trucks.KZ_SYSTEM, "escort.plan", mrn, terms | pilot_corridor().plan_fields("KZ/BAKHTY", "CNBKT"))
     return trucks.Truck(mrn, marks)
 
 
-async def _started(cast, number):
-    truck = await plan_truck(cast, lanes_scenario(), number)
+async def _started(cast, number, plate=""):
+    truck = await plan_truck(cast, lanes_scenario(), number, plate)
     load = {"containers": truck.marks["containers"], "mass_g": GROSS_KG * 1000}
     seals = {"seals": [{"id": each, "class": "H"} for each in truck.marks["seals"]], "photo_sha256": bytes(32)}
     for who, event, payload in (
@@ -94,8 +100,68 @@ async def measure(count, folder):
         return report
 
 
+def past_statements(count):
+    """Yield the shuttle's earlier crossings. They are empty, which needs the fewest statements."""
+    plan = {"vehicle": SHUTTLE, "manned": True, "empty": True, "tare_g": trucks.TARE_KG * 1000, "partner": trucks.CN}
+    plan |= {"declarations": [], "containers": [], "carrier": trucks.CARRIER}
+    plan |= pilot_corridor().plan_fields("KZ/BAKHTY", "CNBKT")
+    del plan["limit_to_destination_s"]
+    reading = {"vehicle": SHUTTLE, "seals": [], "mass_g": trucks.TARE_KG * 1000, "photo_sha256": bytes(32)}
+    for number in range(count):
+        mrn = trucks.with_check_digit(f"{time.strftime('%y')}KZOLD{number:09}J")
+        yield trucks.KZ_SYSTEM, "escort.plan", mrn, plan
+        yield trucks.KZ_SYSTEM, "escort.start", mrn, {}
+        yield trucks.EXIT, "escort.reach_border", mrn, {}
+        yield trucks.EXIT, "escort.offer", mrn, reading
+        yield trucks.ENTRY, "escort.accept", mrn, reading
+
+
+async def _record_past(cast, count):
+    steps = list(past_statements(count))
+    for start in range(0, len(steps), BATCH_STATEMENTS):
+        batch = steps[start : start + BATCH_STATEMENTS]
+        raws = [cast.connection(who)._sign(*step, None).raw for who, *step in batch]
+        for result in await cast.client(trucks.KZ_SYSTEM).submit_many(raws, wait="final"):
+            assert isinstance(result, Receipt), result
+
+
+async def _deliver(cast, truck):
+    seals = [{"id": seal, "state": "intact"} for seal in truck.marks["seals"]]
+    await cast.say(trucks.TERMINAL, "escort.arrive", truck.mrn, {})
+    unloading = {"as_declared": True, "seals": seals, "mass_g": GROSS_KG * 1000}
+    await cast.say(trucks.CN_SYSTEM, "escort.unload", truck.mrn, unloading)
+
+
+async def measure_shuttle(count, past_trips, folder):
+    async with AsyncExitStack() as stack:
+        cast, _ = await start_corridor(stack, folder)
+        await _record_past(cast, past_trips)
+        lanes = {
+            name: await stack.enter_async_context(running_lane(cast, who, trucks.SIGNS[who], folder / name))
+            for name, who in (("exit", trucks.EXIT), ("entry", trucks.ENTRY))
+        }
+        waits_ms = {name: [] for name in lanes}
+        for number, plate in enumerate(["", SHUTTLE] * count, 1):
+            truck = await _started(cast, number, plate)
+            for name, lane in lanes.items():
+                waits_ms[name].append(await at_barrier_ms(lane, truck))
+            await _deliver(cast, truck)
+        report = {}
+        for name, waits in waits_ms.items():
+            new_ms = round(median(waits[::2]))
+            shuttle_ms = round(median(waits[1::2]))
+            report[name] = {"new_ms": new_ms, "shuttle_ms": shuttle_ms, "ratio": round(shuttle_ms / new_ms, 2)}
+        return report
+
+
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(prog="python -m tests.benchmarks.barrier", description=__doc__)
     parser.add_argument("--trucks", type=int, default=15)
+    parser.add_argument("--shuttle-trips", type=int, default=0)
+    options = parser.parse_args()
     with tempfile.TemporaryDirectory() as name:
-        print(json.dumps(asyncio.run(measure(parser.parse_args().trucks, Path(name))), indent=2))  # noqa: T201
+        if options.shuttle_trips:
+            measuring = measure_shuttle(options.trucks, options.shuttle_trips, Path(name))
+        else:
+            measuring = measure(options.trucks, Path(name))
+        print(json.dumps(asyncio.run(measuring), indent=2))  # noqa: T201
