@@ -14,6 +14,22 @@ if TYPE_CHECKING:
 
 _SIZE: Final = (640, 360)
 _PAINTS: Final = ("#3f6690", "#8d4a3f", "#4c7361", "#a38442")
+# Pillow's own font lacks Xinjiang's character. These are its strokes, as lines from its centre in hundredths.
+_XINJIANG: Final = "新"
+_XINJIANG_STROKES: Final = (
+    (-26, -50, -22, -38),
+    (-46, -35, -2, -35),
+    (-37, -29, -33, -14),
+    (-11, -29, -16, -14),
+    (-50, -10, 1, -10),
+    (-46, 10, -2, 10),
+    (-24, -10, -24, 48, -33, 46),
+    (-37, 21, -48, 39),
+    (-13, 21, -5, 35),
+    (45, -46, 11, -36, 11, 18, 1, 48),
+    (11, -8, 50, -8),
+    (34, -8, 34, 50),
+)
 
 
 def lane_photo(text: str, *, is_container: bool = False, dirty: Collection[int] = ()) -> bytes:
@@ -55,7 +71,12 @@ def _front(draw: ImageDraw, paint: str, plate: str, dirty: Collection[int]) -> N
         if at in dirty:
             for dx, y, radius in ((-4, 290, 15), (9, 272, 10), (12, 303, 6), (-13, 262, 4)):
                 draw.ellipse((x + dx - radius, y - radius, x + dx + radius, y + radius), "#a8906c")
-        draw.text((x, 281), character, "#111111", anchor="mm", font_size=min(58, pitch * 1.5), stroke_width=1)
+        if character == _XINJIANG:
+            for stroke in _XINJIANG_STROKES:
+                points = zip(stroke[::2], stroke[1::2], strict=True)
+                draw.line([(x + right * pitch / 110, 281 + down / 2) for right, down in points], "#111111", 3)
+        else:
+            draw.text((x, 281), character, "#111111", anchor="mm", font_size=min(58, pitch * 1.5), stroke_width=1)
 
 
 def _doors(draw: ImageDraw, paint: str, number: str) -> None:

@@ -7,7 +7,7 @@ from playwright.sync_api import expect
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.demo.lanes.devices import running_lane
 from comity._nodes.demo.participants import Participants
-from tests.browser.console_support import PHONE, accessibility_faults, go, overflows, speak
+from tests.browser.console_support import PHONE, accessibility_faults, go, overflows, sign, speak
 from tests.browser.corridor import KZ
 from tests.browser.lanes_support import TARE_G, at_the_border, bakhty_lane, drive_in, entered
 from tests.waiting import PATIENCE_S, wait_until
@@ -87,6 +87,18 @@ def test_a_light_truck_is_sent_aside_its_carrier_hears_of_it_and_rows_stay_still
         page.route("**/v1/lanes/status", lambda route: route.abort())
         expect(page.locator(".lane-tile:not(.silent), .lane-case")).to_have_count(0)
         visit.cancel()
+
+
+def test_a_hold_from_the_trucks_page_binds_this_side_until_it_is_lifted(corridor, computers):
+    trip = at_the_border(corridor, "KZ/512HLD18")
+    page = computers.enter(corridor)
+    go(page, f"#/movement/{trip.mrn}")
+    for label, notices, state in (("Hold the truck", 1, "held"), ("Lift the hold", 0, "at_border")):
+        page.locator("a#hold", has_text=label).click()
+        sign(page)
+        go(page, f"#/movement/{trip.mrn}")
+        expect(page.locator("#held")).to_have_count(notices)
+        assert corridor.record(trip)["state"] == state
 
 
 def test_only_the_wrong_characters_are_marked(call):

@@ -210,12 +210,13 @@ export function StatementSummary({ statement, children }) {
  * @param {(statement: Statement) => ReviewAids} [props.aids] those that depend on the language, which may change
  * @param {(statement: Statement) => Promise<void>} [props.beforeSign] a `FormError` from it returns to the form
  * @param {(statement: Statement) => Content} [props.done] shown once the statement is final
+ * @param {(statement: Statement) => Promise<void>} [props.onSign] awaited just before the signature
  * @param {(isSigned: boolean) => void} [props.onSigned] called with false when a refused statement is reopened
  * @param {string} [props.cancel] where to go when the form is discarded
  * @param {boolean} [props.danger]
  * @param {Content} [props.children] the fields
  */
-export function SignForm({ form, build, review, aids, beforeSign, done, onSigned, cancel, danger, children }) {
+export function SignForm({ form, build, review, aids, beforeSign, done, onSign, onSigned, cancel, danger, children }) {
   const [{ statement, ids }, setStep] = useState(/** @type {{ statement?: Reviewed, ids?: string[] }} */ ({}));
   if (statement && ids) {
     const retry = () => {
@@ -238,6 +239,7 @@ export function SignForm({ form, build, review, aids, beforeSign, done, onSigned
       }
     };
     const sign = async () => {
+      await onSign?.(statement);
       const signed = [];
       for (const step of stepsOf(statement)) signed.push((await submit(step)).id);
       onSigned?.(true);

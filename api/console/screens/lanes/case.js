@@ -1,7 +1,6 @@
 // One stopped truck, and what an officer can do about it.
 
 import { useData } from "../../core/data.js";
-import { query } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
 import { actionName, errorText } from "../../core/terms.js";
 import {
@@ -22,6 +21,7 @@ import { useLayoutEffect, useState } from "../../vendor/hooks.js";
 import { useFleet } from "../fleet/trips.js";
 import { editDistance } from "../movement/characters.js";
 import { capitalised, MASS_KINDS, movementHeadline, openFindings } from "../movement/describe.js";
+import { holdingStep, liftingStep } from "../movement/hold.js";
 import { likelyMisreadings } from "../movement/tasks.js";
 import { detailText } from "../queue/gates.js";
 import { Decision } from "../records/decision.js";
@@ -33,24 +33,16 @@ const RECORD_POLL_MS = 2_000;
 const MOVING_MS = 500;
 // Their details repeat the plate, or are a program's English message.
 const WITHOUT_DETAIL = ["no_movement", "no_pass", "bad_pass", "no_answer", "no_key", "barrier"];
-const DUE_AT = {
-  offer: ["started", "at_border", "offered", "overdue"],
-  accept: ["at_border", "offered", "handed_over"],
-};
-const UNIDENTIFIED = ["unknown_vehicle", "no_movement", "ambiguous", "position"];
+const UNIDENTIFIED = ["unknown_vehicle", "no_movement", "ambiguous", "position", "not_passed"];
 // The officer's own steps that let a stopped truck continue. The others are on the truck's page.
 const OWN_STEPS = ["escort.answer", "escort.resume", "escort.start", "escort.seal", "escort.resolve_overdue"];
 
 /** A lane may not read the record of a truck that is held or not started. The officer may, and finds it by its plate. */
 function useMovement({ movement, claimed_movement, vehicle }) {
   const known = movement || claimed_movement;
-  const { data } = useData(known || !vehicle ? null : query("v1/lookup", { vehicle }), {
-    every_ms: 5 * RECORD_POLL_MS,
-  });
-  const open = data?.found.filter(
-    ({ contract, state }) => contract === "escort" && !["discharged", "refused", "aborted", "returned"].includes(state),
-  );
-  return known || (open?.length === 1 ? open[0].subject : "");
+  const { data } = useData(known || !vehicle ? null : "v1/fleet", { every_ms: 5 * RECORD_POLL_MS });
+  const open = data?.trips.filter((trip) => trip.vehicle === vehicle && trip.stage !== "ended");
+  return known || (open?.length === 1 ? open[0].mrn : "");
 }
 
 /** A finger gives no warning as a pointer does, so a card takes no taps just after it has appeared or moved. */
@@ -78,26 +70,20 @@ function stepFor(truck, view) {
     );
     return { kind, label: actionName(kind), isSuggested: !isPhysical && kind !== "escort.resume" };
   }
-  return isWaiting && UNIDENTIFIED.includes(truck.why)
-    ? { kind: "", label: t("lanes.identify"), isSuggested: true }
+  if (view && truck.why === "unread_equipment")
+    return { kind: "escort.read", part: "equipment", label: t("task.equipment"), isSuggested: true };
+  const lacksPlate = truck.why === "incomplete" && truck.detail.split(", ").includes("vehicle");
+  return isWaiting && (lacksPlate || UNIDENTIFIED.includes(truck.why))
+    ? { kind: "", label: t("lanes.identify"), isSuggested: truck.why !== "not_passed" }
     : null;
 }
 
-/** The three orders that fit where the truck is. One that is not possible keeps its place, so that no button moves. */
-function ordersFor({ in_lane, action, held, lane }) {
-  const hold = { order: held ? "release" : "hold", isPossible: true };
-  if (in_lane && !["aside", "back_out"].includes(action))
-    return [
-      { order: "read_again", isPossible: true },
-      { order: "aside", name: lane.side_exit ? "aside" : "back_out", isPossible: true },
-      hold,
-    ];
-  return [
-    { order: "recall", isPossible: action !== "return" && !held },
-    { order: "aside", name: lane.side_exit ? "aside" : "back_out", isPossible: false },
-    hold,
-  ];
-}
+/** The lane says which orders are possible. One that is not keeps its place, so that no button moves. */
+const buttonsFor = ({ orders, held, lane }) => [
+  { order: orders.includes("read_again") ? "read_again" : "recall" },
+  { order: "aside", name: lane.side_exit ? "aside" : "back_out" },
+  { order: held ? "release" : "hold" },
+];
 
 function causeText({ why, detail }, view) {
   const headline =
@@ -120,16 +106,22 @@ export function Case({ truck, position, isOver, onSign, onResult }) {
   const isMoving = useIsMoving(position);
   const { data: view } = useView(mrn);
   const { run, busy, error, result } = useAction(async (order, label) => {
+    const lifting = order === "release" && view && liftingStep(view);
+    if (lifting) return onSign({ truck, mrn, ...lifting });
     const outcome = await sendOrder(truck, order);
+    const holding = order === "hold" && view && holdingStep(view);
+    if (holding) onSign({ truck, mrn, ...holding });
     const text = `${label}: ${t(`order.result.${outcome}`)}`;
     onResult(outcome === "done" ? "" : `${plateOf(truck)} · ${text}`);
     return text;
   });
   const step = stepFor(truck, view);
   const isBlocking = truck.in_lane && Boolean(truck.why);
-  const orderButton = ({ order, name = order, isPossible, variant = "" }) => {
+  const orderButton = ({ order, name = order, variant = "" }) => {
+    const isPossible = truck.orders.includes(order);
     const isEnabled = isPossible && !isOver && !busy;
-    const isSuggested = isPossible && order === "aside" && step && !step.isSuggested;
+    const isSuggested =
+      isPossible && order === (truck.why === "not_passed" ? "read_again" : "aside") && step && !step.isSuggested;
     return html`<${Button} key=${name} data-order=${order} variant=${isSuggested ? "primary" : variant} aria-disabled=${!isEnabled}
       onClick=${() => isEnabled && run(order, t(`order.${name}`))}>${t(`order.${name}`)}<//>`;
   };
@@ -147,13 +139,13 @@ export function Case({ truck, position, isOver, onSign, onResult }) {
       <div class="lane-actions">
         <${Button} data-answer icon="pen-line" variant=${step?.isSuggested ? "primary" : ""} aria-disabled=${!step || isOver}
           onClick=${() => step && !isOver && onSign({ truck, mrn, ...step })}>${step?.label ?? actionName("escort.answer")}<//>
-        ${ordersFor(truck).map(orderButton)}
+        ${buttonsFor(truck).map(orderButton)}
       </div>
       <${Readings} truck=${truck} view=${view} />
       <div class="lane-case-foot">
         ${mrn && html`<${RecordLink} contract="escort" subject=${mrn} />`}
         <span role="status" class=${error ? "text-danger" : "muted"}>${error ? errorText(error) : busy ? t("order.sent") : result}</span>
-        ${!truck.in_lane && orderButton({ order: "dismiss", isPossible: !truck.held, variant: "quiet" })}
+        ${!truck.in_lane && orderButton({ order: "dismiss", variant: "quiet" })}
       </div>
     </section>
   `;
@@ -164,7 +156,7 @@ function Identification({ truck, done }) {
   const form = useForm();
   const distance = ({ vehicle }) => editDistance(truck.read.vehicle, vehicle ?? "");
   const options = (useFleet().data?.trips ?? [])
-    .filter(({ state }) => DUE_AT[truck.lane.step]?.includes(state) ?? true)
+    .filter(({ milestone }) => truck.lane.milestones.includes(milestone))
     .toSorted((one, other) => distance(one) - distance(other))
     .map(({ mrn, vehicle }) => ({ value: mrn, label: `${vehicleName(vehicle)} · ${mrn}` }));
   const build = ({ movement }) => ({
@@ -191,6 +183,7 @@ export function SigningDialog({ step: { truck, mrn, kind, part, label }, caller,
     html`<${Decision} kind=${kind} part=${part} view=${view} caller=${caller} cancel="" reload=${result.reload} done=${done} />`;
   return html`
     <${Dialog} title="${plateOf(truck)} · ${label}" onClose=${onClose}>
+      <${Readings} truck=${truck} view=${result.data} />
       ${kind ? html`<${Loaded} result=${result}>${decision}<//>` : html`<${Identification} truck=${truck} done=${done} />`}
     <//>
   `;

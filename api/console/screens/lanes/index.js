@@ -107,9 +107,9 @@ function Board({ lanes, caller }) {
   const needsOfficer = (truck) =>
     !hasPassed(truck) &&
     ((truck.why && (truck.action !== "return" || truck.overdue)) || visitKey(truck) === opened.key);
-  // A truck that blocks a lane comes before those that stand aside.
+  // In the order of arrival, so that no card moves when its truck goes aside.
   const cases = useStillRows(
-    trucks.filter(needsOfficer).sort((one, other) => other.in_lane - one.in_lane || one.visit - other.visit),
+    trucks.filter(needsOfficer).sort((one, other) => one.visit - other.visit),
     visitKey,
   );
   const isComplete = !lanes.some(({ silent }) => silent);

@@ -10,7 +10,7 @@ import { useEffect, useState } from "../../vendor/hooks.js";
 const PATH = "v1/lanes/status";
 const POLL_MS = 700;
 // As in api/protocol/lanes.py.
-const SILENT_AFTER_MS = 8_000;
+export const SILENT_AFTER_MS = 8_000;
 const ORDER_POLL_MS = 300;
 const ORDER_TIMEOUT_MS = 15_000;
 

@@ -21,6 +21,7 @@ const PARTS = [
     kinds: [],
     texts: ({ other_plates }) => (other_plates ?? []).map(vehicleName),
   },
+  { name: "reported", label: "lanes.reported", kinds: [], texts: differingTexts },
   { name: "trailer", label: "field.trailer", kinds: ["trailer"], texts: ({ trailer }) => [vehicleName(trailer)] },
   {
     name: "containers",
@@ -42,13 +43,17 @@ const PARTS = [
   },
 ];
 
-function expectedOf(record) {
-  const isWeighed = record.tare_g || record.goods_g;
-  return {
-    ...record,
-    seals: record.seals.filter(({ state }) => state === "intact"),
-    mass_g: isWeighed ? (record.tare_g ?? 0) + (record.goods_g ?? 0) : null,
-  };
+const expectedOf = ({ record, expected_gross_g }) => ({
+  ...record,
+  seals: record.seals.filter(({ state }) => state === "intact"),
+  mass_g: expected_gross_g,
+});
+
+/** The cameras' own texts, where the lane has made something else of them. */
+function differingTexts({ reported_plates = [], other_plates = [], vehicle, trailer }) {
+  const bare = (plate) => plate?.split("/").pop();
+  const shown = [vehicle, trailer, ...other_plates].map(bare);
+  return reported_plates.filter((text) => !shown.includes(bare(text)));
 }
 
 /** Mark each wrong value against the nearest of those that were expected and not read. The rest of those are missing. */
@@ -84,7 +89,7 @@ export function Readings({ truck, view }) {
     ...(truck.why === "finding" && truck.action !== "return" ? truck.detail.split(", ") : []),
   ];
   const rows = PARTS.map((part) => {
-    const [read, expected, before] = [truck.read, record && expectedOf(record), other].map((each) =>
+    const [read, expected, before] = [truck.read, record && expectedOf(view), other].map((each) =>
       each ? part.texts(each).filter(Boolean) : [],
     );
     return {

@@ -88,6 +88,7 @@ export function findingText({ kind, subject, expected = null, seen = null }) {
 
 /** An obstacle to the crossing, as the gateway lists it. */
 export function obstacleText({ kind, subject, summary, recognition_by = "", version = 0, event = "" }) {
+  if (kind === "customs_hold") return word("incident", kind);
   if (recognition_by) {
     const values = { name: authorityName(recognition_by), version, subject };
     return event === "start"

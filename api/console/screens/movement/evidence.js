@@ -47,7 +47,7 @@ import {
 export function Obstacles({ view: { obstacles = /** @type {any[]} */ ([]) } }) {
   useKinds();
   const lines = obstacles
-    .filter(({ event }) => event !== "start")
+    .filter(({ event, kind }) => event !== "start" && kind !== "customs_hold")
     .map((each) => html`<div>${obstacleText(each)}</div>`);
   return (
     lines.length > 0 &&

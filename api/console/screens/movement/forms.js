@@ -9,6 +9,7 @@ import {
   Button,
   CheckboxesField,
   CheckboxField,
+  FormError,
   html,
   ListField,
   MassField,
@@ -22,6 +23,7 @@ import {
 } from "../../ui/index.js";
 import { SchemaField } from "../records/schema-fields.js";
 import { findingFigures, findingText, openFindings } from "./describe.js";
+import { holdAtOnce } from "./hold.js";
 import { RULING, Verdict } from "./ruling.js";
 import { Agreement, agreementText, awaitingSecond } from "./second-answers.js";
 
@@ -246,6 +248,10 @@ export const FORMS = {
   take_back: reading(),
   read: { ...reading({}, { found: {} }), omit: ["not_weighed", "fix"] },
   resume: {
+    complete: async (payload, { view }) => {
+      if (view.answer_first?.length) throw new FormError(t("hold.answer_first"));
+      return payload;
+    },
     intro: (context) => html`
       ${needsSeals(context) && html`<${Notice} tone="warning">${word("outcome", "new_seals_required")}<//>`}
       ${computerNotice(context)}
@@ -283,7 +289,7 @@ export const FORMS = {
     fields: { result: Ending, reason: {} },
     review: ({ result }) => ({ result: t(`value.ending.${result}`) }),
   },
-  incident: { fields: { code: {}, seal: IncidentSeal, photo_sha256: {}, note: {} }, omit: ["fix"] },
+  incident: { onSign: holdAtOnce, fields: { code: {}, seal: IncidentSeal, photo_sha256: {}, note: {} }, omit: ["fix"] },
   control: { fields: { control: {}, result: ControlOutcome, note: {} }, omit: ["not_done", "sha256"] },
   send_back: { intro: computerNotice, fields: { reason: {}, seals: NewSeals, note: {} } },
   amend: {

@@ -41,6 +41,7 @@ import {
 import { changedFindings, effectsOf, reusedSeals, voidedRulings } from "./effects.js";
 import { Account, Amendments, Findings, Obstacles, Rulings, Sides } from "./evidence.js";
 import { disputeText, FORMS } from "./forms.js";
+import { HoldButton, HoldNotice, holdTitle, useInstructions } from "./hold.js";
 import { Papers } from "./papers.js";
 import { SHORT_FORMS } from "./tasks.js";
 
@@ -128,6 +129,7 @@ function Body({ view, caller }) {
   const declarations = useSource(declarationsSource(record), DECLARATIONS_REFRESH_MS).data ?? [];
   const breach = (each) => html`<div>${breachText(each)}</div>`;
   return html`
+    <${HoldNotice} view=${view} />
     <${DangerNotice} contents=${declarations.map(({ content }) => content)} />
     ${record.breaches.length > 0 && html`<${Notice} tone="danger" icon="shield-alert" title=${t("timeline.breaches")}>${record.breaches.map(breach)}<//>`}
     <${CitationNotices} view=${view} />
@@ -161,7 +163,9 @@ function Side({ view: { record, history } }) {
 }
 
 /** A discharge also ends a trip that went wrong, so the state alone would mislead. */
-function Badges({ view: { record } }) {
+function Badges({ view: { record, hold } }) {
+  if (hold && record.state !== "held")
+    return html`<${Badge}>${stateName("escort", record.state)}<//><${Badge} tone="danger">${t("lanes.held")}<//>`;
   const { adverse, stopped_by } = record.summary;
   const isRepeat =
     adverse[0] && adverseText(adverse[0]).toLowerCase().endsWith(stateName("escort", record.state).toLowerCase());
@@ -170,7 +174,8 @@ function Badges({ view: { record } }) {
   return html`<${Badge}>${stateName("escort", record.state)}<//><${Badge} tone="warning">${adverseText(adverse[0])}<//>`;
 }
 
-const Actions = ({ view: { record, obstacles } }) => html`
+const Actions = ({ view, view: { record, obstacles }, caller }) => html`
+  ${caller.isOfficer && html`<${HoldButton} view=${view} />`}
   ${mayPass({ state: record.state, obstacles }) && html`<${Button} icon="qr-code" href=${href("pass", record.mrn)}>${t("paper.pass")}<//>`}
   <${Button} icon="printer" onClick=${() => print()}>${t("paper.this_page")}<//>
 `;
@@ -187,6 +192,8 @@ function stepsOfDevices({ record, tasks }) {
 
 /** The user's tasks, with one first that their side can finish alone. A new seal also answers the findings. */
 function suggested(view, awaited) {
+  if (view.answer_first?.length) return [["answer"]];
+  if (view.hold && !view.record.summary.stopped_by) return [];
   if (awaited.flat().every((event) => event === "reach_border")) return stepsOfDevices(view);
   // What the other side has signed already needs only this side's signature.
   const proposed = view.record.proposed_rulings.map(({ event }) => event);
@@ -211,7 +218,7 @@ function About({ view }) {
     [t("review.recorded_seals"), intact.join(", ")],
     [t("review.recorded_goods"), mass(goods_g)],
   ];
-  return html`<${Facts} items=${facts} /><${CitationNotices} view=${view} />`;
+  return html`<${HoldNotice} view=${view} /><${Facts} items=${facts} /><${CitationNotices} view=${view} />`;
 }
 
 const breachText = ({ kind, subject }) => `${capitalised(word("finding", kind))} ${subject ?? ""}`;
@@ -280,6 +287,8 @@ profiles.set("escort", {
       .slice(0, 1)
       .map(([id]) => acknowledgeButton(id)),
   headline: movementHeadline,
+  turn: holdTitle,
+  useInstructions,
   suggested,
   purposes: {
     "purpose.report": ["read", "incident", "note", "reach_border", "control", "seen", "discrepancy"],
@@ -311,8 +320,10 @@ profiles.set("escort", {
     ],
   },
   // A decision cannot be undone once something has followed it, and only trucks report positions.
-  offers: ({ record }, { kind }) =>
-    kind === "escort.undo" ? Boolean(record.can_be_undone) : kind !== "escort.position",
+  offers: ({ record, answer_first }, { kind }) => {
+    if (kind === "escort.resume") return !answer_first?.length;
+    return kind === "escort.undo" ? Boolean(record.can_be_undone) : kind !== "escort.position";
+  },
   // What the other side has signed in the short form takes effect only with a signature in that form.
   keeps: ({ record }, { kind }) =>
     kind === "escort.resolve" && record.proposed_rulings.some(({ event }) => event === "resolve"),

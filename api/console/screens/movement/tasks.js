@@ -7,6 +7,7 @@ import { SchemaField } from "../records/schema-fields.js";
 import { editDistance } from "./characters.js";
 import { openFindings } from "./describe.js";
 import { computerNotice, FORMS, NewSeals, withAttestedTare } from "./forms.js";
+import { holdAtOnce } from "./hold.js";
 
 const optionsOf = (values) => [...new Set(values)].map((value) => ({ value, label: value }));
 const ucrsOf = (record) => record.summary.goods.map(({ ucr }) => ucr);
@@ -59,6 +60,7 @@ export const SHORT_FORMS = {
     event: "incident",
     applies: ({ properties }, { flags }) => properties.code.enum.includes("customs_hold") && !flags.includes("held"),
     fixed: () => ({ code: "customs_hold" }),
+    onSign: holdAtOnce,
     fields: { reason: {}, note: {} },
   },
   seize: {
@@ -91,6 +93,12 @@ export const SHORT_FORMS = {
       verdict: "misread",
       "reason#code": "checked",
     }),
+  },
+  equipment: {
+    event: "read",
+    applies: ({ properties }, { phase, trailer, containers }) =>
+      properties.trailer && phase !== "closed" && (trailer || containers.length),
+    fields: { trailer: {}, containers: {}, photo_sha256: {} },
   },
   vehicle: {
     event: "amend",

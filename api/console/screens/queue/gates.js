@@ -23,6 +23,7 @@ export function detailText(detail) {
 
 export function gateTitle({ why, device }) {
   if (!device) return word("gate.why", why);
+  if (device === "sensors") return t("gate.sensors_wrong");
   return pair(hasWord(`gate.device.${device}`) ? t(`gate.device.${device}`) : device, word("gate.why", why));
 }
 

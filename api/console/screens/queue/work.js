@@ -38,8 +38,8 @@ export const work = new Observable({});
 export const workCount = new Observable(0);
 
 export const hasQueue = (caller) => caller.isOfficer || caller.isRegistrar || caller.roles.includes("agency");
-export const isUrgent = ({ urgent, contract, summary }) =>
-  urgent || (contract === "escort" && STOPPED.includes(summary.state));
+export const isUrgent = ({ urgent, hold, contract, summary }) =>
+  urgent || Boolean(hold) || (contract === "escort" && STOPPED.includes(summary.state));
 
 const revisionOf = ({ key, summary, tasks }) =>
   [

@@ -235,7 +235,7 @@ export function DecisionForm({
   return html`
     <div class="stack">
       ${isGone && html`<${Notice} tone="warning" role="alert">${unavailableText(offer)}<//>`}
-      <${SignForm} form=${form} build=${build} review=${review} aids=${aids} cancel=${cancel} onSigned=${setSigned}
+      <${SignForm} form=${form} build=${build} review=${review} aids=${aids} cancel=${cancel} onSign=${design.onSign} onSigned=${setSigned}
         danger=${design.danger ?? IS_DESTRUCTIVE.test(eventOf(kind))}
         beforeSign=${view && (() => ensureUnchanged(watching, reload))}
         done=${(statement) => done ?? html`<${Done} statement=${statement} view=${hasMovedOn && view} caller=${caller} />`}>

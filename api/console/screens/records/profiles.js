@@ -23,6 +23,7 @@ import { actionName } from "../../core/terms.js";
  *   up, or throws a `FormError` for what the ledger is known to reject
  * @property {"typing" | "review"} [opensAt] for routine steps: in the first empty field, or at the review if nothing
  *   has to be entered
+ * @property {(statement: any) => Promise<void>} [onSign] what takes effect at once, before the ledger answers
  * @property {boolean} [danger]
  *
  * @typedef {FormDesign & { event: string, applies: (schema: any, record: any) => unknown }} ShortForm A task with a name
@@ -41,6 +42,8 @@ import { actionName } from "../../core/terms.js";
  * @property {(props: any) => any} [QueueAction] the button in the work queue, if it is not the first due action
  * @property {(props: any) => any} [Actions] links beside the title
  * @property {(item: any) => string} [headline] what happened, in one line and never in a participant's own words
+ * @property {(view: any) => string | undefined} [turn] whom the record waits for, if its tasks do not say it
+ * @property {(view: any, caller: any) => string[]} [useInstructions] live lines above the headline
  * @property {(view: any, offer: any) => boolean} [offers] whether to show a possible action
  * @property {(view: any, offer: any) => boolean} [keeps] whether a special case is still needed beside its general form
  * @property {(view: any, awaited: string[][]) => string[][]} [suggested] the events of each task, if not as it names them

@@ -92,22 +92,24 @@ function NextStep({ view, caller }) {
       : main && t("record.possible_after", { do: offerName(main) });
     return why && html`<${Notice} tone="neutral">${pair(actionName(kind), why)}<//>`;
   };
-  const { headline: describe, Advice } = profileOf(view.contract);
+  const { headline: describe, Advice, turn, useInstructions } = profileOf(view.contract);
+  const instructions = useInstructions?.(view, caller) ?? [];
   const headline = describe?.(view);
   const deciders = (view.obstacles ?? []).map(({ recognition_by: by }) => ({ by })).filter(({ by }) => by);
   const tasks = !main && deciders.length ? deciders : view.tasks;
   const isYours = tasks.some(({ mine }) => mine);
   return html`
-    <${Card} id="next-step" class=${classes("no-print", isYours && "yours")} title=${turnText(tasks)}
+    <${Card} id="next-step" class=${classes("no-print", isYours && "yours")} title=${turn?.(view) ?? turnText(tasks)}
       actions=${html`<span class="small muted">${age(view.summary.since_ms)}</span>`}>
       <div class="stack">
+        ${instructions.map((text) => html`<p class="headline" role="status" data-instruction>${text}</p>`)}
         ${headline && html`<p class="headline">${headline}</p>`}
         ${Advice && html`<${Advice} view=${view} />`}
         ${isSigned && html`<div><${Badge} tone="info">${t("queue.signed")}<//></div>`}
         ${buttons.length > 0 && html`<div class="decisions">${buttons.map(link)}</div>`}
         ${blocked.map(refusal)}
         ${folded.length + shortForms.length > 0 && html`<${OtherActions} view=${view} offers=${folded} shortForms=${shortForms} />`}
-        ${!headline && !due.length && !blocked.length && !others.length && html`<p class="muted">${t("record.no_action")}</p>`}
+        ${!headline && !instructions.length && !due.length && !blocked.length && !others.length && html`<p class="muted">${t("record.no_action")}</p>`}
       </div>
     <//>
   `;

@@ -1,0 +1,69 @@
+// An officer's hold on a truck. The gateway keeps it for this side's lanes, and it is signed if the ledger accepts it.
+
+import { useData } from "../../core/data.js";
+import { dateTime } from "../../core/format.js";
+import { GatewayError, get } from "../../core/gateway.js";
+import { pair, t } from "../../core/i18n.js";
+import { participantName } from "../../core/names.js";
+import { href } from "../../core/router.js";
+import { authorityName } from "../../core/terms.js";
+import { ActionButton, Button, html, Notice } from "../../ui/index.js";
+import { instructionText, SILENT_AFTER_MS } from "../lanes/live.js";
+import { shortFormLinks } from "../records/profiles.js";
+
+const INSTRUCTIONS_POLL_MS = 2_000;
+
+const setHold = (mrn, held) => get(`v1/movements/${mrn}/hold`, { method: "PUT", json: { held } });
+
+/** The statement may have to wait for the other side. If this fails, the gateway places the hold when it is accepted. */
+export async function holdAtOnce({ subject, payload }) {
+  if (payload.code !== "customs_hold") return;
+  await setHold(subject, true).catch((error) => {
+    if (!(error instanceof GatewayError)) throw error;
+  });
+}
+
+/** What the user signs to hold this truck, if the ledger would accept it. */
+export const holdingStep = (view) =>
+  shortFormLinks(view).some(({ name }) => name === "hold")
+    ? { kind: "escort.incident", part: "hold", label: t("task.hold") }
+    : null;
+
+/** What the user signs next to lift the ledger's hold, if anything. `resume` would confirm unanswered findings. */
+export function liftingStep({ record, possible, answer_first }) {
+  const mayResume = possible.some(({ kind, refused }) => kind === "escort.resume" && !refused);
+  if (!mayResume || !record.flags.includes("held")) return null;
+  return answer_first?.length
+    ? { kind: "escort.answer", label: t("hold.answer_first") }
+    : { kind: "escort.resume", label: t("order.release") };
+}
+
+export const holdTitle = ({ hold }) => hold && t("hold.title", { name: authorityName(hold.authority) });
+
+export function HoldButton({ view }) {
+  const isHeld = Boolean(view.hold);
+  if (view.isPartial || (!isHeld && view.record.phase === "closed")) return null;
+  const step = isHeld ? liftingStep(view) : holdingStep(view);
+  const label = t(isHeld ? "order.release" : "task.hold");
+  if (!step)
+    return html`<${ActionButton} key=${label} id="hold" action=${() => setHold(view.subject, !isHeld)}>${label}<//>`;
+  const address = href("sign", step.kind, view.subject, ...(isHeld ? [] : ["hold"]));
+  return html`<${Button} id="hold" href=${address}>${step.label}<//>`;
+}
+
+export function HoldNotice({ view }) {
+  if (!view.hold) return null;
+  const { by, since_ms } = view.hold;
+  const origin = [by && participantName(by), dateTime(since_ms)].filter(Boolean).join(" · ");
+  return html`<div id="held"><${Notice} tone="danger" title=${origin}>${t("hold.about")}<//></div>`;
+}
+
+/** What this side's lanes tell the truck now. One that the gateway no longer confirms is not shown. */
+export function useInstructions({ subject, record }, caller) {
+  const mayAsk = record.phase !== "closed" && (caller.isOfficer || caller.isCarrier);
+  const path = `v1/movements/${subject}/instructions`;
+  const load = async () => ({ asked_ms: Date.now(), ...(await get(path).catch(() => ({ instructions: [] }))) });
+  const { data } = useData(mayAsk ? path : null, { load, every_ms: INSTRUCTIONS_POLL_MS });
+  if (!data || Date.now() - data.asked_ms > SILENT_AFTER_MS) return [];
+  return data.instructions.map((instruction) => pair(instruction.lane, instructionText(instruction)));
+}

@@ -1,0 +1,89 @@
+"""Holds and instructions on the lanes' screen and a truck's page, with a gateway in this process."""
+
+import pytest
+from playwright.sync_api import expect
+
+from comity._nodes.demo.lane_photos import lane_photo
+from tests.api.gateway.local_post_support import local_post
+from tests.api.lane_status_support import status_of
+from tests.browser.console_support import go
+from tests.contracts.escort.v4.post_support import CN, GATE, KZ, STEPPE, box
+
+ENTER = """async (record) => {
+  const { session, callerOf } = await import("./core/session.js");
+  const person = { id: "1", participant: record.id, record, key: {} };
+  session.set({ phase: "active", person, caller: callerOf(record) });
+}"""
+
+
+@pytest.fixture
+def post(request, offline):
+    with local_post(getattr(request, "param", "kz-kgd")) as post:
+        yield post
+        offline.goto("about:blank")
+        offline.unroute_all(behavior="ignoreErrors")
+
+
+def enter(page, post, who, address):
+    def forward(route):
+        request = route.request
+        answer = post.request(request.method, request.url.partition("/v1/")[2], who, content=request.post_data_buffer)
+        route.fulfill(status=answer.status_code, body=answer.content, content_type=answer.headers["content-type"])
+
+    page.route("**/v1/**", forward)
+    page.route(
+        "**/v1/lanes/photos/*", lambda route: route.fulfill(body=lane_photo("新G52317"), content_type="image/jpeg")
+    )
+    user = post.border.participant(who)
+    page.evaluate(ENTER, {"id": who, "authority": user.authority, "roles": list(user.roles)})
+    go(page, address)
+
+
+@pytest.mark.parametrize("post", ["cn-gacc"], indirect=True)
+def test_a_held_truck_is_not_suggested_for_a_take_over_until_the_hold_is_lifted(offline, post):
+    mrn = post.border.trip(post.border.declare(), "offered")
+    post.set_hold(mrn, True)
+    enter(offline, post, CN, "#/decide")
+    expect(offline.locator("main")).to_contain_text("Stopped by customs")
+    expect(offline.locator(".queue-actions a")).to_have_count(0)
+    go(offline, f"#/movement/{mrn}")
+    expect(offline.locator("#next-step")).to_contain_text("Held by")
+    expect(offline.locator("#next-step .primary")).to_have_count(0)
+    offline.click("#hold")
+    expect(offline.locator("#next-step .primary")).to_have_attribute("data-action", "escort.accept")
+
+
+def test_a_carrier_sees_the_instruction(offline, post):
+    mrn = post.border.trip(post.border.declare(), "at_border")
+    post.report(status_of(mrn))
+    enter(offline, post, STEPPE, f"#/movement/{mrn}")
+    expect(offline.locator("[data-instruction]")).to_contain_text("Pull aside: A")
+    expect(offline.locator("#next-step")).not_to_contain_text("No action")
+
+
+def test_a_card_leads_to_a_reading_to_the_signed_hold_and_to_the_findings_before_lifting(offline, post):
+    mrn = post.border.trip(post.border.declare(containers=[box(1)]), "at_border", containers=[box(1)])
+    status = status_of(mrn)
+    truck = status["trucks"][0]
+    truck.update(why="unread_equipment", detail=box(1), orders=["hold"])
+    truck["read"]["reported_plates"] = ["118A8C18"]
+    post.report(status)
+    enter(offline, post, KZ, "#/lanes")
+    expect(offline.locator("[data-part=reported]")).to_contain_text("118A8C18")
+    expect(offline.locator("[data-order=recall]")).to_have_attribute("aria-disabled", "true")
+    offline.click("[data-answer].primary")
+    expect(offline.locator("dialog [name=trailer]")).to_be_empty()
+    expect(offline.locator("dialog .photo img")).to_be_visible()
+    offline.keyboard.press("Escape")
+    with offline.expect_response("**/orders") as order:
+        offline.click("[data-order=hold]")
+    truck.update(held=True, why="stopped", orders=["release"])
+    assert post.report(status | {"results": {order.value.json()["id"]: "done"}})["holds"]
+    expect(offline.locator("dialog[open]")).to_contain_text("Hold the truck")
+    offline.keyboard.press("Escape")
+    post.submit(post.sign("incident", mrn, code="customs_hold"))
+    post.border.do("read", GATE, mrn, post.border.weighed(mrn, 40))
+    expect(offline.locator("[data-part=mass].cause")).to_be_visible()
+    offline.click("[data-order=release]")
+    expect(offline.locator("dialog[open]")).to_contain_text("Answer the findings before")
+    assert post.is_held(mrn)
