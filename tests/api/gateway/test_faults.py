@@ -99,7 +99,7 @@ async def test_an_internal_error_on_one_streamed_statement_is_logged_and_the_res
             raise RuntimeError("a fault")
 
     monkeypatch.setattr(gateway, "require", require)
-    monkeypatch.setattr(gateway.refusals, "submit", lambda _, raw, __: taken.append(raw))
+    monkeypatch.setattr(gateway, "submit", lambda _, raw, __: taken.append(raw))
     session = SubmitSession(gateway, 100)
     with capture_logs() as logged:
         await session.take(wire.SubmitRequest(statements=raws))
