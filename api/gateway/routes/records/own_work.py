@@ -116,7 +116,7 @@ class QueueFilter:
 
     def needs_officer(self, row: dict[str, Any], record: object) -> bool:
         events = [task["event"] for task in row["tasks"] if task["mine"]]
-        if row["urgent"] or row.get("obstacles"):
+        if row["urgent"] or row.get("obstacles") or row.get("hold"):
             return True
         return not all(self._is_for_others(event, row["key"], record) for event in events)
 

@@ -39,6 +39,7 @@ class Post(Border):
             self._session = mock.Mock(me=self.participant(self.system))
             self._session.ledger.genesis = c.genesis()
             self._session.ledger.genesis_sha256 = bytes(32)
+            self._session.ledger.client._obstacles.return_value = {"obstacles": []}
             self._clerk = clerk.RoutineClerk(self.routine, self._session, self.store, id)
             self._followed = {}
         agenda = Agenda(self.store)
