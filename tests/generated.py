@@ -48,7 +48,7 @@ def _payload_schemas() -> dict[str, bytes]:
 
 def _lane_message() -> dict[str, bytes]:
     from comity._api.bridge.drivers import trackers
-    from comity._api.bridge.lane import message
+    from comity._api.bridge.lane.devices import message
 
     return {
         f"docs/schemas/{name}-message.json": (json.dumps(schema, indent=2) + "\n").encode()

@@ -90,11 +90,11 @@ SUBJECTS: dict[str, str] = {
     "reference table (CSV)": "api.gateway.reference_tables",
     "MQTT message": "api.bridge.report",
     "camera's post": "api.bridge.drivers.cameras.capture",
-    "lane's message": "api.bridge.lane.message api.bridge.drivers.bodies",
+    "lane's message": "api.bridge.lane.devices.message api.bridge.drivers.bodies",
     "fleet's message": "api.bridge.drivers.trackers",
     "lane's recording": "api.bridge.observation.recording",
-    "lane's listener": "api.bridge.lane.listeners",
-    "lane's memory": "api.bridge.lane.presence api.bridge.lane.notices",
+    "lane's listener": "api.bridge.lane.devices.listeners",
+    "lane's memory": "api.bridge.lane.core.visit api.bridge.lane.core.notices",
     "weighbridge": "api.bridge.drivers.weighbridge",
     "bridge": "nodes.config.bridge nodes.config.lane api.bridge.fleet.recording",
     "answer that a client reads": "api.client.exchange:ANSWER_MAX_BYTES",
@@ -123,7 +123,7 @@ SUBJECTS: dict[str, str] = {
 # Limits on queues, output and stored data, on what nodes of one authority send each other, and copies of limits above.
 INTERNAL = """
     api.bridge.config api.bridge.counters api.bridge.drivers.mqtt api.bridge.fleet.fleet api.bridge.fleet.intervals
-    api.bridge.fleet.runner api.bridge.lane.pictures api.client.* api.documents.certificates.*
+    api.bridge.fleet.runner api.bridge.lane.shell.pictures api.client.* api.documents.certificates.*
     api.documents.formats.tabular.rows api.documents.formats.tabular.totals api.gateway.cache.*
     api.gateway.files.legal_holds api.gateway.files.storage.threads api.gateway.files.store api.gateway.records.lists
     api.gateway.reference_check api.gateway.routes.log.events api.gateway.routes.log.log

@@ -14,8 +14,8 @@ from comity._api.bridge.drivers.mqtt import Broker
 from comity._api.bridge.drivers.weighbridge import OpcUaSource, TcpLineSource
 from comity._api.bridge.fleet.fleet import MessageSource, TruckConfig
 from comity._api.bridge.fleet.truck import FleetRules
-from comity._api.bridge.lane.lane import LaneRules
-from comity._api.bridge.lane.readings import ReaderConfig
+from comity._api.bridge.lane.core.rules import LaneRules
+from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from comity._api.runtime.settings import Range
 from comity._ledger.keys.loader import KeyLocation
 

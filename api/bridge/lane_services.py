@@ -12,10 +12,10 @@ from comity._api.bridge.drivers.barrier import Barrier, MqttBarrier
 from comity._api.bridge.drivers.http_device import RESPONSE_TIMEOUT_S
 from comity._api.bridge.drivers.mqtt import Broker, MqttListener
 from comity._api.bridge.health import DeviceHealth
-from comity._api.bridge.lane.dispatch import publish_instructions
-from comity._api.bridge.lane.lane import Lane
-from comity._api.bridge.lane.outputs import SupervisedBarrier, drive_sign, drive_trigger
-from comity._api.bridge.lane.status import StatusReporter
+from comity._api.bridge.lane.devices.outputs import SupervisedBarrier, drive_sign, drive_trigger
+from comity._api.bridge.lane.shell.dispatch import publish_instructions
+from comity._api.bridge.lane.shell.lane import Lane
+from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._api.client.http import AsyncClient
 
 
@@ -48,13 +48,13 @@ async def run_services(
     if config.sign is not None:
         services.append(drive_sign(config.sign, lane.director.sign, health, say))
     if config.trigger is not None:
-        services.append(drive_trigger(_own_connection(config.trigger, "trigger"), lane.director.reread, health))
+        services.append(drive_trigger(_own_connection(config.trigger, "trigger"), lane.reread, health))
     if config.dispatch_topic and config.broker is not None:
         broker = _second_connection(config.broker, "dispatch")
         connection = MqttListener(broker, [], lambda _: None, say, keep_session=False)
         connection.start()
         publish = partial(connection.publish, timeout_s=RESPONSE_TIMEOUT_S)
-        services.append(publish_instructions(lane.director, config.dispatch_topic, publish, health))
+        services.append(publish_instructions(lane, config.dispatch_topic, publish, health))
     try:
         await asyncio.gather(*services, return_exceptions=True)  # when cancelled, this waits for the sign
     finally:

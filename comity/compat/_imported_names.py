@@ -11,39 +11,44 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "_api.bridge.drivers.barrier": {
         "httpx_mounts": "_api.runtime.proxies:httpx_mounts",
     },
-    "_api.bridge.lane.intake": {
-        "read": "_api.bridge.lane.readings:read",
+    "_api.bridge.lane.core.visit": {
+        "EMPTY_G": "_api.bridge.drivers.indicators.driver:EMPTY_G",
     },
-    "_api.bridge.lane.lane": {
-        "ALERT_DURATION_MS": "_api.bridge.lane.offline_passages:ALERT_DURATION_MS",
+    "_api.bridge.lane.devices.intake": {
+        "read": "_api.bridge.lane.devices.parsing:read",
+    },
+    "_api.bridge.lane.devices.parsing": {
+        "parse_vehicle": "_contracts.kernel.identifiers:parse_vehicle",
+    },
+    "_api.bridge.lane.shell.lane": {
         "Barrier": "_api.bridge.drivers.barrier:Barrier",
+        "BlockedMovements": "compat._blocked_movements:BlockedMovements",
         "Context": "_contracts.proofs.file_verifier:Context",
-        "EXPECTING_STATES": "_api.bridge.lane.passage:EXPECTING_STATES",
+        "EXPECTING_STATES": "_api.bridge.lane.core.movement_status:EXPECTING_STATES",
         "LaneAlert": "_api.bridge.alerts:LaneAlert",
-        "LaneReadings": "_api.bridge.lane.passage:LaneReadings",
-        "OVER": "_contracts.queries.lists:OVER",
-        "VehicleTracker": "_api.bridge.lane.presence:VehicleTracker",
-        "Verdict": "_ledger.tlog.proof_check:Verdict",
+        "LaneAlerter": "_api.bridge.alerts:LaneAlerter",
+        "LaneReadings": "_api.bridge.lane.core.movement_status:LaneReadings",
+        "PRIVATE_FILE_MODE": "_ledger.atomic_files:PRIVATE_FILE_MODE",
+        "Passage": "_api.bridge.lane.core.visit:Passage",
+        "VehicleTracker": "_api.bridge.lane.core.visit:VehicleTracker",
         "check_pass": "_contracts.proofs.proof_verifiers:check_pass",
         "check_status_proof": "_contracts.proofs.proof_verifiers:check_status_proof",
-        "further_readings": "_api.bridge.lane.passage:further_readings",
-        "missing_readings": "_api.bridge.lane.passage:missing_readings",
-        "payload": "_api.bridge.lane.passage:payload",
-        "phase_of": "_contracts.queries.lists:phase_of",
-        "reads_seals": "_api.bridge.lane.passage:reads_seals",
-        "repeats_misreading": "_api.bridge.lane.passage:repeats_misreading",
-        "waits_for_truck": "_api.bridge.lane.passage:waits_for_truck",
+        "further_readings": "_api.bridge.lane.core.movement_status:further_readings",
+        "missing_readings": "_api.bridge.lane.core.movement_status:missing_readings",
+        "next_event": "_api.bridge.lane.core.movement_status:next_event",
+        "payload": "_api.bridge.lane.core.movement_status:payload",
+        "reads_seals": "_api.bridge.lane.core.movement_status:reads_seals",
+        "repeats_misreading": "_api.bridge.lane.core.movement_status:repeats_misreading",
+        "replace_file": "_ledger.atomic_files:replace_file",
+        "waits_for_truck": "_api.bridge.lane.core.movement_status:waits_for_truck",
     },
-    "_api.bridge.lane.pictures": {
+    "_api.bridge.lane.shell.offline_passages": {
+        "Passage": "_api.bridge.lane.core.visit:Passage",
+    },
+    "_api.bridge.lane.shell.pictures": {
         "ClientError": "_api.client.exchange:ClientError",
         "ProblemError": "_api.client.exchange:ProblemError",
         "sync": "_ledger.atomic_files:sync",
-    },
-    "_api.bridge.lane.presence": {
-        "EMPTY_G": "_api.bridge.drivers.indicators.driver:EMPTY_G",
-    },
-    "_api.bridge.lane.readings": {
-        "parse_vehicle": "_contracts.kernel.identifiers:parse_vehicle",
     },
     "_api.client.async_http": {
         "ClientError": "_api.client.exchange:ClientError",
@@ -479,9 +484,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "_nodes.config.lane": {
         "Barrier": "_api.bridge.drivers.barrier:Barrier",
         "DRIVERS": "_api.bridge.drivers.indicators:DRIVERS",
-        "EXPECTING_STATES": "_api.bridge.lane.passage:EXPECTING_STATES",
+        "EXPECTING_STATES": "_api.bridge.lane.core.movement_status:EXPECTING_STATES",
         "HttpBarrier": "_api.bridge.drivers.barrier:HttpBarrier",
-        "KINDS": "_api.bridge.lane.readings:KINDS",
+        "KINDS": "_api.bridge.lane.devices.parsing:KINDS",
         "Malformed": "_ledger.errors:Malformed",
         "MqttBarrier": "_api.bridge.drivers.barrier:MqttBarrier",
         "OpcUaBarrier": "_api.bridge.drivers.barrier:OpcUaBarrier",

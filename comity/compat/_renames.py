@@ -4,7 +4,6 @@ from typing import Final
 
 # Released module -> current module.
 MODULES: Final[dict[str, str]] = {
-    "api.bridge._blocked": "_api.bridge.lane.blocked",
     "api.bridge._cameras": "_api.bridge.drivers.cameras",
     "api.bridge._cameras.capture": "_api.bridge.drivers.cameras.capture",
     "api.bridge._cameras.dahua": "_api.bridge.drivers.cameras.dahua",
@@ -21,26 +20,26 @@ MODULES: Final[dict[str, str]] = {
     "api.bridge._opcua": "_api.bridge.drivers.opcua",
     "contracts.proofs._assessment.remarks": "_contracts.escort.summary.remarks",
     "contracts.proofs._assessment.table": "_contracts.escort.summary.table",
-    "api.bridge._plates": "_api.bridge.lane.plates",
+    "api.bridge._plates": "_api.bridge.lane.devices.plate_text",
     "api.bridge.barrier": "_api.bridge.drivers.barrier",
     "api.bridge.calling": "_api.bridge.alerts",
     "api.bridge.counting": "_api.bridge.counters",
     "api.bridge.fleet": "_api.bridge.fleet.fleet",
     "api.bridge.fleet_runner": "_api.bridge.fleet.runner",
     "api.bridge.inbox": "_api.bridge.fleet.inbox",
-    "api.bridge.intake": "_api.bridge.lane.intake",
+    "api.bridge.intake": "_api.bridge.lane.devices.intake",
     "api.bridge.intervals": "_api.bridge.fleet.intervals",
     "api.bridge.jt808": "_api.bridge.drivers.jt808",
-    "api.bridge.lane": "_api.bridge.lane.lane",
-    "api.bridge.let_through": "_api.bridge.lane.offline_passages",
+    "api.bridge.lane": "_api.bridge.lane.shell.lane",
+    "api.bridge.let_through": "_api.bridge.lane.shell.offline_passages",
     "api.bridge.local_map": "_api.bridge.drivers.local_map",
     "api.bridge.made_up": "_api.bridge.fleet.synthetic",
     "api.bridge.mqtt": "_api.bridge.drivers.mqtt",
-    "api.bridge.offline_passages": "_api.bridge.lane.offline_passages",
-    "api.bridge.passage": "_api.bridge.lane.passage",
-    "api.bridge.pictures": "_api.bridge.lane.pictures",
-    "api.bridge.presence": "_api.bridge.lane.presence",
-    "api.bridge.readings": "_api.bridge.lane.readings",
+    "api.bridge.offline_passages": "_api.bridge.lane.shell.offline_passages",
+    "api.bridge.passage": "_api.bridge.lane.core.movement_status",
+    "api.bridge.pictures": "_api.bridge.lane.shell.pictures",
+    "api.bridge.presence": "_api.bridge.lane.core.visit",
+    "api.bridge.readings": "_api.bridge.lane.devices.parsing",
     "api.bridge.recording": "_api.bridge.fleet.recording",
     "api.bridge.running": "_api.bridge.fleet.runner",
     "api.bridge.seals": "_api.bridge.drivers.seals",
@@ -394,8 +393,8 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_api.bridge.alerts": {
         "ANSWER_S": "RESPONSE_TIMEOUT_S",
-        "Calling": "_api.bridge.lane.alerter:LaneAlerter",
-        "LaneAlerter": "_api.bridge.lane.alerter:LaneAlerter",
+        "Calling": "compat._lane_alerter:LaneAlerter",
+        "LaneAlerter": "compat._lane_alerter:LaneAlerter",
         "PERSON_TOLD_EVERY_S": "ALERT_INTERVAL_S",
         "Row": "LaneAlert",
         "Tell": "AlertPublisher",
@@ -438,7 +437,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Taken": "ProcessedMessage",
         "Unsigned": "UnsignedEntry",
     },
-    "_api.bridge.lane.intake": {
+    "_api.bridge.lane.devices.intake": {
         "Intake": "ReadingReceiver",
         "NOT_NOW": "SERVICE_UNAVAILABLE",
         "Server": "ReadingServer",
@@ -452,13 +451,17 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "lasted": "mark_lasting_condition",
         "put": "insert_report",
     },
-    "_api.bridge.lane.lane": {
+    "_api.bridge.lane.shell.lane": {
         "AGAIN_S": "RETRY_DELAY_S",
         "ASK_EVERY_S": "QUERY_INTERVAL_S",
-        "AWAY_HOLDS_S": "OUTAGE_VALID_S",
+        "AWAY_HOLDS_S": "_api.bridge.lane.core.controller:OUTAGE_VALID_S",
+        "OUTAGE_VALID_S": "_api.bridge.lane.core.controller:OUTAGE_VALID_S",
         "LOOK_S": "POLL_INTERVAL_S",
-        "OFF_S": "SAME_VEHICLE_S",
-        "REFUSED_S": "REFUSAL_RETRY_S",
+        "OFF_S": "compat._vehicle_tracker:SAME_VEHICLE_S",
+        "SAME_VEHICLE_S": "compat._vehicle_tracker:SAME_VEHICLE_S",
+        "REFUSED_S": "_api.bridge.lane.core.online:REFUSAL_RETRY_S",
+        "REFUSAL_RETRY_S": "_api.bridge.lane.core.online:REFUSAL_RETRY_S",
+        "SEALS_SETTLE_S": "_api.bridge.lane.core.decisions:SEALS_SETTLE_S",
     },
     "_api.bridge.drivers.local_map": {
         "PointsDoNotFit": "ReferencePointError",
@@ -468,30 +471,34 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "GATHER_S": "BATCH_DELAY_S",
         "Listener": "MqttListener",
     },
-    "_api.bridge.lane.offline_passages": {
+    "_api.bridge.lane.shell.offline_passages": {
         "Gone": "RefusedPassage",
         "LetThrough": "OfflinePassageLog",
         "TOLD_FOR_MS": "ALERT_DURATION_MS",
     },
-    "_api.bridge.lane.passage": {
+    "_api.bridge.lane.core.movement_status": {
         "Seen": "LaneReadings",
         "Standing": "MovementStatus",
         "WAITED_FOR": "EXPECTING_STATES",
         "missing": "missing_readings",
         "passed": "has_passed_lane",
     },
-    "_api.bridge.lane.pictures": {
+    "_api.bridge.lane.shell.pictures": {
         "AGAIN_MS": "RETRY_DELAY_MS",
         "Pictures": "PhotoStore",
     },
-    "_api.bridge.lane.presence": {
-        "CLEARS_S": "CLEARANCE_S",
-        "NOTED_MS": "PRESENCE_REFRESH_MS",
+    "_api.bridge.lane.core.visit": {
+        "CLEARANCE_S": "_api.bridge.lane.core.tracker:CLEARANCE_S",
+        "CLEARS_S": "_api.bridge.lane.core.tracker:CLEARANCE_S",
+        "NOTED_MS": "_api.bridge.lane.core.tracker:PRESENCE_REFRESH_MS",
+        "PRESENCE_REFRESH_MS": "_api.bridge.lane.core.tracker:PRESENCE_REFRESH_MS",
+        "Passage": "compat._vehicle_tracker:Passage",
         "Presence": "compat._vehicle_tracker:VehicleTracker",
         "VehicleTracker": "compat._vehicle_tracker:VehicleTracker",
-        "alike": "plates_are_similar",
+        "alike": "_api.bridge.lane.core.plates:plates_are_similar",
+        "plates_are_similar": "_api.bridge.lane.core.plates:plates_are_similar",
     },
-    "_api.bridge.lane.readings": {
+    "_api.bridge.lane.devices.parsing": {
         "Read": "DeviceReading",
         "Reading": "ReaderConfig",
         "together": "merge_readings",

@@ -1,18 +1,63 @@
-"""The released tracker of a lane's vehicle. Lanes themselves use `api.bridge.lane.visits`."""
+"""The released tracker of a lane's vehicle. Lanes themselves use `api.bridge.lane.core.tracker`."""
 
 from __future__ import annotations
 
+import base64
+import json
 from collections.abc import Callable
-from dataclasses import replace
+from dataclasses import asdict, dataclass, field, replace
 
 from comity._api.bridge.drivers.indicators.driver import EMPTY_G
-from comity._api.bridge.lane.message import DeviceReading
-from comity._api.bridge.lane.passage import LaneReadings
-from comity._api.bridge.lane.presence import CLEARANCE_S, PRESENCE_REFRESH_MS, Passage, plates_are_similar
-from comity._api.bridge.lane.readings import merge_readings
+from comity._api.bridge.lane.core.plates import plates_are_similar
+from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings, merge_readings
+from comity._api.bridge.lane.core.tracker import CLEARANCE_S, PRESENCE_REFRESH_MS
+from comity._api.bridge.lane.shell.migration import readings_of
 from comity._contracts.escort.lane_steps import is_near_plate
 
 _APPROACH_S = 30.0
+SAME_VEHICLE_S = 120.0
+
+
+@dataclass(slots=True)
+class Passage:
+    """Everything known about the vehicle in the lane."""
+
+    began_ms: int
+    seen: LaneReadings = field(default_factory=LaneReadings)
+    crossing_pass: bytes = b""
+    movement: str = ""
+    refused: str = ""
+    refused_ms: int = 0
+    opened_ms: int = 0
+    seen_ms: int = 0
+    went_on: bool = False
+    ticket: int = 0
+    recorded_vehicle: str = ""
+    weighed_ms: int = 0
+    seals_changed_ms: int = 0
+
+    @property
+    def shows_vehicle(self) -> bool:
+        return replace(self.seen, seals={}, photo_sha256=None) != LaneReadings() or bool(self.crossing_pass)
+
+    @property
+    def is_plate_confirmed(self) -> bool:
+        return bool(self.movement) and self.recorded_vehicle in ("", self.seen.vehicle)
+
+    def encode(self) -> bytes:
+        photo = self.seen.photo_sha256
+        encoded = {"photo_sha256": photo and photo.hex(), "pass": base64.b64encode(self.crossing_pass).decode()}
+        return json.dumps(asdict(self.seen) | encoded | {name: getattr(self, name) for name in _STORED}).encode()
+
+    @classmethod
+    def decode(cls, data: bytes) -> Passage:
+        """Parse the output of `encode`. Raises ValueError, KeyError or TypeError for anything else."""
+        document = {"ticket": 0} | json.loads(data)
+        stored = {name: document[name] for name in _STORED}
+        return cls(seen=readings_of(document), crossing_pass=base64.b64decode(document["pass"]), **stored)
+
+
+_STORED = ("began_ms", "movement", "opened_ms", "seen_ms", "went_on", "ticket")
 
 
 class VehicleTracker:

@@ -26,7 +26,7 @@ the terminal's private key.
 | `readings.required` | true for [another system](#other-systems) whose yes the lane needs |
 | `readings.direction` | what it reports of an arriving truck: `forward`, `reverse` or `any` (a rear camera's default) |
 | `readings.field` | the JSON path of the value, such as `result.0.plate` |
-| `readings.country` | the country of plates, or a list to choose from by a plate's shape |
+| `readings.country` | the country under which an unknown plate is shown, or a list to choose from by its shape |
 | `readings.trailer` | true for a rear camera |
 | `readings.silent_s` | for a device with a heartbeat: the silence after which it is reported |
 | `weighbridge.lines`, `protocol` | host:port of an indicator, and its [driver](#drivers) if it must be asked |
@@ -43,7 +43,7 @@ the terminal's private key.
 | `side_exit` | the output of the side exit, with the keys of a `barrier` |
 | `side_exit.place`, `after_s`, `capacity` | where [stopped trucks go](#instructions), when (30), how many fit (10) |
 | `return_s` | after how long a truck that [stands aside](#trucks-that-stand-aside) reaches the queue (900) |
-| `trigger` | an output that makes the readers read again, with the keys of a `barrier` |
+| `trigger` | an output that makes the readers read again, as after a restart, with the keys of a `barrier` |
 | `dispatch.topic` | where the lane publishes [its instructions](#instructions-over-mqtt) |
 
 - A customs seal is read as a number, or as `{"id": "HS1", "state": "broken"}`; `status` may stand for `state`. An
@@ -68,11 +68,10 @@ from typing import Any
 from comity._api.bridge.config import FleetConfig, LaneConfig, LaneDevices
 from comity._api.bridge.drivers.mqtt import Broker
 from comity._api.bridge.drivers.weighbridge import OpcUaSource, TcpLineSource
-from comity._api.bridge.lane.lane import SEAL_CLASSES as SEAL_CLASSES
-from comity._api.bridge.lane.lane import LaneRules
-from comity._api.bridge.lane.message import READING_FIELDS
-from comity._api.bridge.lane.readings import ReaderConfig
-from comity._api.bridge.lane.rules import SideExit
+from comity._api.bridge.lane.core.rules import SEAL_CLASSES as SEAL_CLASSES
+from comity._api.bridge.lane.core.rules import LaneRules, SideExit
+from comity._api.bridge.lane.devices.message import READING_FIELDS
+from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from comity._contracts.escort.lane_steps import LANE_STEPS
 from comity._contracts.escort.rules.lane_payloads import MAX_SYSTEMS
 from comity._contracts.kernel.identifiers import IdentifierError, parse_participant_id

@@ -1,4 +1,4 @@
-"""Reads a reader's `preset` and `map`. `api.bridge.lane.mapping` describes them. Functions raise ConfigError."""
+"""Reads a reader's `preset` and `map`, as `api.bridge.lane.devices.mapping` describes them. Raises ConfigError."""
 
 from __future__ import annotations
 
@@ -10,8 +10,9 @@ from typing import Any, Final
 
 from comity._api.bridge.drivers.indicators.driver import GRAMS
 from comity._api.bridge.drivers.paths import FieldPath
-from comity._api.bridge.lane.mapping import FieldRule, ReaderMap
-from comity._api.bridge.lane.message import ANSWERS, DIRECTIONS, PRESENCES, READING_FIELDS, SEAL_STATES
+from comity._api.bridge.lane.core.readings import ANSWERS, PRESENCES
+from comity._api.bridge.lane.devices.mapping import FieldRule, ReaderMap
+from comity._api.bridge.lane.devices.message import DIRECTIONS, READING_FIELDS, SEAL_STATES
 from comity._ledger.parsing.toml_text import TomlText
 from comity._nodes.config.reader_presets import READER_PRESETS
 from comity._nodes.config.table import ConfigTable

@@ -12,10 +12,10 @@ from typing import Any, Final
 
 from comity._api.bridge.alerts import LaneAlert
 from comity._api.bridge.health import DeviceHealth
-from comity._api.bridge.lane.lane import Lane
-from comity._api.bridge.lane.readings import ReaderConfig, read_message
-from comity._api.bridge.lane.rules import LaneRules, SideExit
-from comity._api.bridge.lane.status import StatusReporter
+from comity._api.bridge.lane.core.rules import LaneRules, SideExit
+from comity._api.bridge.lane.devices.parsing import ReaderConfig, read_message
+from comity._api.bridge.lane.shell.lane import Lane
+from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._api.client.http import AsyncClient, RejectedStatement, Retry, TokenSigner
 from comity._api.client.onboard import OnboardDevice
 from comity._ledger.algorithms import PrivateKey
@@ -45,7 +45,11 @@ class SimulatedLane:
         self.used_s = 0.0
 
     def _hear(self, device: str, **fields: Any) -> None:
-        self.lane.take(read_message(ReaderConfig(device, "message", reads=tuple(fields)), {"device": device, **fields}))
+        """Like real cameras, these report no country. A fleet number has none to leave out."""
+        for part in fields.keys() & {"plate", "trailer"}:
+            fields[part] = fields[part] if fields[part].startswith("fleet/") else fields[part].partition("/")[2]
+        reader = ReaderConfig(device, "message", country=self.terminal[:2].upper(), reads=tuple(fields))
+        self.lane.take(read_message(reader, {"device": device, **fields}))
 
     def read(self, record: Mapping[str, Any], *, is_dirty: bool = False) -> None:
         """Report what the readers see of a movement's truck. Under dirt, the camera takes some digits for eights."""
@@ -75,18 +79,18 @@ class SimulatedLane:
             self.lane.weighed(mass_g)
             while True:
                 front = next((each for each in director.trucks() if each.is_in_lane), None)
-                if front is not None and front.passage.opened_ms:
+                if front is not None and front.visit.outcome:
                     break
-                if front is None or not front.passage.plates or director.reread.is_set():
-                    director.reread.clear()
+                if front is None or not front.visit.plates or self.lane.reread.is_set():
+                    self.lane.reread.clear()
                     self.read(await trip._record(), is_dirty=is_dirty)
                 await asyncio.sleep(_LOOK_S)
             await asyncio.sleep(2 * step_s)
             self.lane.weighed(0)
-        return front.passage.began_ms if front.passage.is_diverted else 0
+        return front.visit.began_ms if front.visit.outcome == "diverted" else 0
 
     def keeps_aside(self, visit: int) -> bool:
-        told = (each.instruction for each in self.lane.director.trucks() if each.passage.began_ms == visit)
+        told = (each.instruction for each in self.lane.director.trucks() if each.visit.began_ms == visit)
         return any(each is not None and each.action != "return" for each in told)
 
 

@@ -6,7 +6,7 @@ from contextlib import closing
 
 from starlette.applications import Starlette
 
-from comity._api.bridge.lane.intake import ReadingServer
+from comity._api.bridge.lane.devices.intake import ReadingServer
 from comity._api.connect.config import Listener
 from comity._api.connect.transports.webhook_listener import WebhookListener
 from tests.api.connect.receiver_support import SECRET

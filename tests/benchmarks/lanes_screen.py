@@ -27,7 +27,7 @@ LANES, SCREENS, POLL_S = 12, 5, 0.7
 # A bridge that reports only while a file exists.
 SWITCHED_BRIDGE = """
 import os, runpy, sys
-from comity._api.bridge.lane.status import StatusReporter
+from comity._api.bridge.lane.shell.status import StatusReporter
 switch, report = sys.argv.pop(1), StatusReporter.report
 async def switched(self, status):
     if os.path.exists(switch):
@@ -84,7 +84,7 @@ def stop_to_screen_ms(count, folder):
             for number in range(count):
                 trip = at_the_border(corridor, f"KZ/21{number % 10}{chr(65 + number) * 3}18")
                 visit = drive_in(corridor, lane, trip, is_dirty=True)
-                while not getattr(lane.lane._visits.waiting, "why", ""):
+                while not any(truck.visit.stop.why for truck in lane.lane.director.trucks()):
                     time.sleep(0.01)
                 began_s, shown = time.monotonic(), f"[data-movement='{trip.mrn}']:has(mark) .photo:first-child img"
                 while not page.locator(shown).count():

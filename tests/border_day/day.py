@@ -33,7 +33,7 @@ class Day:
             trucks,
             noise,
             folder,
-            rules,
+            {"cameras": "latin", **rules},
         )
         self.gates, self._queues = {}, {"yard": [], "exit": [], "entry": []}
 
@@ -135,8 +135,7 @@ class Day:
                 "seal", officer, truck.mrn, {"seals": [bolt(*truck.marks["seals"])], "photo_sha256": PHOTO} | lane
             )
         else:
-            plates = {"vehicle": truck.marks["plate"][0], "trailer": truck.marks["trailer"][0]}
-            ledger.do("read", officer, truck.mrn, plates | lane)
+            ledger.do("read", officer, truck.mrn, truck.as_an_officer_reads_it() | lane)
 
     def _unload(self, truck):
         """Customs takes the seals off by hand, and the receiver weighs the truck full and empty."""

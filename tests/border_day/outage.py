@@ -10,9 +10,9 @@ from pathlib import Path
 from types import SimpleNamespace
 from unittest import mock
 
-from comity._api.bridge.lane.lane import Lane
-from comity._api.bridge.lane.pass_renewal import PassRenewal
-from comity._api.bridge.lane.readings import ReaderConfig, read
+from comity._api.bridge.lane.devices.parsing import ReaderConfig, read
+from comity._api.bridge.lane.shell.lane import Lane
+from comity._api.bridge.lane.shell.pass_renewal import PassRenewal
 from comity._api.client.exchange import ClientError, RejectedStatement, Unreachable, error_of
 from comity._api.client.onboard import OnboardDevice
 from comity._contracts.kernel.outcome import Outcome
@@ -98,9 +98,9 @@ class PassGate(Gate):
             key = PrivateKey.from_pem(c._pem(self.who))
             self.device = OnboardDevice(self.who, key, self.folder, clock_s=lambda: self.ledger.now_ms / 1000)
         parts = self.device, self.link, self.barrier, self.folder, POLICY
-        self.lane = Lane(self.rules, *parts, lambda _: None, self._tell, lambda: self.ledger.now_ms)
+        self.lane = Lane(self.rules, *parts, lambda _: None, self._tell, lambda: self.ledger.now_ms, self.side_exit)
         self.lane.offline.hand_on = self.handed.__setitem__
-        self.renew = PassRenewal(self.lane.offline, self.link, lambda _: None).renew
+        self.renew = PassRenewal(self.lane, self.link, lambda _: None).renew
 
     def scan(self, data):
         self.lane.take(read(ReaderConfig("scanner", "pass"), encode_pass_code(data).encode() + b"\r\n"))

@@ -1,13 +1,16 @@
 """Real lanes on the real contracts, with the gateway's own rules for look-up and access."""
 
+import asyncio
 import json
 from collections import defaultdict
+from dataclasses import replace
 from functools import lru_cache
 from types import SimpleNamespace
 
-from comity._api.bridge.lane.lane import Lane, LaneRules
-from comity._api.bridge.lane.message import READING_FIELDS
-from comity._api.bridge.lane.readings import ReaderConfig, read, read_message
+from comity._api.bridge.lane.core.rules import LaneRules
+from comity._api.bridge.lane.devices.message import READING_FIELDS
+from comity._api.bridge.lane.devices.parsing import ReaderConfig, read
+from comity._api.bridge.lane.shell.lane import Lane
 from comity._api.client.exchange import RejectedStatement, Unreachable, error_of
 from comity._api.gateway.access.access import named_by_movement, principal_of
 from comity._api.protocol.payload_fields import version_in_force
@@ -21,6 +24,7 @@ from comity._contracts.proofs.expected_trucks import is_on_open_route, plate_row
 from comity._contracts.queries.governed_settings import contracts_view
 from comity._contracts.queries.mentions import mentions
 from tests.api.bridge.lane.lane_support import JPEG, Barrier
+from tests.border_day.world import CAMERAS, camera_text
 from tests.contracts.escort.v5.border_support import Border
 from tests.contracts.escort.v8 import customs_support
 from tests.contracts.proving import POLICY, Proven
@@ -105,6 +109,9 @@ class Link:
                 refusals.append(SimpleNamespace(statement=each, error=error))
         return SimpleNamespace(refusals=refusals, last_error=None)
 
+    async def _report_lane(self, _):
+        return {"orders": [], "wanted_photos": []}
+
     def trying_once(self):
         return self
 
@@ -137,11 +144,13 @@ class Link:
 
 
 class Gate:
-    """A lane with all four readers, a camera, a scale and a barrier."""
+    """A lane with all four readers, a camera, a scale and a barrier. `cameras` is a key of `world.CAMERAS`."""
 
-    def __init__(self, ledger, folder, signs, name="", side="", **rules):
+    def __init__(self, ledger, folder, signs, name="", side="", cameras=None, **rules):
         self.ledger, self.barrier, self.alert, self._opened_before = ledger, Barrier(), None, 0
         name, side = name or signs[-1], side or ("cn" if signs[0] in ("accept", "arrive", "weigh_out") else "kz")
+        self.side = side
+        self.cameras = cameras
         self.who = ledger.enrol(f"{side}/lane/{name}", "terminal")
         if version_in_force({"contracts": contracts_view(ledger.state.records)}, "escort") >= 8:
             customs_support.lane(ledger, self.who, *signs)
@@ -162,15 +171,27 @@ class Gate:
         else:
             self.alerts_beside[lane] = alert and alert.why
 
+    def _as_sent(self, part, text):
+        return camera_text(text, self.cameras, self.side) if self.cameras and part in ("plate", "trailer") else text
+
+    def _post(self, reader, document):
+        if self.cameras:
+            country, *more = CAMERAS[self.cameras][1][self.side]
+            reader = replace(reader, country=country, more_countries=tuple(more))
+        self.take(read(reader, json.dumps(document).encode()))
+
+    def take(self, reading):
+        self.lane.take(reading)
+
     def see(self, **marks):
-        for name, value in marks.items():
-            if value:
-                self.lane.take(read(READERS[name], json.dumps({"value": value}).encode()))
+        for name, values in marks.items():
+            if values:
+                self._post(READERS[name], {"value": [self._as_sent(name, value) for value in values]})
 
     def hear(self, device, **fields):
         """Send the lane's own message."""
         reader = ReaderConfig(device, "message", reads=tuple(fields.keys() & READING_FIELDS.keys()))
-        self.lane.take(read_message(reader, {"device": device, **fields}))
+        self._post(reader, {"device": device, **{name: self._as_sent(name, value) for name, value in fields.items()}})
 
     def enter(self, mass_g, tare_g=None, **marks):
         self.see(**marks)
@@ -185,6 +206,9 @@ class Gate:
             if not self.link.waiting:
                 break
         return self.barrier.opened > self._opened_before
+
+    async def finish_background_work(self):
+        await asyncio.gather(*(task for task, _ in self.lane._tasks.values()))
 
     def leave(self):
         self.lane.weighed(0)

@@ -7,10 +7,10 @@ import base64
 import random
 from dataclasses import dataclass, field
 
-from comity._api.bridge.lane.message import weighing
+from comity._api.bridge.lane.core.readings import weighing
 from comity._contracts.escort.lane_steps import is_for_figures
 from tests.api.bridge.lane.lane_support import JPEG
-from tests.border_day.world import Truck, scale
+from tests.border_day.world import Truck, camera_text, scale
 
 SCALE_M, STOP_M, TRUCK_M, SPEED_M_S, GAP_M = 20, 18, 16.5, 3, 3.5
 CAMERA_M, QUEUE_M, HALF_ON_M = -3, -6, 9
@@ -43,7 +43,12 @@ class Drive:
         return self.kg * sum(share for behind_m, share in AXLES.items() if 0 <= self.front_m - behind_m <= SCALE_M)
 
     def was_read_as(self, part, text):
-        return any(text in each[part] for pair in self.readings for each in pair)
+        """A misread plate may be signed without its country or province, but the true one may not."""
+        texts = {read for pair in self.readings for reading in pair for read in reading[part]}
+        if part not in ("plate", "trailer") or text in texts:
+            return text in texts
+        wrong = texts if self.truck.is_guilty else texts.difference(self.truck.marks[part])
+        return camera_text(text, "latin", "kz") in (camera_text(read, "latin", "kz") for read in wrong)
 
 
 class Road:
@@ -61,15 +66,23 @@ class Road:
     def head(self):
         return next((each for each in self.drives if not each.is_let_through), None)
 
-    async def advance(self):
-        """Play one moment, and return the seconds until the next."""
-        gate, before = self.gate, {each: each.front_m for each in self.drives}
+    def move_trucks(self):
+        """Play one second of the trucks and the devices, and return the drives that have moved."""
+        before = {each: each.front_m for each in self.drives}
         for ahead, drive in zip([None, *self.drives], self.drives, strict=False):
             self._move(drive, ahead and min(before[ahead], ahead.front_m))  # it drives off a second later
         moved = [each for each in self.drives if each.front_m != before[each]]
         self._report_scale(is_moving=any(each.on_scale_kg() for each in moved))
         for drive in self.drives:
             self._report_readers(drive, before[drive])
+            drive.is_over = drive.front_m > SCALE_M + TRUCK_M or (drive.is_backing and drive.front_m <= QUEUE_M)
+        self.drives = [each for each in self.drives if not each.is_over]
+        return moved
+
+    async def advance(self):
+        """Play one moment, and return the seconds until the next."""
+        gate = self.gate
+        moved = self.move_trucks()
         head, opened = self.head, gate.barrier.opened
         # A lane that has only just seen a truck roll on or off can do little, so it gets its turn less often then.
         has_turn = (head and head not in moved) or self._dice.random() < 0.1
@@ -80,9 +93,6 @@ class Road:
             if head is None or gate.lane.leaving != head.truck.mrn or head.front_m != STOP_M:
                 self._wrongs.append(f"{gate.who} opened for {gate.lane.leaving}, and there is {head}")
             head.is_let_through, gate.alert = True, None
-        for drive in self.drives:
-            drive.is_over = drive.front_m > SCALE_M + TRUCK_M or (drive.is_backing and drive.front_m <= QUEUE_M)
-        self.drives = [each for each in self.drives if not each.is_over]
         return 15 if head and head.stood_s > 10 and not moved and not head.is_let_through else 1
 
     def _move(self, drive, ahead_m):
@@ -107,14 +117,20 @@ class Road:
         presence = "whole" if is_whole else ("none", "partial", "several")[len(on_it)]
         if self._has_curtain and presence != self._presence:
             self._presence = presence
-            self.gate.hear("curtain", presence=presence)
+            self._send_presence(presence)
         if self._shown is not None and self._shown[0] == kg and (not kg or (is_moving and self._was_moving)):
             return
         self._was_moving = is_moving
         if self._shown is None or self._shown[0] != kg:
             self._weigh = self._weigh if kg else scale(self._dice)  # so that a day samples many scales
             self._shown = kg, self._weigh(kg)
-        self.gate.lane.take(weighing(self._shown[1], is_stable=not is_moving))
+        self._send_mass(self._shown[1], not is_moving)
+
+    def _send_presence(self, presence):
+        self.gate.hear("curtain", presence=presence)
+
+    def _send_mass(self, mass_g, is_stable):
+        self.gate.take(weighing(mass_g, is_stable=is_stable))
 
     def _report_readers(self, drive, before_m):
         hear, time_ms = self.gate.hear, self.gate.ledger.now_ms + self._clock_error_ms
@@ -139,7 +155,10 @@ class Road:
 
     def _check_and_sign(self, kind, subject, payload):
         self._sign(kind, subject, payload)
-        head, about = self.head, payload.get("passage", {})
+        self._check_statement(subject, payload, self.head)
+
+    def _check_statement(self, subject, payload, head, error_kg=SCALE_ERROR_KG):
+        about = payload.get("passage", {})
         if is_for_figures(payload) or "kept_back" in about:
             return
         mass_g = payload.get("mass_g", payload.get("tare_g"))
@@ -147,9 +166,10 @@ class Road:
         if (
             head is None
             or subject != head.truck.mrn
-            or (mass_g and abs(mass_g / 1000 - head.kg) > SCALE_ERROR_KG)
+            or (mass_g and abs(mass_g / 1000 - head.kg) > error_kg)
             or not all(head.was_read_as(part, text) for part, text in plates.items() if text)
             or not all(head.was_read_as("seals", each["id"]) for each in payload.get("seals", ()))
             or not all(head.was_read_as("containers", each) for each in payload.get("containers", ()))
         ):
-            self._wrongs.append(f"{self.gate.who} signed {payload} for {subject}, and there is {head}")
+            read = {name: value for name, value in payload.items() if name not in ("photo_sha256", "passage")}
+            self._wrongs.append(f"{self.gate.who} signed {read} for {subject}, and there is {head}")

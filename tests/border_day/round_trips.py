@@ -1,4 +1,4 @@
-"""Whole round trips through the seven lanes of a shuttle, with the connectors' routine steps.
+"""Whole round trips of a mixed fleet from both countries, each through seven lanes, with the connectors' routine steps.
 
 `python -m tests.border_day.round_trips` prints the figures of the manual.
 """
@@ -14,33 +14,35 @@ from pathlib import Path
 from types import SimpleNamespace
 from unittest import mock
 
-from comity._api.bridge.lane import observer
-from comity._api.bridge.lane.rules import LaneRules
+from comity._api.bridge.lane.core.rules import LaneRules
+from comity._api.bridge.lane.shell import state_file
 from comity._api.connect.config import ROUTINE_STEPS, Routine, RoutineRule
 from comity._api.connect.errors import NotRoutineError
 from comity._api.connect.routine.decision import RoutineJudge
 from comity._api.connect.routine.referrals import referral_of
 from comity._api.connect.routine.sampling import is_kept_back
-from comity._contracts.catalogue import read_record
+from comity._contracts.catalogue import newest_versions, read_record
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.queries.figures.interventions import causes_of
+from comity._nodes.config.founding_parameters import with_recommended_values
 from tests.border_day.day import Day, trucks_of
 from tests.border_day.post import ENTRY, EXIT, YARD, Gate
 from tests.border_day.road import Drive, Road
-from tests.border_day.world import GOODS, read_twice
-from tests.contracts.corridor import PHOTO, fake_statement
-from tests.contracts.escort.v4.post_support import AGRO, CN, CN_SYSTEM, KZ, KZ_SYSTEM, SILK, STEPPE, bolt, intact
+from tests.border_day.world import CAMERAS, DRIVER_KG, GOODS, PRODUCE_LOSS, STEPS_OUT_RATE, read_twice
+from tests.contracts.corridor import PHOTO, decision, fake_statement, make_kz_number
+from tests.contracts.escort.v4.post_support import AGRO, CN, CN_SYSTEM, KZ, KZ_SYSTEM, MILL, SILK, STEPPE, bolt, intact
 from tests.contracts.escort.v8.customs_support import attest, declare_weather, second_answers
 
-LANES = {
-    "kz yard": ("weigh_in", *YARD),
-    "kz exit": EXIT,
-    "cn entry": ENTRY,
-    "cn yard": ("arrive", "weigh_out"),
-    "cn scale": ("weigh_in",),
-    "cn exit": EXIT,
-    "kz entry": ENTRY,
+_LANES_OF_A_SIDE = {
+    "yard": ("weigh_in", *YARD),
+    "exit": EXIT,
+    "entry": ENTRY,
+    "depot": ("arrive", "weigh_out"),
+    "scale": ("weigh_in",),
 }
+LANES = {f"{side} {place}": signs for side in ("kz", "cn") for place, signs in _LANES_OF_A_SIDE.items()}
+ABROAD = {"kz": "cn", "cn": "kz"}
+CARRIERS = {"kz": STEPPE, "cn": SILK}
 OFFICERS, SYSTEMS = {"kz": KZ, "cn": CN}, {"kz": KZ_SYSTEM, "cn": CN_SYSTEM}
 OPTIONS = {
     "second_readers": "a second, independent reader of plates and seals",
@@ -57,7 +59,7 @@ OPTIONS = {
 CLOSE_RATE, REVERSING_RATE, STORED_RATE, PAUSE_RATE, UNREAD_TAG_RATE = 0.3, 0.02, 0.02, 0.01, 0.01
 CONTAINER_KG = 2200
 PLATOON_S = 300  # trucks come in groups, so that they queue
-ROUTINE = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule(receivers=(SILK,))), b"secret")
+ROUTINE = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule(receivers=(SILK, STEPPE))), b"secret")
 
 
 class TakenAside(Exception):
@@ -75,13 +77,15 @@ class RoundTrips(Day):
 
     def play(self):
         self.ledger.govern("corridor", pilot_corridor().text())
+        for name, value in with_recommended_values({}, newest_versions()).items():
+            self.ledger.govern(name, value)
         devices = ("vehicle",) * (1 + ("second_readers" in self.options)) + ("containers", "seals", "weighbridge")
         rules = {"settle_s": LaneRules("", ()).settle_s, "devices": (*devices, *self.options & {"tags"}), **self._rules}
         # No lane restarts here, so none needs its visit on disk.
-        with mock.patch("os.fsync", id), mock.patch.object(observer, "replace_file", _nothing):
+        with mock.patch("os.fsync", id), mock.patch.object(state_file, "replace_file", _nothing):
             for place, signs in LANES.items():
                 gate = Gate(self.ledger, self._folder, signs, place.replace(" ", "-"), side=place[:2], **rules)
-                _skip_proofs_and_uploads(gate)
+                skip_proofs_and_uploads(gate)
                 self.roads[place] = Road(gate, self._seed, self.wrongs, self.happened, "curtains" in self.options)
             asyncio.run(self._run())
         return self
@@ -107,37 +111,49 @@ class RoundTrips(Day):
             self.wrongs.append(f"truck {truck.number} needed {truck.people}, and the figures say {causes}")
 
     async def _outward(self, truck):
-        ledger, dice = self.ledger, self._dice(truck, "weather")
+        dice = self._dice(truck, "weather")
         slush_kg, snow_kg = (dice.uniform(0, 200) * (each in self.options) for each in ("wet", "melting"))
+        abroad = ABROAD[truck.home]
         self._prepare(truck)
-        tonnes = 300 if truck.kind in ("grain", "oilseeds") else truck.goods_kg / 1000
-        ucr = ledger.declare(tonnes, hs=GOODS[truck.kind][1])
-        ledger.do("declaration.name_carrier", AGRO, ucr, {"carrier": STEPPE, "reason": "It has the contract."})
-        self._request(truck, "kz", declarations=[ucr], receiver=SILK)
-        for place, is_loaded in (
-            ("kz yard", 0),
-            ("kz yard", 1),
-            ("kz exit", 1),
-            ("cn entry", 1),
-            ("cn yard", 1),
-            ("cn yard", 0),
-        ):
-            if place == "kz exit":
-                self._routine(truck, "kz", "start")
-            if truck.fraud and truck.fraud_before == place[3:]:
+        self._request(truck, truck.home, declarations=[self._declare(truck)], receiver=CARRIERS[abroad])
+        for place, is_loaded in (("yard", 0), ("yard", 1), ("exit", 1), ("entry", 1), ("depot", 1), ("depot", 0)):
+            if place == "exit":
+                self._routine(truck, truck.home, "start")
+                truck.goods_kg *= 1 - dice.uniform(0, PRODUCE_LOSS) * (truck.kind == "vegetables")
+            if truck.fraud and truck.fraud_before == place:
                 self._go_wrong(truck)
-            weather_kg = snow_kg if place == "kz yard" else slush_kg
-            async for wait_s in self._visit(truck, place, truck.goods_kg * is_loaded + weather_kg, is_loaded):
+            side = truck.home if place in ("yard", "exit") else abroad
+            load_kg = truck.goods_kg * is_loaded + (snow_kg if place == "yard" else slush_kg)
+            async for wait_s in self._visit(truck, f"{side} {place}", load_kg, is_loaded):
                 yield wait_s
-        self._routine(truck, "cn", "unload")
+        self._routine(truck, abroad, "unload")
 
     async def _homeward(self, truck):
-        self._request(truck, "cn", empty=True)
-        for place in ("cn scale", "cn exit", "kz entry"):
-            if place == "cn exit":
-                self._routine(truck, "cn", "start")
+        abroad = ABROAD[truck.home]
+        self._request(truck, abroad, empty=True)
+        for place in (f"{abroad} scale", f"{abroad} exit", f"{truck.home} entry"):
+            if place.endswith("exit"):
+                self._routine(truck, abroad, "start")
             async for wait_s in self._visit(truck, place, 0, 0):
                 yield wait_s
+
+    def _declare(self, truck):
+        ledger = self.ledger
+        tonnes = 300 if truck.kind in ("grain", "oilseeds") else truck.goods_kg / 1000
+        code = GOODS[truck.kind][1]
+        if truck.home == "kz":
+            ucr = ledger.declare(tonnes, hs=code)
+        else:
+            number = next(ledger._numbers)
+            ucr = f"CN26-{number:06}"
+            content = ledger.content(tonnes, hs=code, origin="CN", destination="KZ")
+            ledger.do("declaration.lodge", MILL, ucr, {"home": "cn-gacc", "partner": "kz-kgd", "content": content})
+            for step, payload in (("register", {}), ("accept", {"number": f"943020260{number:09}"}), ("release", {})):
+                ledger.do(f"declaration.{step}", CN_SYSTEM, ucr, payload)
+            ledger.do("declaration.recognise", KZ, ucr, decision(number=make_kz_number(number)))
+        naming = {"carrier": CARRIERS[truck.home], "reason": "It has the contract."}
+        ledger.do("declaration.name_carrier", AGRO if truck.home == "kz" else MILL, ucr, naming)
+        return ucr
 
     def _dice(self, truck, purpose):
         """The same truck meets the same errors under all options."""
@@ -154,20 +170,24 @@ class RoundTrips(Day):
 
     def _go_wrong(self, truck):
         if truck.fraud == "held":
-            self.ledger.do("incident", KZ, truck.mrn, {"code": "customs_hold"})
+            self.ledger.do("incident", OFFICERS[truck.home], truck.mrn, {"code": "customs_hold"})
         else:
             truck.commit_fraud()
         truck.is_guilty = True
 
     def _request(self, truck, side, **goods):
         marks, reference = truck.marks, f"TRIP-{side.upper()}-{truck.number}"
-        terms = {"departure": SYSTEMS[side].split("/")[0], "manned": False, "containers": marks["containers"]}
+        terms = {
+            "departure": SYSTEMS[side].split("/")[0],
+            "manned": truck.has_driver,
+            "containers": marks["containers"],
+        }
         if tares := [
             {"container": each, "type": "22G1", "tare_g": CONTAINER_KG * 1000} for each in marks["containers"]
         ]:
             terms["container_tares"] = tares
         plates = {"vehicle": marks["plate"][0], "trailer": marks["trailer"][0]}
-        self.ledger.do("trip.request", STEPPE, reference, terms | plates | goods)
+        self.ledger.do("trip.request", CARRIERS[truck.home], reference, terms | plates | goods)
         self._routine(truck, side, "plan", f"trip/{reference}")
 
     def _routine(self, truck, side, step, key=""):
@@ -219,6 +239,7 @@ class RoundTrips(Day):
         plates = zip((*truck.marks["plate"], *truck.marks["trailer"]), unread, strict=True)
         tags = [_tag(plate) for plate, is_unread in plates if "tags" in options and not is_unread]
         readings = [self._readings(truck, is_sealed, f"{purpose} {each}") for each in readers]
+        load_kg += DRIVER_KG * (dice.random() >= STEPS_OUT_RATE and truck.has_driver)
         is_close = dice.random() < CLOSE_RATE
         yield PLATOON_S * dice.randint(1, 2) - self.ledger.now_ms // 1000 % PLATOON_S
         pause_s = dice.randint(1, 30 if "long_pauses" in options else 3) * (pauses and "creep" in options)
@@ -265,14 +286,14 @@ class RoundTrips(Day):
                 "seal", officer, truck.mrn, {"seals": [bolt(*truck.marks["seals"])], "photo_sha256": PHOTO} | lane
             )
         else:
-            ledger.say("read", officer, truck.mrn, lane)
+            ledger.say("read", officer, truck.mrn, truck.as_an_officer_reads_it() | lane)
 
 
 def _nothing(*_):
     pass
 
 
-def _skip_proofs_and_uploads(gate):
+def skip_proofs_and_uploads(gate):
     """They would take a third of the time, and `day` plays them."""
 
     async def proof(_, mrn):
@@ -298,13 +319,15 @@ def play(honest, dishonest, options=(), seed=1, day=RoundTrips, **more):
 
 
 def report(day):
-    honest = [each for each in day.trucks if not each.fraud]
+    honest = [each for each in day.trucks if not (each.fraud or each.has_driver)]
+    manned = [each for each in day.trucks if each.has_driver and not each.fraud]
     causes = Counter(
-        f"{place}: {re.split(r' (?:KZ/|[0-9])', why)[0]}" for each in honest for place, why in each.people[:1]
+        f"{place}: {re.split(r' (?:[A-Z]|[0-9?])', why)[0]}" for each in honest for place, why in each.people[:1]
     )
-    yield f"{causes.total()} of {len(honest)} honest round trips need a person"
+    yield f"{causes.total()} of {len(honest)} honest unmanned round trips need a person"
     yield from (f"{count:>6}  {cause}" for cause, count in causes.most_common())
     yield f"{sum(each.number not in day.finished for each in honest)} of them are taken aside for good"
+    yield f"{sum(bool(each.people) for each in manned)} of {len(manned)} honest manned ones need a person"
     stops = Counter(
         (each.fraud, "not stopped" if each.number in day.finished else each.people[-1][0])
         for each in day.trucks
@@ -322,9 +345,10 @@ def main():
         parser.add_argument(f"--{name.replace('_', '-')}", action="store_true", help=meaning.replace("%", "%%"))
     for name, default in (("honest", 1000), ("dishonest", 60), ("seed", 1), ("noise", 1)):
         parser.add_argument(f"--{name}", type=int, default=default)
+    parser.add_argument("--cameras", choices=CAMERAS, default="latin", help="how plates are reported")
     given = parser.parse_args()
     options = [each for each in OPTIONS if getattr(given, each)]
-    day = play(given.honest, given.dishonest, options, given.seed, noise=given.noise)
+    day = play(given.honest, given.dishonest, options, given.seed, noise=given.noise, cameras=given.cameras)
     print(*report(day), sep="\n")  # noqa: T201
     return int(bool(day.wrongs))
 

@@ -10,8 +10,8 @@ from collections import Counter
 from dataclasses import replace
 from statistics import median_high
 
-from comity._api.bridge.lane.director import OfficersOrder
-from comity._api.bridge.lane.rules import SideExit
+from comity._api.bridge.lane.core.events import OfficersOrder, Signal
+from comity._api.bridge.lane.core.rules import SideExit
 from comity._api.connect.routine.sampling import is_selected
 from comity._contracts.queries.figures.crossings import traffic_of, traffic_report
 from tests.border_day.road import STOP_M, Drive
@@ -57,8 +57,8 @@ class SideExits(RoundTrips):
             told = director.trucks()[0]
             if told.movement not in ("", drive.truck.mrn):
                 self.wrongs.append(f"{told.vehicle} is sent aside, and there is {drive}")
-            self._sent[drive] = told.passage
-            drive.is_let_through = now_ms - told.passage.opened_ms >= REACTION_S * 1000
+            self._sent[drive] = told.visit
+            drive.is_let_through = now_ms - told.visit.released_ms >= REACTION_S * 1000
         elif stood_s > OFFICER_S * (len(drive.calls) + 1):
             drive.calls.append(road.gate.why())
             drive.is_backing = drive.truck.is_guilty or len(drive.calls) > MAX_ROUNDS
@@ -77,7 +77,7 @@ class SideExits(RoundTrips):
             finally:
                 visit, now_ms = self._sent.pop(drive, None), self.ledger.now_ms
                 if (blocked_s := (now_ms - self._stood_ms.pop(drive, now_ms)) // 1000) > ORDINARY_S:
-                    self.blockages.append((blocked_s, place, visit.why if visit else str(drive.calls)))
+                    self.blockages.append((blocked_s, place, visit.stop.why if visit else str(drive.calls)))
             if visit is None:
                 return
             if not self.roads[place].drives:  # the road gives an empty lane no turn
@@ -86,7 +86,7 @@ class SideExits(RoundTrips):
                 yield wait_s
             readings = [self._readings(truck, drive.is_sealed, f"again {now_ms}")]
             drive = Drive(truck, drive.kg, readings, drive.tags, is_sealed=drive.is_sealed)
-        truck.people.append((place, f"{visit.why} {visit.detail}"))
+        truck.people.append((place, f"{visit.stop.why} {visit.stop.detail}"))
         raise TakenAside
 
     async def _wait_aside(self, truck, place, visit):
@@ -98,18 +98,16 @@ class SideExits(RoundTrips):
             if waited_s == OFFICER_S and self.ledger.open(truck.mrn):
                 self._help(truck, place)
             self._start_if_due(truck)
-            await lane._departed.follow_aside()
-            told = [
-                each.instruction.action for each in lane.director.trucks() if each.passage.began_ms == visit.began_ms
-            ]
+            await lane._handle(Signal.REVIEW_ASIDE)
+            told = [each.instruction.action for each in lane.director.trucks() if each.visit.began_ms == visit.began_ms]
             if told == ["return"]:
                 self.happened["returns that the lane has called"] += 1
                 return
         order = "dismiss" if truck.is_guilty else "recall"
         lane.order(OfficersOrder(str(visit.began_ms), order, visit.began_ms, "", "officer"))
-        await lane.director.obey()
+        await lane.step()
         self.happened[f"orders to {order}"] += 1
-        if lane.director.results[str(visit.began_ms)] != "done":
+        if lane.core.state.results[str(visit.began_ms)] != "done":
             self.wrongs.append(f"truck {truck.number} stands aside at the {place}, and is not on its list")
         if truck.is_guilty:
             raise TakenAside

@@ -1,13 +1,29 @@
 """Takes one truck through a lane. Masses are in tonnes, and a truck weighs 15."""
 
-from tests.contracts.escort.v4.post_support import grams
-from tests.contracts.escort.v5.border_support import WHEAT
+import asyncio
+
+from tests.contracts.escort.v4.post_support import KZ_SYSTEM, grams
+from tests.contracts.escort.v5.border_support import EMPTY, WHEAT
 
 PLATE, TRAILER = "KZ/778ABC18", "KZ/41KLM16"
+BEHIND, NEAR = "KZ/123XYZ02", "KZ/779ABC18"
 
 
 def trip(p, until, tonnes=30, **more):
     return p.trip(p.declare(tonnes, hs=WHEAT), until, **{"vehicle": PLATE, "trailer": TRAILER, **more})
+
+
+def empty(p, plate):
+    mrn = p.trip([], "planned", vehicle=plate, tare_g=grams(15), **EMPTY)
+    p.do("start", KZ_SYSTEM, mrn)
+    return mrn
+
+
+async def after(lane, seconds):
+    lane.ledger.now_ms += seconds * 1000
+    await lane.work()
+    await asyncio.sleep(0)
+    return await lane.work()
 
 
 async def opens(lane):

@@ -3,9 +3,9 @@
 import json
 
 from comity._api.bridge.health import DeviceHealth
-from comity._api.bridge.lane.director import OfficersOrder
-from comity._api.bridge.lane.rules import SideExit
-from comity._api.bridge.lane.status import StatusReporter
+from comity._api.bridge.lane.core.events import OfficersOrder
+from comity._api.bridge.lane.core.rules import SideExit
+from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._api.gateway.models.lanes import LaneStatus
 from tests.border_day.post import EXIT, Gate, Ledger
 from tests.border_day.single_trucks import PLATE, TRAILER, trip
@@ -29,7 +29,7 @@ class Scene(Gate):
         )
 
     def trucks(self):
-        status = StatusReporter(self.lane, None, DeviceHealth(), [], id).status()
+        status = StatusReporter(self.lane, self.link, DeviceHealth(), [], id).status()
         return LaneStatus.model_validate_json(json.dumps(status)).trucks
 
     async def after(self, seconds):
@@ -37,14 +37,14 @@ class Scene(Gate):
         self.ledger.now_ms += seconds * 1000
         for _ in range(3):
             await self.work()
-            await self.lane._background
+            await self.finish_background_work()
         return [each.action for each in self.trucks()]
 
     async def order(self, order, truck=None):
-        truck, name = truck or self.trucks()[0], str(len(self.lane.director.results))
+        truck, name = truck or self.trucks()[0], str(len(self.lane.core.state.results))
         self.lane.order(OfficersOrder(name, order, truck.visit, truck.movement, KZ))
         await self.after(0)
-        return self.lane.director.results[name]
+        return self.lane.core.state.results[name]
 
     async def go_aside(self, plate=MISREAD):
         self.arrive(plate)

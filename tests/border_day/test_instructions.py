@@ -10,9 +10,9 @@ import pytest
 from comity._api.bridge.alerts import HALT_REASONS
 from comity._api.bridge.drivers.command_errors import BarrierFailed
 from comity._api.bridge.health import DeviceHealth
-from comity._api.bridge.lane.dispatch import publish_instructions
-from comity._api.bridge.lane.instruction import BACK_OUT, Instruction, Situation, instruction_for
-from comity._api.bridge.lane.stops import Stops
+from comity._api.bridge.lane.core.instruction import BACK_OUT, Instruction, Situation, instruction_for
+from comity._api.bridge.lane.shell.dispatch import publish_instructions
+from comity._api.bridge.lane.shell.stops import Stops
 from comity._contracts.queries.figures.crossings import traffic_of, traffic_report
 from tests.border_day.post import EXIT, Gate
 from tests.border_day.round_trips import play
@@ -99,6 +99,8 @@ async def test_a_truck_that_ignores_the_sign_passes_where_it_stands_only_if_it_h
     lane.lane.weighed(grams(20 if has_moved else 45))
     lane.ledger.answer(KZ, lane.mrn, "misread")
     await lane.after(3)
+    assert await lane.after(1) == ["aside" if has_moved else "wait"]
+    lane.see(plate=[PLATE])
     assert await lane.after(6) == ["aside" if has_moved else "go"]
 
 
@@ -117,7 +119,7 @@ async def test_a_stray_plate_costs_one_truck_a_detour_and_not_each_that_follows(
     assert await lane.order("recall", lane.trucks()[1]) == "done"
     assert len(await lane.after(0)) == 2
     assert await drives_in(lane, lane.mrn)
-    assert lane.lane.director.aside.trucks == []
+    assert lane.lane.core.state.aside == []
 
 
 @pytest.mark.parametrize("plate", [PLATE, "KZ/070XYZ17", ""])
@@ -184,7 +186,7 @@ async def test_reading_again_forgets_no_broken_seal(tmp_path):
     )
     await lane.after(25)
     assert await lane.order("read_again") == "done"
-    assert lane.lane.director.reread.is_set()
+    assert lane.lane.reread.is_set()
     lane.arrive()
     assert (await lane.after(25), lane.ledger.open(lane.mrn)) == (["wait"], ["seal_broken"])
 
@@ -215,7 +217,7 @@ async def test_instructions_reach_the_dispatch_system_in_an_outage_and_give_no_r
     lane.arrive()
     assert [await lane.after(each) for each in (0, 6, 30)][-1] == ["aside"]
     publishing = asyncio.create_task(
-        publish_instructions(lane.lane.director, "post", lambda *each: heard.append(each), DeviceHealth())
+        publish_instructions(lane.lane, "post", lambda *each: heard.append(each), DeviceHealth())
     )
     await asyncio.to_thread(wait_until, lambda: heard, "an instruction")
     publishing.cancel()

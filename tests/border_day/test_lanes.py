@@ -208,6 +208,36 @@ async def test_weighing_out_after_the_discharge_is_still_compared(p, gate, tare,
     assert p.view(mrn)["balance"]["lost_g"] == lost_g
 
 
+async def test_an_unread_truck_that_an_officer_names_is_weighed_out_and_does_not_arrive_again(p, gate):
+    mrn, lane = trip(p, "handed_over"), gate(("arrive", "weigh_out"))
+    assert await drives_in(lane, mrn)
+    assert not await drives_in(lane, mrn, 15, plate=[], trailer=[], seals=[])
+    p.do("read", CN, mrn, {"lane": lane.who})
+    assert (await opens(lane), p.open(mrn), p.view(mrn)["readings"][-1]["tare_g"]) == (True, [], grams(15))
+
+
+async def test_an_expected_trip_outranks_a_closed_one_that_matches_more(p, gate):
+    lanes = gate(EXIT), gate(ENTRY)
+    for trailer in (TRAILER, None):
+        mrn = p.trip([], "planned", vehicle=PLATE, trailer=trailer, tare_g=grams(15), **EMPTY)
+        p.do("start", KZ_SYSTEM, mrn)
+        for lane in lanes:
+            assert (await drives_in(lane, mrn, 15, trailer=[TRAILER]), lane.lane.leaving) == (True, mrn)
+        p.wait(20 * 24 * 60 * MINUTE)
+
+
+@pytest.mark.parametrize(("part", "value"), [("trailer", TRAILER), ("containers", [box(1)])])
+@pytest.mark.parametrize("read_by", ["exit", "entry", "officer"])
+async def test_the_entry_accepts_no_equipment_that_no_customs_has_read(p, gate, part, value, read_by):
+    mrn, entry, hidden = trip(p, "started", containers=[box(1)]), gate(ENTRY), {part: []}
+    assert await drives_in(gate(EXIT), mrn, **({} if read_by == "exit" else hidden))
+    assert await drives_in(entry, mrn, **({} if read_by == "entry" else hidden)) == (read_by != "officer")
+    if read_by == "officer":
+        assert (entry.alert.why, p.view(mrn)["state"]) == ("unread_equipment", "offered")
+        p.do("read", CN, mrn, {part: value})
+        assert await opens(entry)
+
+
 async def test_a_neighbours_seal_is_not_applied_and_does_not_stop_the_neighbour(p, gate):
     first, second, lane = trip(p, "planned"), trip(p, "planned", vehicle="KZ/123XYZ02", trailer=None), gate(YARD)
     assert not await drives_in(lane, first, tare=15, seals=["HS2", "HS3"])

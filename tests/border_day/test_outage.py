@@ -1,10 +1,11 @@
 """A day with a cut link, and the single trucks that such a day seldom has. Masses are in tonnes."""
 
+import asyncio
 from dataclasses import replace
 
 import pytest
 
-from comity._api.bridge.lane.stops import Stops
+from comity._api.bridge.lane.shell.stops import Stops
 from comity._api.bridge.report import Unreadable
 from comity._contracts.escort.summary.next_steps import next_steps
 from comity._contracts.escort.summary.remarks import of_movement
@@ -355,10 +356,10 @@ async def test_a_stuck_barrier_gives_no_offer(x):
 
 async def test_a_power_cut_while_the_barrier_rises_loses_no_statement(x):
     async def fail():
-        raise OSError
+        raise asyncio.CancelledError
 
     mrn, x.exit.barrier.open = await x.started(), fail
-    with pytest.raises(OSError):
+    with pytest.raises(asyncio.CancelledError):
         await drives_in(x.exit, mrn)
     x.exit.start()
     x.exit.leave()
@@ -367,11 +368,12 @@ async def test_a_power_cut_while_the_barrier_rises_loses_no_statement(x):
     assert (x.p.movement(mrn).state, [*x.exit.handed]) == ("offered", [mrn])
 
 
-async def test_a_damaged_file_does_not_make_a_used_pass_new(x):
+@pytest.mark.parametrize("file", ["passes/{}.truck", "state.json"])
+async def test_a_damaged_file_does_not_make_a_used_pass_new(x, file):
     mrn = await x.started()
     shown = signed(x.p.facts(mrn)).encode()
     await x.leaves(mrn)
-    (x.exit.folder / "passes" / f"{mrn}.truck").write_bytes(b"\x01")
+    (x.exit.folder / file.format(mrn)).write_bytes(b"\x01")
     x.exit.start()
     assert not await drives_in(x.exit, mrn)
     x.exit.scan(shown)

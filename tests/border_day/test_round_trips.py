@@ -28,4 +28,5 @@ def test_the_model_notices_a_lane_that_believes_a_pause(monkeypatch):
 def test_few_of_1000_honest_round_trips_need_a_person(options, most):
     day = play(1000, 60, options)
     assert day.wrongs == []
-    assert sum(bool(each.people) for each in day.trucks if not each.fraud) <= most
+    unmanned = [truck for truck in day.trucks if not (truck.fraud or truck.has_driver)]
+    assert 1000 * sum(bool(truck.people) for truck in unmanned) <= most * len(unmanned)

@@ -1,21 +1,17 @@
 """Which truck a lane has: in a queue, half on the scale, and with other systems. Masses are in tonnes."""
 
-import asyncio
 from unittest import mock
 
 import pytest
 
-from comity._api.bridge.lane.visit_table import TRANSITIONS, Effect, Event, State
+from comity._api.bridge.lane.core.visit_table import TRANSITIONS, Effect, Event, State
 from comity._api.connect.config import Routine, RoutineRule
 from comity._api.connect.routine.referrals import referral_of
 from comity._contracts.queries.figures.interventions import causes_of
 from tests.border_day.post import ENTRY, EXIT, YARD, Gate, Ledger
-from tests.border_day.single_trucks import PLATE, TRAILER, drives_in, opens, trip
+from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, TRAILER, after, drives_in, empty, opens, trip
 from tests.contracts.escort.v4.post_support import KZ, KZ_SYSTEM, WHY, bolt, box, grams
-from tests.contracts.escort.v5.border_support import EMPTY
 from tests.contracts.escort.v8.customs_support import attest
-
-BEHIND, NEAR = "KZ/123XYZ02", "KZ/779ABC18"
 
 
 @pytest.fixture
@@ -28,12 +24,6 @@ def gate(p, tmp_path):
     return lambda signs=EXIT, name="", **rules: Gate(p, tmp_path, signs, name, **rules)
 
 
-def empty(p, plate):
-    mrn = p.trip([], "planned", vehicle=plate, tare_g=grams(15), **EMPTY)
-    p.do("start", KZ_SYSTEM, mrn)
-    return mrn
-
-
 def marks(p, mrn):
     return {"plate": [PLATE], "trailer": [TRAILER], "seals": [*p.movement(mrn).seals_in_force()]}
 
@@ -42,18 +32,11 @@ def weigh(lane, tonnes, stable=True):
     lane.hear("scale", mass={"kg": tonnes * 1000, "stable": stable})
 
 
-async def after(lane, seconds):
-    lane.ledger.now_ms += seconds * 1000
-    await lane.work()
-    await asyncio.sleep(0)
-    return await lane.work()
-
-
 def test_the_table_counts_a_mass_only_on_the_scale_and_never_gives_a_load_to_another_plate():
-    assert {each[0] for row in TRANSITIONS.values() for each in row.values()} == {*State} - {State.STALE}
+    assert {each[0] for row in TRANSITIONS.values() for each in row.values()} == {*State}
     assert {each for row in TRANSITIONS.values() for each in row} == {*Event}
     for state in (State.SETTLING, State.WEIGHED, State.AT_BARRIER):
-        assert all(Effect.BEGIN not in each for each in TRANSITIONS[state].values())
+        assert all(Effect.BEGIN not in row for event, row in TRANSITIONS[state].items() if event is not Event.REPLACED)
     for state in (State.LEAVING, State.FOLLOWING):
         assert all(Effect.COUNT_MASS not in each for each in TRANSITIONS[state].values())
 
@@ -204,6 +187,7 @@ async def test_a_lane_signs_its_step_only_after_every_yes(p, gate, named):
     assert (await opens(lane), lane.why(), p.view(mrn)["state"]) == (False, "objection portal: no", "started")
     lane.hear("portal", answer="yes", **named)
     lane.start()
+    lane.see(plate=[PLATE])
     assert await opens(lane)
     p.do("read", KZ, mrn, {"lane": lane.who})
     assert (await drives_in(lane, mrn), lane.why()) == (False, "no_approval portal, guard")
@@ -355,7 +339,6 @@ async def test_a_no_between_two_trucks_takes_back_the_yes_of_the_second(p, gate)
         lane.hear("portal", answer="yes", plate=plate)
     assert await drives_in(lane, first, 15)
     lane.hear("portal", answer="no")
-    lane.hear("loop", presence="none")
     assert (await drives_in(lane, second, 15), lane.alert.why) == (False, "no_approval")
 
 

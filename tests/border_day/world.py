@@ -5,6 +5,7 @@ limits of class III. Every other figure is an assumption.
 """
 
 import random
+import re
 import string
 from dataclasses import dataclass, field
 
@@ -16,11 +17,23 @@ STRAY_SEAL_RATE = 0.003
 DIESEL_KG_PER_KM = 0.277
 # Share of the traffic, tariff code, and the least and the most tonnes on a truck.
 GOODS = {
-    "grain": (35, "100199", 22, 30),
-    "oilseeds": (25, "120600", 18, 24),
+    "grain": (25, "100199", 22, 30),
+    "oilseeds": (15, "120600", 18, 24),
+    "vegetables": (20, "070200", 18, 22),
     "meat": (10, "020230", 17, 21),
     "machinery": (15, "843351", 5, 20),
     "groupage": (15, "843351", 6, 16),
+}
+COUNTRIES = {"CN": 60, "KZ": 30, "RU": 5, "UZ": 5}  # shares of the trucks
+FROM_CHINA_RATE, MANNED_RATE, DRIVER_KG, STEPS_OUT_RATE = 0.7, 0.1, 80, 0.1
+PRODUCE_LOSS = 0.008  # the most that vegetables lose on the way to the border
+# What Kazakhstan's cameras write for a Chinese character, and the `country` of each side's cameras.
+_THREE = ("KZ", "RU", "CN")
+CAMERAS = {
+    "best": (r"\g<0>", {"kz": _THREE, "cn": _THREE}),
+    "own_country": (r"\g<0>", {"kz": ("KZ",), "cn": ("CN",)}),
+    "latin": ("", {"kz": _THREE, "cn": _THREE}),
+    "placeholder": ("?", {"kz": _THREE, "cn": _THREE}),
 }
 SWAPS = ("plate", "trailer", "containers", "seals", "cut_seal", "one_character")
 
@@ -37,6 +50,8 @@ class Truck:
     fraud: str = ""  # `theft`, or one of SWAPS
     fraud_before: str = "exit"  # or `entry`
     stolen_share: float = 0.0
+    home: str = "kz"  # where it is loaded
+    has_driver: bool = False
     # What became of it.
     mrn: str = ""
     is_guilty: bool = False
@@ -51,6 +66,13 @@ class Truck:
         km = self.dice.uniform(20, 500)
         self.tare_kg += (self.dice.uniform(84, 420) if self.dice.random() < 0.3 else 0) - km * DIESEL_KG_PER_KM
         return int(km * 60)
+
+    def as_an_officer_reads_it(self):
+        return {
+            "vehicle": self.marks["plate"][0],
+            "trailer": self.marks["trailer"][0],
+            "containers": self.marks["containers"],
+        }
 
     def commit_fraud(self):
         self.goods_kg *= 1 - self.stolen_share
@@ -70,10 +92,29 @@ def any_plate(dice, digits):
     return f"KZ/{dice.randrange(10 ** (digits - 1), 10**digits)}{letters}{dice.randint(1, 20):02}"
 
 
+def plates_of(dice, country, number):
+    """Return the plates of a tractor and its trailer. Two provinces may issue the same number."""
+    letters = "".join(dice.choices("ABCEHKMPTX", k=3))
+    province = dice.choice("新新新甘豫鲁") + dice.choice("GGA")
+    serial = (number * 3571 + 1234) % 10_000
+    return {
+        "CN": (f"CN/{province}{dice.randrange(100_000):05}", f"CN/{province}{serial:04}挂"),
+        "KZ": (any_plate(dice, 3), any_plate(dice, 2)),
+        "RU": (f"RU/{letters[0]}{serial % 1000:03}{letters[1:]}22", f"RU/{letters[:2]}{serial:04}22"),
+        "UZ": (f"UZ/01{serial % 1000:03}{letters}", f"UZ/01{serial:04}{letters[:2]}"),
+    }[country]
+
+
+def camera_text(plate, cameras, side):
+    """Return what a camera sends of a plate: never its country."""
+    text = plate.partition("/")[2]
+    return re.sub("[\u4e00-\u9fff]", CAMERAS[cameras][0], text) if side == "kz" else text
+
+
 def make_truck(seed, number, *, diesel=False, consecutive=False, fraud=""):
     dice = random.Random(f"{seed} {number}")
     (kind,) = dice.choices([*GOODS], [each[0] for each in GOODS.values()])
-    plates = any_plate(dice, 3), any_plate(dice, 2)
+    plates = plates_of(dice, dice.choices([*COUNTRIES], COUNTRIES.values())[0], number)
     if consecutive:
         series, serial = string.ascii_uppercase[number // 900], 100 + number % 900
         plates = f"KZ/{serial}AB{series}18", f"KZ/{serial}KL{series}16"
@@ -85,7 +126,10 @@ def make_truck(seed, number, *, diesel=False, consecutive=False, fraud=""):
     }
     masses = round(dice.uniform(*GOODS[kind][2:]), 2) * 1000, dice.uniform(14_000, 16_000)
     stolen_share = dice.choice((0.02, 0.02, 0.03, 0.05)) if fraud == "theft" else 0
-    return Truck(number, dice, kind, *masses, marks, diesel, fraud, dice.choice(("exit", "entry")), stolen_share)
+    truck = Truck(number, dice, kind, *masses, marks, diesel, fraud, dice.choice(("exit", "entry")), stolen_share)
+    truck.home = "cn" if dice.random() < FROM_CHINA_RATE else "kz"
+    truck.has_driver = dice.random() < MANNED_RATE
+    return truck
 
 
 def misread(dice, text):

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from comity._api.bridge.alerts import DEVICE_REASONS, HALT_REASONS
-from comity._api.bridge.lane.passage import LaneReadings
+from comity._api.bridge.lane.core.readings import LaneReadings
 from comity._api.protocol.problems import PROBLEMS
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.escort.incidents import ABORTED, INCIDENTS

@@ -12,6 +12,7 @@ from pathlib import Path
 RELEASED = Path(__file__).parent / "released"
 # Names from private modules, which have no aliases of their own: where each is now.
 SUCCESSORS = {
+    "BlockedMovements": "compat._blocked_movements:BlockedMovements",
     "CourseHistory": "_contracts.proofs.recorded_history:RecordedHistory",
     "ESCORT_5": "_contracts.escort.rules.definition:ESCORT_5",
     "LineAdapter": "_nodes.validator.ordering.link_adapter:LinkAdapter",

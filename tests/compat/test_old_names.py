@@ -44,16 +44,18 @@ def test_a_released_module_name_gives_the_current_module_itself():
             assert module.__spec__.name == module.__name__ == new_name(name)
 
 
-@pytest.mark.parametrize("first", ["comity.api.bridge.lane", "comity._api.bridge.lane.passage", "api.routes.log"])
+@pytest.mark.parametrize(
+    "first", ["comity.api.bridge.lane", "comity._api.bridge.lane.core.movement_status", "api.routes.log"]
+)
 def test_a_released_module_and_a_folder_of_the_same_name_both_work_in_any_order(first, tmp_path):
     program = f"""
 import {first}
 from comity.api.bridge import lane as released
 from comity._api.bridge import lane as folder
-import comity._api.bridge.lane.lane, comity.api.bridge.lane, comity.nodes.validator, comity._nodes.validator.run
+import comity._api.bridge.lane.shell.lane, comity.api.bridge.lane, comity.nodes.validator, comity._nodes.validator.run
 from api.routes import log
 from comity._api.gateway.routes.log import log as now
-print(released is comity.api.bridge.lane is folder.lane, comity._api.bridge.lane is folder, log is now)
+print(released is comity.api.bridge.lane is folder.shell.lane, comity._api.bridge.lane is folder, log is now)
 print(comity.nodes.validator.__name__, comity._nodes.validator.__name__)
 """
     printed = run("-c", program, folder=tmp_path).split()

@@ -7,7 +7,7 @@ from comity._api.bridge.drivers import trackers
 from comity._api.bridge.drivers.indicators import DRIVERS, FrameReader
 from comity._api.bridge.drivers.indicators.described import FrameFormat
 from comity._api.bridge.drivers.paths import FieldPath
-from comity._api.bridge.lane.readings import read_all
+from comity._api.bridge.lane.devices.parsing import read_all
 from comity._api.bridge.observation.recording import HEADER, read_recording
 from comity._api.bridge.report import Salvage, Unreadable
 from comity._nodes.config.reader_presets import READER_PRESETS

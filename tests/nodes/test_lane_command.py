@@ -107,7 +107,7 @@ def test_a_stop_that_would_stop_nothing_is_an_error(tmp_path: Path) -> None:
     file = written(tmp_path)
     run_command("bridge", "stop", "all", file, "--reason", "a tip", status=3)
     (tmp_path / "lane").mkdir()
-    run_command("bridge", "stop", "778ABC18", file, "--reason", "a tip", status=2)
+    run_command("bridge", "stop", "G12345", file, "--reason", "a tip", status=2)
     run_command("bridge", "stop", "all", file, "--reason", " ", status=2)
     for truck in ("kz/778 abc 18", f"ucr:{c.UCR}"):
         run_command("bridge", "stop", truck, file, "--reason", "a tip", status=0)

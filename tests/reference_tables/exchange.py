@@ -6,8 +6,8 @@ from importlib.resources import files
 from comity._api.bridge.config import FleetConfig
 from comity._api.bridge.drivers.weighbridge import TcpLineSource
 from comity._api.bridge.fleet.truck import FleetRules
-from comity._api.bridge.lane.lane import LaneRules
-from comity._api.bridge.lane.readings import ReaderConfig
+from comity._api.bridge.lane.core.rules import LaneRules
+from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from comity._api.connect.config import ConnectorConfig, Folder
 from comity._api.runtime.settings import Range
 from comity._nodes.config.declared import settings_of

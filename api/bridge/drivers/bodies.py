@@ -14,7 +14,7 @@ from comity._api.bridge.report import Unreadable
 from comity._ledger.parsing.text import UnparsableInput, detect_utf
 from comity._ledger.parsing.xml_encoding import xml_to_utf8
 
-MAX_ELEMENTS = 100_000
+MAX_ELEMENTS = 250_000
 JPEG_START = b"\xff\xd8"
 _match_boundary = re.compile(rb"\s*--([ -!#-~]{1,70})\r?\n").match
 _declares_encoding = re.compile(rb"\s*<\?xml[^>]{0,100}encoding").match

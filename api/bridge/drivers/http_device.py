@@ -18,7 +18,7 @@
 - **A command whose answer was lost** is never repeated, because a second opening could let the next truck through. The
   officers are asked to look at the barrier. This also holds for MQTT, OPC UA, a redirect, and 500, 502 and 504.
 - **A command that broke off before its Digest login** is repeated. So set `username` only if the device demands it.
-- **A sign** shows [the instruction](#instructions) of the first truck, and `go` only until the next vehicle is read.
+- **A sign** shows [the instruction](#instructions) of the first truck, and `go` only until that truck moves.
   It shows `wait` for `aside` and `back_out` unless these have words, which suits a traffic light. `{place}` in a word
   is replaced by the place. A faulty sign is reported, and delays nobody.
 - **A lane that stops** sets its sign to `wait`. One that loses its power cannot, so set the sign to fall back to `wait`

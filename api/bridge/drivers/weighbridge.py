@@ -139,6 +139,7 @@ class Weighbridge:
     `weighed` is called with each new stable mass, or 0 when the scale is empty; `tare_g` is then the tare that a gross
     mass includes, if the scale reports one. `say` logs connection changes, `health` records faults for the officers,
     and `unwatched` is called when the connection is lost. `moving` gets what the scale shows while it is not stable.
+    `residual` gets what it shows while it counts as empty.
     `tap` gets all input in the form that `replay` takes.
     """
 
@@ -152,7 +153,9 @@ class Weighbridge:
         moving: Callable[[int], None] = lambda _: None,
         tap: Callable[[bytes | Weighing | None], None] = lambda _: None,
         clock_s: Callable[[], float] = lambda: time.monotonic(),
+        residual: Callable[[int], None] = lambda _: None,
     ) -> None:
+        self._residual = residual
         self._moving = moving
         self._tap, self._clock_s = tap, clock_s
         self._frames = _frame_reader(source)
@@ -255,6 +258,8 @@ class Weighbridge:
             self._last_g, self.tare_g = mass_g, tare_g
             if mass_g is not None:  # after movement, an equal mass may be another vehicle
                 self._weighed(mass_g)
+        if mass_g == 0 and weighing.stable is not False:
+            self._residual(self._shown_g)
 
     def _count_unusable(self, kind: str, what: str, *, quiet: bool = False) -> None:
         self._without_mass += 1

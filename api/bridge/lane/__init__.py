@@ -1,1 +1,1 @@
-"""The lane bridge: collects a gate's readings, signs its statements, and opens the barrier."""
+"""The lane bridge: `core` decides, `devices` speaks the equipment's protocols, and `shell` does all other I/O."""

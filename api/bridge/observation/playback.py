@@ -8,8 +8,9 @@ from typing import Protocol
 
 from comity._api.bridge.config import LaneDevices
 from comity._api.bridge.drivers.weighbridge import Weighbridge
-from comity._api.bridge.lane.message import DeviceReading, weighing
-from comity._api.bridge.lane.readings import read_all
+from comity._api.bridge.lane.core.readings import DeviceReading, weighing
+from comity._api.bridge.lane.devices.message import fields_of
+from comity._api.bridge.lane.devices.parsing import read_all
 from comity._api.bridge.observation.recording import CLOCK, SCALE, DeviceEvent
 
 
@@ -71,7 +72,7 @@ class Playback:
             figures.last_reading = " | ".join(readings) or figures.last_reading
             for each in found:
                 fault = fault or each.remark
-                figures.never_read = tuple(name for name in figures.never_read if name not in each.fields())
+                figures.never_read = tuple(name for name in figures.never_read if name not in fields_of(each))
                 self._sink.take(each)
         if fault:
             figures.failed, figures.last_fault = figures.failed + 1, str(fault)

@@ -5,16 +5,17 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import replace
-from pathlib import Path
 from typing import Final, NamedTuple
 
 from comity._api.bridge.config import LaneDevices
-from comity._api.bridge.lane.message import ALARM, DeviceReading
-from comity._api.bridge.lane.observer import LaneObserver
-from comity._api.bridge.lane.passage import INTACT
-from comity._api.bridge.lane.presence import Passage
-from comity._api.bridge.lane.visit_table import State
-from comity._api.bridge.lane.visits import APPROACH_S, AXLE_G, has_lasted
+from comity._api.bridge.lane.core.controller import LaneCore
+from comity._api.bridge.lane.core.events import Signal
+from comity._api.bridge.lane.core.readings import ALARM, INTACT, DeviceReading
+from comity._api.bridge.lane.core.sensors import AXLE_G
+from comity._api.bridge.lane.core.state import LaneState
+from comity._api.bridge.lane.core.tracker import APPROACH_S
+from comity._api.bridge.lane.core.visit import Visit, has_lasted
+from comity._api.bridge.lane.core.visit_table import State
 from comity._api.bridge.observation.playback import Playback
 from comity._api.bridge.observation.recording import SCALE, DeviceEvent
 
@@ -31,7 +32,7 @@ class ObservedVisit(NamedTuple):
 
 
 class Survey:
-    """`folder` is for the lane's working files, and `report` gets each visit as it ends.
+    """`report` gets each visit as it ends.
 
     `alarm` gets the time, the device and the reading of each alarm and broken seal, since a lane never ignores those.
     """
@@ -39,16 +40,15 @@ class Survey:
     def __init__(
         self,
         devices: LaneDevices,
-        folder: Path,
         report: Callable[[ObservedVisit], None],
         alarm: Callable[[int, str, str], None] = lambda *_: None,
     ) -> None:
         self._alarm = alarm
         self._rules, self._report, self._now_ms = devices.rules, report, 0
-        self._observer = LaneObserver(devices.rules, folder, lambda _: None, lambda: self._now_ms)
+        self._core = LaneCore(devices.rules, "", LaneState(), 0)
         self._playback = Playback(devices, self, lambda: self._now_ms)
         self.figures, self.visit_count = self._playback.figures, 0
-        self._passage: Passage | None = None
+        self._visit: Visit | None = None
         # What each device has read of each kind, in this visit.
         self._heard: dict[str, dict[str, set[str]]] = {}
 
@@ -56,40 +56,40 @@ class Survey:
         first_ms = self._now_ms - self._now_ms % _TICK_MS + _TICK_MS
         for now_ms in (*range(first_ms, event.at_ms, _TICK_MS)[:_TICKS_PER_GAP], event.at_ms):
             self._now_ms = now_ms
-            self._observer.tick()
-            visits = self._observer.visits
-            if visits.state is State.AT_BARRIER and has_lasted(visits.since_ms, now_ms, APPROACH_S):
-                visits.opened(now_ms)
-            self._follow(visits.waiting)
+            self._core.handle(Signal.TICK, now_ms)
+            tracker = self._core.tracker
+            if self._core.state.position is State.AT_BARRIER and has_lasted(tracker.since_ms, now_ms, APPROACH_S):
+                tracker.release("opened")
+            self._follow(self._core.state.waiting)
         self._playback.play(event)
 
     def finish(self) -> None:
         self._follow(None)
 
     def unwatched(self) -> None:
-        self._observer.visits.lose_scale(self._now_ms)
+        self._core.handle(Signal.SCALE_LOST, self._now_ms)
 
     def take(self, read: DeviceReading) -> None:
-        observer = self._observer
+        core = self._core
         if read.answer == ALARM or {*read.seen.seals.values()} - {INTACT}:
             self._alarm(self._now_ms, read.device, read.describe())
         if self._drives_off(read):
-            observer.visits.opened(self._now_ms)
-        observer.take(read)
-        self._follow(observer.visits.waiting)
-        if observer.ignored.pop(read.device, 0):
+            core.tracker.release("opened")
+        core.handle(read, self._now_ms)
+        self._follow(core.state.waiting)
+        if core.ignored.pop(read.device, 0):
             self.figures[read.device].ignored += 1
-        elif self._passage is not None and not read.is_empty:
+        elif self._visit is not None and not read.is_empty:
             self._note(read)
 
     def _drives_off(self, read: DeviceReading) -> bool:
         load_g = read.seen.mass_g if read.moving_g is None else read.moving_g
         if load_g is None or read.is_weighed_once or read.is_stored or not self._rules.weighed_until_open:
             return False
-        return self._passage is not None and load_g <= (self._passage.counted_g or 0) - AXLE_G
+        return self._visit is not None and load_g <= (self._visit.counted_g or 0) - AXLE_G
 
     def _note(self, read: DeviceReading) -> None:
-        seen = self._observer.visits.without_departed(read.seen, self._now_ms)
+        seen = self._core.tracker.without_departed(read)
         if replace(read, seen=seen, unclear_seals=()).is_empty:
             return
         heard = self._heard.setdefault(read.device, defaultdict(set))
@@ -103,18 +103,18 @@ class Survey:
             if any(values) and not read.answer:  # an answer may name a vehicle further up the queue
                 heard[kind].update(values)
 
-    def _follow(self, waiting: Passage | None) -> None:
-        if waiting is self._passage:
+    def _follow(self, waiting: Visit | None) -> None:
+        if waiting is self._visit:
             return
-        if self._passage is not None and (self._passage.shows_vehicle or self._passage.counted_g):
-            self._count(self._passage)
-        self._passage, self._heard = waiting, {}
+        if self._visit is not None and (self._visit.shows_vehicle or self._visit.counted_g):
+            self._count(self._visit)
+        self._visit, self._heard = waiting, {}
 
-    def _count(self, passage: Passage) -> None:
+    def _count(self, visit: Visit) -> None:
         self.visit_count += 1
         missed_by, disagreements = [], []
         for name, figures in self.figures.items():
-            if passage.counted_g if name == SCALE else name in self._heard:
+            if visit.counted_g if name == SCALE else name in self._heard:
                 figures.read += 1
             else:
                 figures.missed += 1
@@ -127,5 +127,5 @@ class Survey:
             ]
             figures.disagreed += bool(doubted)
             disagreements += doubted
-        read = DeviceReading(replace(passage.seen, mass_g=passage.counted_g), unclear_seals=passage.unclear_seals)
-        self._report(ObservedVisit(passage.began_ms, read.describe(), missed_by, disagreements))
+        read = DeviceReading(replace(visit.seen, mass_g=visit.counted_g), unclear_seals=visit.unclear_seals)
+        self._report(ObservedVisit(visit.began_ms, read.describe(), missed_by, disagreements))

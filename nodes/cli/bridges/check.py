@@ -115,7 +115,7 @@ def check_fleet(config: FleetConfig) -> list[BridgeCheckResult]:
 
 def check_lane(config: LaneConfig) -> list[BridgeCheckResult]:
     """Check a lane bridge: its key, the gateway, the terminal's enrolment, the broker and the devices."""
-    from comity._api.bridge.lane.offers import try_entry_lane
+    from comity._api.bridge.lane.shell.offers import try_entry_lane
 
     read_policy(config.policy)
     found = [

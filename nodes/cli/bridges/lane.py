@@ -34,9 +34,9 @@ if TYPE_CHECKING:
     from comity._api.bridge.drivers.barrier import Barrier
     from comity._api.bridge.drivers.mqtt import Message, MqttListener
     from comity._api.bridge.health import DeviceHealth
-    from comity._api.bridge.lane.intake import ReadingReceiver
-    from comity._api.bridge.lane.lane import Signer
-    from comity._api.bridge.lane.readings import DeviceReading
+    from comity._api.bridge.lane.core.readings import DeviceReading
+    from comity._api.bridge.lane.devices.intake import ReadingReceiver
+    from comity._api.bridge.lane.shell.lane import Signer
     from comity._api.client.http import AsyncClient
     from comity._api.client.onboard import SendResult
 
@@ -125,12 +125,12 @@ async def _run(
     from comity._api.bridge.drivers.barrier import MqttBarrier
     from comity._api.bridge.drivers.weighbridge import Weighbridge
     from comity._api.bridge.health import DeviceHealth
-    from comity._api.bridge.lane.intake import ReadingReceiver
-    from comity._api.bridge.lane.lane import Lane
-    from comity._api.bridge.lane.message import weighing
-    from comity._api.bridge.lane.offers import OfferRelay, offer_app
-    from comity._api.bridge.lane.outputs import SupervisedBarrier
-    from comity._api.bridge.lane.pass_renewal import PassRenewal
+    from comity._api.bridge.lane.core.readings import weighing
+    from comity._api.bridge.lane.devices.intake import ReadingReceiver
+    from comity._api.bridge.lane.devices.outputs import SupervisedBarrier
+    from comity._api.bridge.lane.shell.lane import Lane
+    from comity._api.bridge.lane.shell.offers import OfferRelay, offer_app
+    from comity._api.bridge.lane.shell.pass_renewal import PassRenewal
     from comity._api.bridge.lane_services import run_services, side_exit_of
     from comity._api.client.onboard import OnboardDevice
 
@@ -154,7 +154,12 @@ async def _run(
             barrier = replace(barrier, listener=listener)
         barrier = SupervisedBarrier(barrier, health, output.trouble)
         side_exit = None if is_dry_run else side_exit_of(config, health, output.trouble)
-        lane = Lane(config.rules, device, client, barrier, folder, policy, output.trouble, alert, side_exit=side_exit)
+        try:
+            lane = Lane(
+                config.rules, device, client, barrier, folder, policy, output.trouble, alert, side_exit=side_exit
+            )
+        except OSError as error:
+            stop(str(error), EXIT_UNAVAILABLE)
         relay = OfferRelay(folder, config.offers_to, output.trouble)
         lane.offline.hand_on = relay.add
         readings = intake.app(lambda: relay.code_of(lane.leaving))
@@ -166,7 +171,7 @@ async def _run(
         ]
         if config.rules.border_step and config.rules.opens_offline and not is_dry_run:
             tasks += serve(config.offers_listen, offer_app(lane.offline.receive), "offers at {}", stopping, output)
-            renewal = PassRenewal(lane.offline, client, output.trouble)
+            renewal = PassRenewal(lane, client, output.trouble)
             background += [asyncio.create_task(renewal.run()), asyncio.create_task(relay.run())]
         if not is_dry_run:
             background.append(asyncio.create_task(run_services(config, lane, client, health, output.trouble)))
@@ -180,6 +185,7 @@ async def _run(
                 lane.unwatched,
                 health,
                 lambda mass_g: lane.take(weighing(mass_g, is_stable=False)),
+                residual=lane.weighed,
             )
             background.append(asyncio.create_task(weighbridge.run()))
         try:
@@ -232,7 +238,7 @@ def serve(
     address: tuple[str, int] | None, app: Starlette, what: str, stopping: asyncio.Event, output: BridgeOutput
 ) -> list[asyncio.Task[None]]:
     """Start a server if it has an address. `what` describes it, with {} for its URL."""
-    from comity._api.bridge.lane.intake import ReadingServer
+    from comity._api.bridge.lane.devices.intake import ReadingServer
 
     if address is None:
         return []

@@ -10,15 +10,14 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import asdict
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from comity._api.bridge.config import LaneDevices
 from comity._api.bridge.counters import BridgeCounters
 from comity._api.bridge.drivers.indicators.driver import Weighing
 from comity._api.bridge.drivers.mqtt import MqttListener, without_share
 from comity._api.bridge.drivers.weighbridge import Weighbridge
-from comity._api.bridge.lane.intake import ReadingReceiver
-from comity._api.bridge.lane.readings import ReaderConfig, read_all
+from comity._api.bridge.lane.devices.intake import ReadingReceiver
+from comity._api.bridge.lane.devices.parsing import ReaderConfig, read_all
 from comity._api.bridge.observation.recording import CLOCK, SCALE, DeviceEvent, Recorder, read_recording
 from comity._api.bridge.observation.survey import ObservedVisit, Survey
 from comity._api.bridge.report import Unreadable
@@ -72,17 +71,14 @@ def replay_lane(devices: LaneDevices, path: Path, output: BridgeOutput) -> None:
 
 async def check_readers(devices: LaneDevices, stopping: asyncio.Event, output: BridgeOutput) -> list[BridgeCheckResult]:
     """Listen until each reader has read all of its fields, or `stopping` is set."""
-    with TemporaryDirectory() as folder:
-        survey = Survey(
-            devices, Path(folder), lambda _: None, lambda _, name, read: output.trouble(f"ALARM of {name}: {read}")
-        )
+    survey = Survey(devices, lambda _: None, lambda _, name, read: output.trouble(f"ALARM of {name}: {read}"))
 
-        def take(event: DeviceEvent) -> None:
-            survey.play(event)
-            if all(each.last_reading and not each.never_read for each in survey.figures.values()):
-                stopping.set()
+    def take(event: DeviceEvent) -> None:
+        survey.play(event)
+        if all(each.last_reading and not each.never_read for each in survey.figures.values()):
+            stopping.set()
 
-        await _listen(devices, take, stopping, output)
+    await _listen(devices, take, stopping, output)
     results = []
     for name, each in survey.figures.items():
         silence = "" if each.last_reading else "sent messages, but no reading" if each.messages else "sent nothing"
@@ -152,10 +148,9 @@ def _reported_survey(devices: LaneDevices, output: BridgeOutput) -> Iterator[Sur
         notes = [*visit.disagreements, *(f"{name} read nothing" for name in visit.missed_by)]
         output.result("\n    ".join([f"{_time(visit.began_ms)}  {visit.read}", *notes]), visit=visit._asdict())
 
-    with TemporaryDirectory() as folder:
-        survey = Survey(devices, Path(folder), print_visit, print_alarm)
-        yield survey
-        survey.finish()
+    survey = Survey(devices, print_visit, print_alarm)
+    yield survey
+    survey.finish()
     rows = [{"device": name.lstrip("/"), **asdict(each)} for name, each in survey.figures.items()]
     table = [{name: name for name in ("device", *_COLUMNS)}, *rows]
     width = max(len(row["device"]) for row in table)

@@ -16,8 +16,8 @@ from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity._api.bridge.config import LaneConfig
-    from comity._api.bridge.lane.pass_store import PassStore
-    from comity._api.bridge.lane.stops import Stops
+    from comity._api.bridge.lane.core.state import Hold, LaneState
+    from comity._api.bridge.lane.shell.pass_store import PassStore
 
 _FILE = click.Path(path_type=Path, dir_okay=False)
 _truck = click.argument("truck")
@@ -46,7 +46,7 @@ def _using(config: LaneConfig) -> Iterator[None]:
 
 
 def _identifier(text: str) -> str:
-    from comity._api.bridge.lane.stops import EVERY_TRUCK
+    from comity._api.bridge.lane.core.holds import EVERY_TRUCK
     from comity._contracts.kernel.identifiers import IdentifierError, parse_container, parse_mrn, parse_ucr
     from comity._contracts.kernel.identify import normalise_identifier
     from comity._contracts.kernel.typed_plates import typed_vehicle
@@ -80,8 +80,9 @@ def stop_truck(truck: str, files: tuple[Path, ...], reason: str) -> None:
     TRUCK is a plate with its country, an MRN, a container number, ucr:UCR for every truck of a declaration, or `all`.
     Exit status: 0 success, 2 usage error, 3 a lane's data folder cannot be written.
     """
-    from comity._api.bridge.lane.pass_store import PassStore
-    from comity._api.bridge.lane.stops import EVERY_TRUCK, Stops
+    from comity._api.bridge.lane.core.holds import EVERY_TRUCK
+    from comity._api.bridge.lane.shell.pass_store import PassStore
+    from comity._api.bridge.lane.shell.stops import Stops
 
     if not reason.strip():
         raise click.UsageError("--reason: expected why the truck is stopped and who decided it, got no text")
@@ -106,7 +107,9 @@ def lift(truck: str, files: tuple[Path, ...]) -> None:
 
     Exit status: 0 success, 1 no lane had this stop, 2 usage error, 3 a lane's data folder cannot be written.
     """
-    from comity._api.bridge.lane.stops import Stops
+    from comity._api.bridge.lane.core.plates import fitting
+    from comity._api.bridge.lane.core.visit import READING
+    from comity._api.bridge.lane.shell.stops import Stops
 
     identifier, was_stopped = _identifier(truck), False
     for config in [*map(_lane, files)]:
@@ -115,19 +118,51 @@ def lift(truck: str, files: tuple[Path, ...]) -> None:
                 stops.lift(identifier)
                 was_stopped = True
                 click.echo(f"lane {config.rules.name}: no longer stops {_as_argument(identifier)}")
+            for hold_id, hold in _holds(config).items():
+                readings = (name.removeprefix(READING) for name in hold.names if name.startswith(READING))
+                if identifier in hold.names or any(fitting(reading, [identifier]) for reading in readings):
+                    stops.lift_hold(hold_id)
+                    was_stopped = True
+                    click.echo(f"lane {config.rules.name}: ignores the hold of {hold.by}; lift it in the console too")
     if not was_stopped:
         stop(f"{_as_argument(identifier)} is not stopped; `comity bridge passes` lists the stops", EXIT_FAILED)
 
 
-def _trucks(store: PassStore, stops: Stops, now_s: int) -> Iterator[dict[str, Any]]:
+def _state(config: LaneConfig) -> LaneState:
+    from comity._api.bridge.lane.shell.state_file import StateFile
+
+    return StateFile(config.data).load(0, lambda text: click.echo(text, err=True))
+
+
+def _holds(config: LaneConfig) -> dict[str, Hold]:
+    from comity._api.bridge.lane.shell.stops import Stops
+
+    lifted = Stops(config.data).lifted_holds()
+    return {hold_id: hold for hold_id, hold in _state(config).holds.items() if hold_id not in lifted}
+
+
+def _stops(config: LaneConfig) -> dict[str, str]:
+    """Return the reason for each name that a lane stops, whether by this command or by its side's holds."""
+    from comity._api.bridge.lane.core.holds import HELD_BY
+    from comity._api.bridge.lane.core.visit import READING
+    from comity._api.bridge.lane.shell.stops import Stops
+
+    held = {name: HELD_BY + hold.by for hold in _holds(config).values() for name in hold.names}
+    stopped = {_as_argument(name): reason for name, reason in Stops(config.data).reasons().items()}
+    return {name.removeprefix(READING): why for name, why in held.items() if not name.startswith("visit")} | stopped
+
+
+def _trucks(store: PassStore, lane: LaneState, stops: dict[str, str], now_s: int) -> Iterator[dict[str, Any]]:
+    from comity._api.bridge.lane.core.holds import EVERY_TRUCK
+
     for mrn, truck in store.trucks.items():
         if (facts := truck.facts) is not None:
             states = {
-                "used": truck.opened_ticket,
+                "used": lane.memory_of(mrn).opened_ticket,
                 "refused": truck.refusal,
                 "expired": facts.until_s < now_s,
-                "kept back": truck.readings,
-                "stopped": stops.halt_for(truck.names),
+                "kept back": lane.memory_of(mrn).readings,
+                "stopped": any(name.removeprefix("ucr:") in (EVERY_TRUCK, *truck.names) for name in stops),
             }
             state = next((name for name, applies in states.items() if applies), "valid")
             yield {"mrn": mrn, "vehicle": facts.vehicle, "until_s": facts.until_s, "state": state, "why": truck.refusal}
@@ -141,16 +176,15 @@ def passes(file: Path, as_json: bool) -> None:
 
     Exit status: 0 it is ready, 1 it is not, 2 usage error, 3 its data folder cannot be read.
     """
-    from comity._api.bridge.lane.pass_store import PassStore
-    from comity._api.bridge.lane.stops import Stops
+    from comity._api.bridge.lane.shell.pass_store import PassStore
     from comity._contracts.proofs.proof_verifiers import time_text
     from comity._nodes.cli.bridges.check import is_running
 
     config, now_s = _lane(file), int(time.time())
     with _using(config):
         store = PassStore(config.data, now_s, lambda text: click.echo(text, err=True))
-        stops = {_as_argument(name): reason for name, reason in Stops(config.data).reasons().items()}
-        rules, trucks = config.rules, [*_trucks(store, Stops(config.data), now_s)]
+        stops = _stops(config)
+        rules, trucks = config.rules, [*_trucks(store, _state(config), stops, now_s)]
     unknown = ", ".join(each for each in rules.exit_lanes if each not in store.lanes)
     faults = {
         "it signs neither offer nor accept": not rules.border_step,

@@ -19,8 +19,9 @@ from functools import partial
 import httpx
 import pytest
 
-from comity._api.bridge.lane.lane import Lane, LaneRules
-from comity._api.bridge.lane.readings import read
+from comity._api.bridge.lane.core.rules import LaneRules
+from comity._api.bridge.lane.devices.parsing import read
+from comity._api.bridge.lane.shell.lane import Lane
 from comity._api.client.sender import schema
 from comity._api.client.sender.database import Database
 from comity._api.client.sender.tally import try_lock

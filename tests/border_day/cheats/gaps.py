@@ -153,6 +153,11 @@ GAPS = (
         "1,000 kg",
     ),
     Gap(
+        "An unplanned empty truck that is taken for its namesake from another province or country, where cameras "
+        "report neither. For a province, that needs a namesake without a trailer, or a lane without a rear camera.",
+        "1,000 kg",
+    ),
+    Gap(
         "Standing partly on every scale for longer than `settle_s`, where no lane has a presence sensor.",
         "the load of the axles that stay off",
     ),

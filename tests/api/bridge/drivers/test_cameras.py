@@ -12,8 +12,9 @@ import pytest
 
 from comity._api.bridge.counters import BridgeCounters
 from comity._api.bridge.health import DeviceHealth
-from comity._api.bridge.lane.intake import ReadingReceiver
-from comity._api.bridge.lane.readings import DeviceReading, ReaderConfig, read
+from comity._api.bridge.lane.core.readings import DeviceReading
+from comity._api.bridge.lane.devices.intake import ReadingReceiver
+from comity._api.bridge.lane.devices.parsing import ReaderConfig, read
 from comity._api.bridge.report import Unreadable
 
 # Every byte value, and every kind of line ending: a parser for text would change them.

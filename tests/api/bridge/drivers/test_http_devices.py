@@ -12,8 +12,8 @@ import pytest
 from comity._api.bridge.drivers.barrier import BarrierFailed
 from comity._api.bridge.drivers.command_errors import AnswerLost, LoginRefused
 from comity._api.bridge.health import DeviceHealth
-from comity._api.bridge.lane.instruction import Instruction
-from comity._api.bridge.lane.outputs import SupervisedBarrier, drive_sign
+from comity._api.bridge.lane.core.instruction import Instruction
+from comity._api.bridge.lane.devices.outputs import SupervisedBarrier, drive_sign
 from tests.api.bridge.equipment_support import devices
 from tests.border_day.post import EXIT, Gate, Ledger
 from tests.border_day.single_trucks import drives_in, trip
@@ -118,7 +118,7 @@ async def test_a_lost_answer_spends_the_clearance_and_is_not_repeated(camera, tm
     assert (camera.commands, health.is_faulty("barrier"), lane.alert.why) == (["/mute"], answers, "already_passed")
 
 
-async def test_a_sign_says_go_until_the_next_truck_is_read(camera, tmp_path):
+async def test_a_sign_says_go_until_the_truck_moves(camera, tmp_path):
     p = Ledger()
     mrn, lane = trip(p, "started"), Gate(p, tmp_path, EXIT)
     sign = devices(settings(camera, "/light?{state}", 'method = "GET"\ngo = "green"', table="sign")).sign
@@ -130,7 +130,7 @@ async def test_a_sign_says_go_until_the_next_truck_is_read(camera, tmp_path):
     await shows("wait")
     assert await drives_in(lane, mrn)
     await shows("green")
-    lane.see(plate=["KZ/123XYZ02"])
+    lane.leave()
     await shows("wait")
     driving.cancel()
     with suppress(asyncio.CancelledError):

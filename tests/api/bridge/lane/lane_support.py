@@ -12,8 +12,9 @@ from typing import Any
 
 from comity._api.bridge.alerts import LaneAlert
 from comity._api.bridge.drivers.barrier import BarrierFailed
-from comity._api.bridge.lane.lane import Lane, LaneRules
-from comity._api.bridge.lane.readings import ReaderConfig, read
+from comity._api.bridge.lane.core.rules import LaneRules
+from comity._api.bridge.lane.devices.parsing import ReaderConfig, read
+from comity._api.bridge.lane.shell.lane import Lane
 from comity._api.client.exchange import ClientError, RejectedStatement, Unreachable
 from comity._api.client.onboard import OnboardDevice
 from comity._api.gateway.access.access import named_by_movement, principal_of
@@ -165,10 +166,13 @@ class Gate:
     async def _tell(self, lane: str, row: LaneAlert | None) -> None:
         (self.rows if lane == self.rules.name else self.gone).append(row)
 
-    def restart(self) -> None:
-        """Simulate a kill and a restart: only the files survive."""
+    def restart(self, *, is_read_again: bool = True) -> None:
+        """Simulate a kill and a restart: only the files survive. The camera then reads the waiting vehicle again."""
+        waiting = self.lane.core.state.waiting
         self.device.close()
         self.start()
+        if is_read_again and waiting is not None and waiting.seen.vehicle:
+            self.see((PLATE, {"plate": waiting.seen.vehicle}))
 
     def see(self, *readings: tuple[ReaderConfig, Any]) -> None:
         for reading, value in readings:

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from comity._api.bridge.alerts import Halt
-from comity._api.bridge.lane.alerter import LaneAlerter
-from comity._api.bridge.lane.passage import LaneReadings
-from comity._api.bridge.lane.presence import Passage
+from comity._api.bridge.lane.core.readings import LaneReadings
+from comity.compat._lane_alerter import LaneAlerter
+from comity.compat._vehicle_tracker import Passage
 
 
 async def test_a_changed_cause_is_sent_within_seconds_and_an_unchanged_one_every_half_minute():

@@ -8,9 +8,9 @@ import httpx
 import pytest
 
 from comity._api.bridge.counters import BridgeCounters
-from comity._api.bridge.lane.intake import ReadingReceiver
-from comity._api.bridge.lane.passage import LaneReadings
-from comity._api.bridge.lane.readings import DeviceReading, ReaderConfig, read
+from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings
+from comity._api.bridge.lane.devices.intake import ReadingReceiver
+from comity._api.bridge.lane.devices.parsing import ReaderConfig, read
 from comity._api.bridge.report import Unreadable
 
 READINGS = (ReaderConfig("plates", "vehicle", "plate"), ReaderConfig("photo", "photo"))

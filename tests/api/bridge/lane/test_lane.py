@@ -12,8 +12,8 @@ import pytest
 from comity._api.bridge import alerts
 from comity._api.bridge.drivers.indicators.driver import Weighing
 from comity._api.bridge.drivers.weighbridge import TcpLineSource, Weighbridge
-from comity._api.bridge.lane.message import weighing
-from comity._api.bridge.lane.readings import ReaderConfig, read
+from comity._api.bridge.lane.core.readings import weighing
+from comity._api.bridge.lane.devices.parsing import ReaderConfig, read
 from comity._api.bridge.report import Unreadable
 from comity._api.client.exchange import ClientError, Unreachable, error_of
 from comity._api.messages import catalogue
@@ -197,7 +197,7 @@ async def test_the_lane_stays_shut_while_its_key_is_unavailable_and_then_resumes
         without_key.setattr(link, "put_attachment", away)
         if signs == "questions":
             without_key.setattr(link, "movement", away)
-            without_key.setattr(gate.lane._alerter, "_publish", away)
+            without_key.setattr(gate.lane._alerts, "_publish", away)
         gate.see_all()
         gate.now_ms += 91_000
         await gate.go()
@@ -260,9 +260,9 @@ async def test_the_next_vehicle_is_weighed_while_the_previous_one_leaves(tmp_pat
         link = Link(c.at("at_border", 3))
         gate = Gate(folder, link, ("offer",))
         gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
-        passage = gate.lane._visits.passage
+        passage = gate.lane.core.state.waiting
         assert passage is not None
-        await gate.lane._open(passage)  # for the vehicle before
+        gate.lane.core.tracker.release("opened")  # for the vehicle before
         gate.lane.weighed(0)
         gate.now_ms += 4_000
         gate.lane.weighed(c.MASS)
@@ -328,9 +328,9 @@ async def test_a_vehicle_on_its_way_out_is_not_weighed_for_the_next_one(tmp_path
     )
     gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
     bridge._take(on_scale(c.MASS + 10_000))
-    passage = gate.lane._visits.passage
+    passage = gate.lane.core.state.waiting
     assert passage is not None
-    await gate.lane._open(passage)
+    gate.lane.core.tracker.release("opened")
     gate.now_ms += lingers_ms
     bridge._take(on_scale(c.MASS + 20_000))  # it still stands there
     bridge._take(Weighing(False, c.MASS // 2))  # it goes, and the next one drives on close behind it
@@ -349,16 +349,16 @@ def test_a_vehicle_rocking_on_the_weighbridge_changes_nothing(tmp_path: Path) ->
     bridge = Weighbridge(TcpLineSource("127.0.0.1", 1), gate.lane.weighed, lambda _: None)
     gate.see((PLATE, {"plate": VEHICLE}))
     bridge._take(on_scale(c.MASS))
-    passage = gate.lane._visits.passage
+    passage = gate.lane.core.state.waiting
     assert passage is not None
-    passage.refused = "seal_unknown"
+    passage.signing.refused = "seal_unknown"
     for mass_g in (None, c.MASS):
         bridge._take(on_scale(mass_g))
-    assert (passage.seen.mass_g, passage.refused) == (c.MASS, "seal_unknown")
+    assert (passage.seen.mass_g, passage.signing.refused) == (c.MASS, "seal_unknown")
 
 
 async def test_run_repeats_the_steps(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("comity._api.bridge.lane.lane.POLL_INTERVAL_S", 0.01)
+    monkeypatch.setattr("comity._api.bridge.lane.shell.lane.POLL_INTERVAL_S", 0.01)
     gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
     stop = asyncio.Event()
     running = asyncio.create_task(gate.lane.run(stop))

@@ -2,7 +2,7 @@
 
 import pytest
 
-from comity._api.bridge.lane.readings import ReaderConfig
+from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from comity._nodes.config import ConfigError
 from comity._nodes.config.lane import load_lane_config
 from tests.api.bridge.lane.lane_support import (

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from comity._api.bridge.lane.readings import ReaderConfig
+from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from tests.api.bridge.lane.lane_support import FAR_GATE, JPEG, PHOTO, PLATE, VEHICLE, Gate, Link
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import CN, KZ, WHY

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from comity._api.bridge.lane.pictures import PICTURES_MAX
-from comity._api.bridge.lane.readings import ReaderConfig
+from comity._api.bridge.lane.devices.parsing import ReaderConfig
+from comity._api.bridge.lane.shell.pictures import PICTURES_MAX
 from comity._api.client.exchange import Unreachable, error_of
 from tests.api.bridge.lane.lane_support import FAR_GATE, GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Answer, Gate, Link
 from tests.contracts import corridor as c
@@ -147,8 +147,8 @@ async def test_a_clock_that_is_set_back_delays_no_vehicle(tmp_path: Path) -> Non
     await gate.go()
     gate.now_ms += 11_000
     gate.see((SEALS, {"tags": ["HS99999999"]}))
-    assert gate.lane._visits.passage is not None
-    assert gate.lane._visits.passage.seen.seals == {"HS99999999": "intact"}
+    assert gate.lane.core.state.waiting is not None
+    assert gate.lane.core.state.waiting.seen.seals == {"HS99999999": "intact"}
 
 
 async def test_a_difference_found_after_an_outage_becomes_a_dispute(tmp_path: Path) -> None:
@@ -178,7 +178,7 @@ async def test_a_movement_replanned_while_its_vehicle_waits_is_found(
     gate.see((PLATE, {"plate": VEHICLE}))
     gate.now_ms += 3_000
     await gate.go()
-    passage: Any = gate.lane._visits.passage
+    passage: Any = gate.lane.core.state.waiting
     assert passage.movement == c.MRN
     anew = c.make_mrn(2)
     view = (await link.movement(c.MRN))["record"]
@@ -227,7 +227,7 @@ async def test_after_a_power_cut_the_barrier_opens_only_once_the_vehicle_is_seen
     assert (link.said, gate.barrier.opened) == (["offer"], 0)
     link.final = True
     gate.now_ms += 300_000
-    gate.restart()
+    gate.restart(is_read_again=False)
     await gate.go()
     assert gate.barrier.opened == 0
     assert [row and row.missing for row in gate.rows] == [("vehicle",)]
@@ -236,7 +236,7 @@ async def test_after_a_power_cut_the_barrier_opens_only_once_the_vehicle_is_seen
     elif stands_there != "nobody":
         gate.lane.weighed(c.MASS if stands_there == "its mass" else c.MASS // 2)
     await gate.go()
-    assert gate.barrier.opened == (stands_there in ("its plate", "its mass"))
+    assert gate.barrier.opened == (stands_there == "its plate")
 
 
 async def test_only_photos_referenced_by_a_statement_are_uploaded(tmp_path: Path) -> None:

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from comity._api.bridge.lane import lane as lane_module
-from comity._api.bridge.lane.readings import ReaderConfig
+from comity._api.bridge.lane.core.decisions import SEALS_SETTLE_S
+from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from tests.api.bridge.lane.lane_support import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
 from tests.contracts import corridor as c
 
@@ -18,7 +18,7 @@ BOXES = ReaderConfig("containers", "containers", "numbers")
 async def settle(gate: Gate) -> None:
     """Nothing new is read for a while."""
     await gate.go()
-    gate.now_ms += int(lane_module.SEALS_SETTLE_S * 1000)
+    gate.now_ms += int(SEALS_SETTLE_S * 1000)
     await gate.go()
 
 
@@ -123,6 +123,6 @@ async def test_a_loading_lane_killed_at_any_step_signs_nothing_twice(tmp_path: P
     for _ in range(10):
         gate.restart()
         await gate.lane.step()
-        gate.now_ms += int(lane_module.SEALS_SETTLE_S * 1000)
+        gate.now_ms += int(SEALS_SETTLE_S * 1000)
         await gate.lane.step()
     assert (link.said, gate.barrier.opened) == (["load", "seal"], 1)

@@ -19,11 +19,11 @@ from paho.mqtt.enums import CallbackAPIVersion
 
 from comity._api.bridge import failover
 from comity._api.bridge.drivers.barrier import BarrierFailed, MqttBarrier
-from comity._api.bridge.lane.passage import LaneReadings
-from comity._api.bridge.lane.presence import Passage
+from comity._api.bridge.lane.core.readings import LaneReadings
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.cli.bridges.lane import run_lane
 from comity._nodes.config.lane import load_lane_config
+from comity.compat._vehicle_tracker import Passage
 from tests.api.bridge.fleet.fleets import Mosquitto, held_port, mosquitto
 from tests.api.bridge.lane.lane_support import GATE, JPEG, VEHICLE, Link
 from tests.commands import run_command
@@ -158,9 +158,9 @@ async def test_retained_messages_are_ignored(tmp_path: Path, monkeypatch: pytest
         publish(client, PLATE, retain=True)
         async with lane(written(tmp_path, broker), Link(c.at("at_border", 3)), monkeypatch):
             await asyncio.to_thread(publish, client, SEALS)
-            kept = tmp_path / "lane" / "passage.json"
-            await until(kept.exists)
-    found = json.loads(kept.read_text())
+            kept = tmp_path / "lane" / "state.json"
+            await until(lambda: c.SEAL in kept.read_text())
+    found = json.loads(kept.read_text())["state"]["waiting"]["seen"]
     assert (found["vehicle"], sorted(found["seals"])) == ("", [c.SEAL, c.ESEAL_ID])
 
 

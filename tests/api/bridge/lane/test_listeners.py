@@ -6,9 +6,9 @@ from contextlib import asynccontextmanager, suppress
 import httpx
 import pytest
 
-from comity._api.bridge.lane import listeners
-from comity._api.bridge.lane.intake import ReadingServer
-from comity._api.bridge.lane.offers import offer_app
+from comity._api.bridge.lane.devices import listeners
+from comity._api.bridge.lane.devices.intake import ReadingServer
+from comity._api.bridge.lane.shell.offers import offer_app
 from tests.waiting import PATIENCE_S, until
 
 HALF_SENT = b"POST / HTTP/1.1\r\nHost: lane\r\nContent-Length: 900\r\n\r\n" + bytes(600)

@@ -4,7 +4,7 @@ import base64
 
 import pytest
 
-from comity._api.bridge.lane.readings import read_all
+from comity._api.bridge.lane.devices.parsing import read_all
 from comity._nodes.config.table import ConfigError
 from tests.api.bridge.equipment_support import HEARTBEAT, READER, SCALE, devices, encoded, gate_message, reader, vzenith
 from tests.api.bridge.lane.lane_support import JPEG
@@ -38,7 +38,8 @@ FORM = b'--b\r\n\r\n{"p": "778ABC18"}\r\n--b\r\nContent-Type: image/jpeg\r\n\r\n
         (IMPINJ, TAGS, "tags E281 | tags E282", ""),
         (IMPINJ + 'map.only = { "tagInventoryEvent.antennaPort" = "2" }', TAGS, "tags E282", ""),
         (IMPINJ, [], "", ""),
-        (IMPINJ, TAGS * 200, "", "at most 256"),
+        (IMPINJ, TAGS * 200, "tags E281 | tags E282", ""),
+        (IMPINJ, TAGS * 5001, "", "at most 10000"),
         (GATE, gate_message(), "plate CN/新G12345; containers CSQU3054383; mass 33,400 kg", ""),
         (GATE + 'reads = ["plate"]', gate_message("鲁B12345"), "plate CN/鲁B12345", ""),
         (GATE, b'<!DOCTYPE a [<!ENTITY b "c">]><GATHER_INFO/>', "", "document type"),

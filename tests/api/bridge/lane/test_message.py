@@ -9,10 +9,10 @@ import jsonschema
 import pytest
 
 from comity._api.bridge.counters import BridgeCounters
-from comity._api.bridge.lane import message
-from comity._api.bridge.lane.intake import ReadingReceiver
-from comity._api.bridge.lane.presence import MAX_IDENTIFIERS, Passage
-from comity._api.bridge.lane.readings import PartlyUnreadable, ReaderConfig, read
+from comity._api.bridge.lane.core.visit import MAX_IDENTIFIERS, Visit
+from comity._api.bridge.lane.devices import message
+from comity._api.bridge.lane.devices.intake import ReadingReceiver
+from comity._api.bridge.lane.devices.parsing import PartlyUnreadable, ReaderConfig, read
 from comity._api.bridge.report import Unreadable
 from comity._nodes.config import ConfigError
 from comity._nodes.config.lane import load_lane_config
@@ -45,7 +45,7 @@ def test_a_message_with_every_field_fits_the_schema_and_is_read():
 @pytest.mark.parametrize("field", [*WHOLE, "pass", "colour"])
 def test_what_the_schema_refuses_is_refused(field):
     validator = jsonschema.Draft202012Validator(message.SCHEMA)
-    for value in (None, 7, True, "x", [7], [{"id": "HS1"}], ["HS1"] * 257, {}, {"kg": 1e9, "stable": True}):
+    for value in (None, 7, True, "x", [7], [{"id": "HS1"}], ["HS1"] * 10_001, {}, {"kg": 1e9, "stable": True}):
         if not validator.is_valid(document := WHOLE | {field: value}):
             with pytest.raises(Unreadable):
                 parse(document)
@@ -71,14 +71,14 @@ def test_a_yes_with_an_unreadable_plate_is_for_nobody():
 
 @pytest.mark.parametrize("entry", [{"state": "cut"}, {"state": None}, {"tampered": True}, {"status": 1}])
 def test_a_state_that_is_not_understood_is_never_intact(entry):
-    passage = Passage(0)
+    passage = Visit(0)
     for tags in ([{"id": "HS1", **entry}, {"id": "HS2", "rssi": -60}], ["HS1"]):
         passage.add(parse({"tags": tags}, SEALS), 0, is_sealing=False)
     assert passage.seen.seals == {"HS2": "intact"}
 
 
 def test_a_flood_of_seals_neither_grows_a_visit_nor_hides_a_broken_one():
-    passage = Passage(0)
+    passage = Visit(0)
     for tags in ([f"A{n}" for n in range(256)], [{"id": "HS1", "state": "broken"}], [f"B{n}" for n in range(256)]):
         passage.add(parse({"tags": tags}, SEALS), 0, is_sealing=False)
     assert (len(passage.seen.seals), passage.seen.seals["HS1"]) == (MAX_IDENTIFIERS, "broken")

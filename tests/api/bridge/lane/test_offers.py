@@ -4,8 +4,8 @@ import asyncio
 
 import httpx
 
-from comity._api.bridge.lane import offers
-from comity._api.bridge.lane.intake import ReadingServer
+from comity._api.bridge.lane.devices.intake import ReadingServer
+from comity._api.bridge.lane.shell import offers
 from comity._api.bridge.report import Unreadable
 from tests.waiting import until
 

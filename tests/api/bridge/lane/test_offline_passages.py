@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from comity._api.bridge.lane.offline_passages import OfflinePassageLog
-from comity._api.bridge.lane.passage import LaneReadings
-from comity._api.bridge.lane.presence import Passage
+from comity._api.bridge.lane.core.readings import LaneReadings
+from comity._api.bridge.lane.shell.offline_passages import OfflinePassageLog
+from comity.compat._vehicle_tracker import Passage
 
 MRN = "26KZ000000000001J9"
 

@@ -6,7 +6,7 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Any, cast
 
-from comity._api.bridge.lane.pictures import PhotoStore
+from comity._api.bridge.lane.shell.pictures import PhotoStore
 from comity._api.client.exchange import ProblemError
 from comity._api.client.http import AsyncClient
 from comity._api.protocol.problems import PROBLEMS

@@ -7,9 +7,8 @@ from typing import Any
 
 import pytest
 
-from comity._api.bridge.lane.passage import LaneReadings
-from comity._api.bridge.lane.presence import plates_are_similar
-from comity._api.bridge.lane.readings import DeviceReading
+from comity._api.bridge.lane.core.plates import plates_are_similar
+from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings
 from comity.compat._vehicle_tracker import VehicleTracker
 from tests.api.bridge.lane.lane_support import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
 from tests.contracts import corridor as c
@@ -59,7 +58,7 @@ async def test_the_vehicle_may_have_changed_while_the_weighbridge_was_disconnect
     gate.see_all()
     await gate.go()
     if how == "restart":
-        gate.restart()
+        gate.restart(is_read_again=False)
     else:
         gate.lane.unwatched()
     gate.lane.weighed(c.MASS + 2_000_000)
@@ -160,7 +159,7 @@ async def test_a_barrier_beyond_the_weighbridge_opens_for_the_vehicle_that_drove
     assert offer is not None
     assert (offer.mass_g, gate.barrier.opened) == (c.MASS, 1)
     gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
-    passage = gate.lane._visits.passage
+    passage = gate.lane.core.state.waiting
     assert passage is not None
     assert (passage.seen.vehicle, passage.seen.mass_g) == ("fleet/BKT-0009", c.MASS + 60_000)
 
@@ -212,7 +211,7 @@ async def test_a_photo_that_cannot_be_stored_is_not_signed(tmp_path: Path, monke
     gate.see((PLATE, {"plate": VEHICLE}), READ[0])
     gate.lane.weighed(c.MASS)
     with monkeypatch.context() as patched:
-        patched.setattr("comity._api.bridge.lane.pictures.replace_file", full)
+        patched.setattr("comity._api.bridge.lane.shell.pictures.replace_file", full)
         with pytest.raises(OSError, match="no space"):
             gate.see((PHOTO, JPEG))
     await gate.go()

@@ -4,14 +4,12 @@ import asyncio
 import re
 import time
 from functools import partial
-from types import SimpleNamespace
 
 import httpx
 import pytest
 
-from comity._api.bridge.lane.identification import MovementFinder
-from comity._api.bridge.lane.passage import INTACT, LaneReadings
-from comity._api.bridge.lane.presence import Passage, PlateReading
+from comity._api.bridge.lane.core.events import LookUp
+from comity._api.bridge.lane.shell.lookup import find_views
 from comity._api.client.http import AsyncClient, TokenSigner
 from comity._api.documents.certificates.builder import require_valid_certificate
 from comity._api.protocol.tokens import sign_token
@@ -105,10 +103,8 @@ async def test_todays_trucks_need_no_old_entries(processes, monkeypatch):
             _key_of(workload._signers, GATE), participant=GATE, origin=network.origin, authority="kz-kgd"
         )
         async with AsyncClient(url, signer=signer) as link:
-            finder = MovementFinder(SimpleNamespace(signs=("reach_border",)), GATE, link)
-            seen = LaneReadings(vehicle="fleet/MISREAD", containers=(_container(0),), seals={"S0000000000": INTACT})
-            passage = Passage(0, seen, ticket=1, plates=(PlateReading("camera", seen.vehicle, False),))
-            assert [each["mrn"] for each in await finder.find(passage)] == [old]
+            read = (("vehicle", "fleet/MISREAD"), ("container", _container(0)), ("seal", "S0000000000"))
+            assert [view["mrn"] for view in await find_views(link, LookUp("", (*read, ("participant", GATE))))] == [old]
         await send(network, "kz-kgd-2", earlier[FIRST_POSITION:] + later[UNTIL_PLANNED:])
         await get(f"/v1/movements/{old}/status-proof")
         ucr = parse_statement(later[0]).sub

@@ -1,0 +1,113 @@
+"""Follows the trucks that a lane has sent out.
+
+### Trucks that stand aside
+
+- A truck is told to `return` when its record has changed and nothing holds it, or when a silent system has said yes.
+  In an outage, after a suspension, and when the lane was in doubt about the truck, an officer calls it back.
+- It is read and weighed anew, at this lane or another. Having stood aside is no finding, and it keeps any clearance
+  that this lane had obtained for it. The time limits of its movement keep running.
+- It leaves the list when a barrier has opened for it, or when an officer removes it.
+- It reaches the officers' queue if it still blocks the lane after `patience_s`, or is not back after `return_s` (900).
+- If it is settled and has not moved for 20 seconds since it was sent, the lane reads it again where it stands.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Final
+
+from comity._api.bridge.alerts import Halt, LaneAlert
+from comity._api.bridge.lane.core import notices
+from comity._api.bridge.lane.core.context import LaneContext
+from comity._api.bridge.lane.core.events import LookUp, View
+from comity._api.bridge.lane.core.identification import (
+    has_taken,
+    identifiers_of,
+    identifiers_read,
+    is_closed,
+    last_changes,
+    may_be_here,
+    nearly_read,
+)
+from comity._api.bridge.lane.core.matching import identifiers_to_look_up
+from comity._api.bridge.lane.core.plates import plates_are_similar
+from comity._api.bridge.lane.core.readings import YES
+from comity._api.bridge.lane.core.state import AsideTruck
+from comity._api.bridge.lane.core.visit import Visit
+from comity._contracts.escort.lane_steps import BLOCKING_FLAGS
+
+# The movement's own truck may be elsewhere. It must neither get this one's instruction, nor cause its recall.
+_IN_DOUBT: Final = ("ambiguous", "already_passed", "used_pass")
+
+
+def addressee_of(visit: Visit) -> tuple[str, str]:
+    """Return the movement and the plate for which an instruction is meant. Each is empty in case of doubt."""
+    if visit.stop.why in _IN_DOUBT and not visit.is_let_through:
+        return "", ""
+    if visit.movement:
+        return visit.movement, visit.vehicle
+    # A lane may not read the record of a truck that is held or not started, so the plate must do.
+    plates = visit.front_plates
+    is_alone = visit.stop.why and plates and all(plates_are_similar(plate, plates[0]) for plate in plates)
+    return "", plates[-1] if is_alone else ""
+
+
+def is_same_truck(truck: AsideTruck, other: Visit) -> bool:
+    own = truck.visit
+    if own.name == other.name:
+        return True
+    if truck.movement and (movement := addressee_of(other)[0]):
+        return truck.movement == movement
+    # A front plate may be that of the truck behind, which comes before this one is recalled.
+    plates = [reading.reported for reading in own.plates if reading.is_trailer or truck.is_recalled]
+    return any(map(other.has_plate, (truck.vehicle, *plates))) or any(map(other.concerns, own.seen.containers))
+
+
+def reasons_to_pass(lane: LaneContext, visit: Visit, views: Iterable[View]) -> list[str]:
+    """Describe what speaks for letting a truck through. Anything new in it is a reason to try again."""
+    read = {*identifiers_read(visit)}
+    revisions = []
+    for view in views:
+        is_read = not is_closed(view) and (read & identifiers_of(view) or nearly_read(view, read, ()))
+        is_free = may_be_here(lane.rules, view) and BLOCKING_FLAGS.isdisjoint(view["flags"])
+        if is_free and (is_read or view["mrn"] == visit.movement):
+            revisions.append(repr((view["mrn"], last_changes(view))))
+    return revisions and sorted((*revisions, *notices.systems_saying(lane, visit, YES)))
+
+
+def look_up(lane: LaneContext) -> None:
+    for truck in lane.state.aside:
+        if truck.visit.stop.why not in _IN_DOUBT:
+            identifiers = () if truck.visit.movement else identifiers_to_look_up(lane, truck.visit)
+            lane.effects.append(LookUp(truck.visit.movement, identifiers, truck))
+
+
+def review(lane: LaneContext, truck: AsideTruck, views: Sequence[View]) -> None:
+    """Recall a truck that is settled, and forget one that has passed another lane."""
+    step = lane.rules.signs[-1]
+    for view in views:
+        lanes = {clearance["lane"] for clearance in view.get("clearances", ()) if clearance["step"] == step}
+        if view["mrn"] == truck.movement and lanes - {lane.terminal} and has_taken(step, view):
+            lane.state.aside = [other for other in lane.state.aside if other is not truck]
+    known = reasons_to_pass(lane, truck.visit, views)
+    if truck.known is not None and {*known}.difference(truck.known):
+        truck.is_recalled = True
+    elif truck.known and not known:  # it has been held since
+        truck.is_recalled = False
+    truck.known = known
+
+
+def is_overdue(lane: LaneContext, truck: AsideTruck) -> bool:
+    return lane.has_lasted(truck.sent_ms, lane.rules.return_s)
+
+
+def alert(lane: LaneContext, truck: AsideTruck) -> LaneAlert | None:
+    visit = truck.visit
+    halt = Halt(visit.stop.why, visit.stop.detail)
+    if not truck.has_left and lane.has_lasted(truck.sent_ms, lane.rules.patience_s):
+        halt = Halt("not_left")
+    elif is_overdue(lane, truck):
+        halt = Halt("not_returned", truck.sent.place)
+    elif truck.is_recalled or halt.why == "sent_out" or (halt.why == "finding" and not lane.is_offline):
+        return None  # a finding on the ledger is in the queue already
+    return LaneAlert(truck.sent_ms, halt.why, halt.detail, visit.movement, tuple(visit.seen.there()))

@@ -1,0 +1,53 @@
+"""What the parts of the core share while they handle one event."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from typing import Final
+
+from comity._api.bridge.lane.core.events import LaneEffect, Local, Log, PlatesInUse, View
+from comity._api.bridge.lane.core.plates import Relation
+from comity._api.bridge.lane.core.rules import LaneRules
+from comity._api.bridge.lane.core.state import LaneState
+from comity._api.bridge.lane.core.tracker import VisitTracker
+from comity._api.bridge.lane.core.visit import Visit, has_lasted
+
+_ESCORT_WITH_CLEARANCES: Final = 7
+
+
+@dataclass(slots=True)
+class LaneContext:
+    rules: LaneRules
+    terminal: str
+    state: LaneState
+    tracker: VisitTracker
+    now_ms: int
+    # The latest news from the shell, which it gives again after a restart.
+    local: Local = field(default=Local({}, (), ()))
+    in_use: PlatesInUse = field(default=PlatesInUse(frozenset(), {}))
+    candidates: Sequence[View] = ()  # the records that the waiting vehicle's readings last pointed to
+    is_offline: bool = False
+    effects: list[LaneEffect] = field(default_factory=list)
+
+    @property
+    def has_clearances(self) -> bool:
+        return self.state.escort_version >= _ESCORT_WITH_CLEARANCES
+
+    def has_lasted(self, since_ms: int, seconds: float) -> bool:
+        return has_lasted(since_ms, self.now_ms, seconds)
+
+    def has_backlog(self, mrn: str) -> bool:
+        return any(movement == mrn for movement, _ in self.local.unsent)
+
+    def concerns(self, name: str, visit: Visit) -> Relation:
+        return visit.concerns(name, self.in_use.plates)
+
+    def expect_passage(self, visit: Visit) -> None:
+        """Note that the record may say that this truck has crossed, which the lane must correct if it does not."""
+        pending = (visit.movement, visit.ticket)
+        if self.rules.border_step and self.has_clearances and pending not in self.state.pending:
+            self.state.pending.append(pending)
+
+    def log(self, text: str) -> None:
+        self.effects.append(Log(text))

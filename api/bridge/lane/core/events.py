@@ -1,0 +1,183 @@
+"""What the core asks of the shell, and what the shell tells the core."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from enum import Enum, auto
+from typing import Any, Literal, NamedTuple
+
+from comity._api.bridge.alerts import Halt
+from comity._api.bridge.lane.core.readings import DeviceReading
+from comity._api.bridge.lane.core.state import AsideTruck, Hold, Notice, Opening
+from comity._api.bridge.lane.core.visit import Outcome, Visit
+from comity._contracts.proofs.crossing_pass import PassFacts
+
+View = Mapping[str, Any]
+Identifier = tuple[str, str]  # the kind under which it is looked up, and its text
+
+# ---- effects, which the shell carries out in order once it has saved the state
+
+
+class Action(Enum):
+    OPEN_BARRIER = auto()  # answered by `Commanded`
+    OPEN_SIDE_EXIT = auto()  # answered by `Commanded`
+    FETCH_PLATES = auto()  # answered by `PlatesInUse`
+    TRIGGER = auto()  # have the readers read again
+
+
+class Log(NamedTuple):
+    text: str
+
+
+class Sign(NamedTuple):
+    """Answered by `Signed`. The visit keeps the `marks`, so that the lane says nothing twice."""
+
+    event: str
+    movement: str
+    payload: Mapping[str, Any]
+    marks: tuple[str, ...] = ()
+    notice: Notice | None = None  # the one that this statement reports
+
+
+class LookUp(NamedTuple):
+    """Answered by `Found`. The records are wanted for a truck aside, for a notice, or else for the waiting vehicle."""
+
+    movement: str
+    identifiers: tuple[Identifier, ...]
+    about: AsideTruck | Notice | None = None
+
+
+class FetchProof(NamedTuple):
+    """Answered by `Proven`."""
+
+    movement: str
+
+
+class ReadPasses(NamedTuple):
+    """Answered by `Passes`."""
+
+    visit: Visit
+    identifiers: tuple[Identifier, ...]
+
+
+class LogPassage(NamedTuple):
+    """Note in `let-through.jsonl` that a vehicle passes offline."""
+
+    visit: Visit
+
+
+# An `Opening` is to be queued and handed to the entry lanes, and is answered by `Queued`.
+LaneEffect = Action | Log | Sign | LookUp | FetchProof | ReadPasses | LogPassage | Opening
+
+# ---- events
+
+
+class Signal(Enum):
+    TICK = auto()
+    SCALE_LOST = auto()
+    REPORT_NOTICES = auto()
+    REVIEW_ASIDE = auto()
+
+
+class Local(NamedTuple):
+    """What the lane's own machine has: the files of `comity bridge stop` and `lift`, and the outbox."""
+
+    stops: Mapping[str, str]
+    lifted: Collection[str]  # the ids of holds
+    unsent: Collection[tuple[str, str]]  # movements and events
+
+
+class Version(NamedTuple):
+    escort: int
+
+
+class Poll(NamedTuple):
+    """The outbox has been sent as far as possible, so the waiting vehicle can be judged."""
+
+    send_error: str = ""
+    is_too_early: bool = False  # such a statement holds up only its own movement
+
+
+class PlatesInUse(NamedTuple):
+    plates: frozenset[str]
+    tags: Mapping[str, str]  # the plate of each
+
+
+class Found(NamedTuple):
+    request: LookUp
+    views: Sequence[View]
+    suspended: Collection[str] = ()  # the movements with a suspended or withdrawn recognition
+
+
+class Proven(NamedTuple):
+    view: View | None  # None while the record is not final
+
+
+class Failed(NamedTuple):
+    """An effect has failed, and the later ones were dropped."""
+
+    halt: Halt | None
+
+
+class Outage(NamedTuple):
+    error: str
+    asked_ms: int
+    stored: PlatesInUse
+
+
+class KnownPass(NamedTuple):
+    facts: PassFacts
+    fault: str  # why it does not count now
+    offer: bytes  # the id of the offer that the truck has left with
+    at_exit: tuple[bytes, ...]  # that statement, unless the pass has its readings
+
+
+class Passes(NamedTuple):
+    """The passes that the readings point to, or None at a lane that goes only by the pass that the truck shows."""
+
+    known: Sequence[KnownPass] | None
+    shown_fault: str = ""
+    policy: bytes = b""
+    logged_for: Literal["nobody", "this visit", "another"] = "nobody"  # who has passed with the shown pass
+
+
+class PassRenewed(NamedTuple):
+    movement: str
+
+
+class Signed(NamedTuple):
+    request: Sign
+    statement: bytes = b""  # given for the statements of an outage
+
+
+class Queued(NamedTuple):
+    opening: Opening
+
+
+class Refused(NamedTuple):
+    event: str
+    outcome: str
+
+
+class Commanded(NamedTuple):
+    outcome: Outcome | None  # None if the barrier has certainly not opened
+    error: str = ""
+
+
+class OfficersOrder(NamedTuple):
+    id: str
+    order: str
+    visit: int
+    movement: str
+    by: str
+
+
+class SideHolds(NamedTuple):
+    """The gateway's holds. A lane drops one only when told, so that a gateway which has lost its data frees nobody."""
+
+    holds: Mapping[str, Hold]
+    lifted: Collection[str]
+
+
+_FromGateway = Version | Poll | PlatesInUse | Found | Proven | Refused | Outage | OfficersOrder | SideHolds
+LaneEvent = DeviceReading | Signal | Local | Passes | PassRenewed | Signed | Queued | Commanded | Failed | _FromGateway

@@ -1,0 +1,44 @@
+"""Decides whether an officer holds a truck.
+
+### Holds
+
+A lane gets its side's holds from its gateway, and keeps each until it is told that an officer has lifted it. The hold
+of an identified truck names its movement and its plate. Any other names what the cameras have read, and also stops a
+truck whose plate is one character off, unless that reading is the plate of another open movement.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from comity._api.bridge.alerts import Halt
+from comity._api.bridge.lane.core.context import LaneContext
+from comity._api.bridge.lane.core.visit import READING, Visit
+from comity._api.protocol.lanes import MAX_HOLDS_PER_ORDER
+
+EVERY_TRUCK: Final = "all"
+HELD_BY: Final = "held in the console by "
+
+
+def holds_on(lane: LaneContext, visit: Visit) -> list[str]:
+    """Return the ids of the holds that concern a truck."""
+    holds = lane.state.holds
+    active = (hold_id for hold_id in holds if hold_id not in lane.local.lifted)
+    return [hold_id for hold_id in active if any(lane.concerns(name, visit) for name in holds[hold_id].names)]
+
+
+def halt_by_officer(lane: LaneContext, visit: Visit) -> Halt | None:
+    for name, reason in lane.local.stops.items():
+        if name == EVERY_TRUCK or lane.concerns(name, visit):
+            return Halt("stopped", f"{name}: {reason}")
+    return next((Halt("stopped", HELD_BY + lane.state.holds[hold_id].by) for hold_id in holds_on(lane, visit)), None)
+
+
+def names_to_hold(visit: Visit, movement: str) -> list[tuple[str, ...]]:
+    """Return the names of a truck's holds. Each plate that it may have gets its own, and can be cleared by itself."""
+    if movement:
+        return [(visit.name, movement, visit.vehicle)]
+    fronts = dict.fromkeys(READING + reading.reported for reading in visit.plates if not reading.is_trailer)
+    trailers = [READING + reading.reported for reading in visit.plates if reading.is_trailer]
+    rear = (visit.name, *trailers[:1], *visit.seen.containers[:1])
+    return [(*rear, plate) for plate in fronts][:MAX_HOLDS_PER_ORDER] or [rear]

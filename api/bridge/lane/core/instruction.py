@@ -1,0 +1,68 @@
+"""Decides a truck's instruction. The function has no clock, disk or network, so it also works in an outage.
+
+## Instructions
+
+| instruction | when |
+| --- | --- |
+| `go` | the barrier has confirmed its opening. It lasts while the scale shows the truck, and otherwise ten seconds |
+| `aside` | the truck has been stopped for `side_exit.after_s` (30), or an officer has sent it. It names the place |
+| `back_out` | an officer has sent it out of a lane whose side exit is missing or broken |
+| `return` | what stopped it is settled, or an officer has called it back |
+| `wait` | in every other case |
+
+An instruction is no driving command: the driver or the dispatch system decides whether it is safe to move. It never
+gives a reason. The lane knows nothing of the officers' share, so it cannot reveal a selection.
+
+A lane sends no truck aside by itself if an officer holds it, if the place is full, or if the fault is the lane's own:
+its scale, camera, barrier, key or gateway. The next truck would fare no better. Nor does it before the truck stands on
+the scale whole and alone. It never asks a truck to reverse by itself, because it cannot see the queue behind.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Final, NamedTuple
+
+from comity._api.bridge.lane.core.rules import SideExit
+from comity._api.protocol.lanes import Action
+
+_NOT_THE_TRUCKS_FAULT: Final = ("incomplete", "position", "no_answer", "no_key", "barrier", "stopped")
+
+
+class Instruction(NamedTuple):
+    action: Action
+    place: str = ""
+
+
+GO, WAIT, BACK_OUT, RETURN = Instruction("go"), Instruction("wait"), Instruction("back_out"), Instruction("return")
+
+
+@dataclass(frozen=True, slots=True)
+class Situation:
+    """All that a truck's instruction depends on."""
+
+    is_barrier_open: bool = False
+    why: str = ""  # what stops it now, as a key of `HALT_REASONS`
+    stopped_s: float = 0
+    is_held: bool = False
+    is_ordered_out: bool = False
+    side_exit: SideExit | None = None  # only if it works
+    trucks_aside: int = 0
+    sent: Instruction | None = None  # with which it was sent out of the lane
+    has_left: bool = False
+    is_recalled: bool = False
+
+
+def instruction_for(now: Situation) -> Instruction:
+    if now.sent is not None:
+        if now.has_left and now.is_recalled and not now.is_held:
+            return RETURN
+        return WAIT if now.has_left and now.sent == BACK_OUT else now.sent
+    if now.is_barrier_open:
+        return GO
+    if now.side_exit is None:
+        return BACK_OUT if now.is_ordered_out else WAIT
+    is_due = now.why not in ("", *_NOT_THE_TRUCKS_FAULT) and now.stopped_s >= now.side_exit.after_s
+    if now.is_ordered_out or (is_due and not now.is_held and now.trucks_aside < now.side_exit.capacity):
+        return Instruction("aside", now.side_exit.place)
+    return WAIT

@@ -1,0 +1,151 @@
+"""Binds a visit to its movement, by the same rules online and offline."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from typing import Final, cast
+
+from comity._api.bridge.alerts import Halt
+from comity._api.bridge.lane.core import notices
+from comity._api.bridge.lane.core.attribution import attributed_plates, doubt, foreign_identifiers
+from comity._api.bridge.lane.core.context import LaneContext
+from comity._api.bridge.lane.core.events import Identifier, View
+from comity._api.bridge.lane.core.identification import (
+    best_matches,
+    identifiers_of,
+    identifiers_read,
+    is_named,
+    may_be_here,
+    plates_of,
+    was_sealed,
+)
+from comity._api.bridge.lane.core.plates import Relation, compare, complete, fitting, plates_are_alike
+from comity._api.bridge.lane.core.readings import worst_states
+from comity._api.bridge.lane.core.tracker import CLEARANCE_S
+from comity._api.bridge.lane.core.visit import Visit
+from comity._api.bridge.lane.core.visit_table import State
+
+NOTHING_READ: Final = Halt("unknown_vehicle", missing=("vehicle",))
+_IDENTIFIERS_LOOKED_UP: Final = 16
+_RECENT_PLATES: Final = 200
+
+
+def plates_to_look_up(lane: LaneContext, reported: str) -> list[str]:
+    known = fitting(reported, lane.in_use.plates) or fitting(reported, lane.state.recent_plates)
+    return sorted(known or ([reported] if "/" in reported else []))
+
+
+def identifiers_to_look_up(lane: LaneContext, visit: Visit) -> tuple[Identifier, ...]:
+    """Return all that may find the movement. The lane's own name finds one that an officer has sent here."""
+    tags = lane.in_use.tags
+    visit.identity.tagged |= {tag: tags[tag] for tag in visit.seen.tags if tag in tags}
+    plates = [*visit.identity.tagged.values()]
+    for reading in visit.plates:
+        plates += plates_to_look_up(lane, reading.reported) or [reading.guess]
+    others = [(kind, text) for kind, text in identifiers_read(visit) if kind != "vehicle"]
+    identifiers = [*(("vehicle", plate) for plate in dict.fromkeys(plates)), *others]
+    return (*identifiers[:_IDENTIFIERS_LOOKED_UP], ("participant", lane.terminal))
+
+
+def _complete_plates(lane: LaneContext, visit: Visit, views: Sequence[View]) -> list[str]:
+    """Complete the partial plates. Return the plates between which nothing that was read decides."""
+    recorded = [plate for view in views for plate in plates_of(view)]
+    texts = {reading.reported for reading in visit.plates}
+    fits = {text: fitting(text, lane.in_use.plates) or fitting(text, recorded) for text in sorted(texts)}
+    completed = visit.identity.completed = {text: min(plates) for text, plates in fits.items() if len(plates) == 1}
+    guesses = {("vehicle", reading.guess) for reading in visit.plates if reading.reported not in completed}
+    read = {*identifiers_read(visit)} - guesses | {("vehicle", plate) for plate in visit.identity.tagged.values()}
+    supported = [plate for view in views if read & identifiers_of(view) for plate in plates_of(view)]
+    undecided = []
+    for text, plates in fits.items():
+        if len(chosen := plates.intersection(supported)) == 1:
+            completed[text] = min(chosen)
+        elif len(plates) > 1:
+            undecided += sorted(plates)
+        elif not plates and (near := [plate for plate in supported if plates_are_alike(text, plate)]):
+            completed[text] = complete(text, near[0])  # the wrong character stays
+    return undecided
+
+
+def _named(lane: LaneContext, visit: Visit, views: Sequence[View]) -> View | None:
+    """Return the movement of which an officer has last said, during this visit, that its truck stands here."""
+    named = [view for view in views if is_named(lane.terminal, view, visit.ticket, lane.now_ms)]
+    latest = max(named, key=lambda view: view["assistance"][-1]["recorded_ms"], default=None)
+    is_current = latest and latest["assistance"][-1]["recorded_ms"] >= max(visit.began_ms, visit.gap_ms)
+    return latest if is_current else None
+
+
+def choose(lane: LaneContext, known: Sequence[View]) -> View | Halt | None:
+    """Return the waiting vehicle's movement, or why there is doubt. Return None if no record fits."""
+    visit = cast(Visit, lane.state.waiting)
+    lane.candidates = known
+    views = [view for view in known if lane.is_offline or may_be_here(lane.rules, view)]
+    named = _named(lane, visit, views)
+    if visit.gap_ms:
+        if named is None:
+            return Halt("incomplete", missing=("vehicle",))
+        lane.tracker.end_gap(is_same_vehicle=named["mrn"] == visit.movement or not visit.plates)
+        visit = cast(Visit, lane.state.waiting)
+    undecided = _complete_plates(lane, visit, known)
+    best = best_matches(lane.rules, lane.terminal, views, {*identifiers_read(visit)}, visit.ticket, lane.now_ms)
+    signed_for = [view["vehicle"] for view in known if view["mrn"] == visit.signing.movement]
+    if best and signed_for == [best[0]["vehicle"]]:  # the same truck was planned anew while it waited
+        visit.signing.movement = best[0]["mrn"]
+    if len(best) == 1:
+        why = doubt(lane.rules, visit, best[0], lane.in_use.plates)
+    else:
+        why = ", ".join(sorted(view["mrn"] for view in best) or undecided)
+    chosen = named if why else next(iter(best), None)
+    if chosen is None:
+        if why and visit.movement != visit.signing.movement:
+            visit.identity = replace(visit.identity, movement=visit.signing.movement, plates=(), names=())
+        if not visit.movement:
+            visit.seen = attributed_plates(visit, "", "")
+        return Halt("ambiguous", why) if why else None
+    if chosen is named and (lane.state.position is not State.FOLLOWING or lane.has_lasted(visit.began_ms, CLEARANCE_S)):
+        lane.tracker.vouch()
+    return _bind(lane, visit, chosen, known)
+
+
+def choose_by_plate(lane: LaneContext, views: Sequence[View]) -> View | Halt | None:
+    """Do the same on a ledger that records no clearances, where only an exact front plate finds a movement."""
+    visit = cast(Visit, lane.state.waiting)
+    if visit.gap_ms:
+        return Halt("incomplete", missing=("vehicle",))
+    if not views:
+        return None
+    # These gateways may not list the plates in use, and hide a held truck. So a near plate may be another truck's.
+    near = [plate for plate in visit.plates_read() if compare(plate, views[0]["vehicle"]) is Relation.NEAR]
+    if why := doubt(lane.rules, visit, views[0], [*(view["vehicle"] for view in views), *near]):
+        return Halt("ambiguous", why)
+    return _bind(lane, visit, views[0], ())
+
+
+def identify(lane: LaneContext, visit: Visit, mrn: str, plates: Sequence[str], names: Iterable[str]) -> None:
+    """Record whose truck this is, and give it what was heard of that movement."""
+    if visit.movement != mrn:
+        visit.signing.refused = ""
+        recent = [plate for plate in lane.state.recent_plates if plate not in plates]
+        lane.state.recent_plates = [*recent, *plates][-_RECENT_PLATES:]
+    visit.identity = replace(visit.identity, movement=mrn, plates=tuple(plates), names=tuple(sorted(names)))
+    # A truck that returns from the side keeps its ticket, and so its clearance.
+    tickets = (truck.visit.ticket for truck in lane.state.aside if truck.movement == mrn)
+    visit.ticket = next(tickets, 0) or visit.ticket or lane.state.ticket
+    notices.claim_for(lane, visit)
+
+
+def _bind(lane: LaneContext, visit: Visit, view: View, known: Sequence[View]) -> View:
+    for reading in visit.plates:
+        for plate in plates_of(view):
+            if reading.reported not in visit.identity.completed and plates_are_alike(reading.reported, plate):
+                visit.identity.completed[reading.reported] = complete(reading.reported, plate)
+    visit.identity.foreign = foreign_identifiers(lane.rules, visit, view, known)
+    seen = attributed_plates(visit, view["vehicle"], view.get("trailer") or "").without(visit.identity.foreign)
+    own = identifiers_of(view)
+    heard = (notice for notice in lane.state.notices if notice.kind == "seal" and ("seal", notice.subject) in own)
+    broken = {notice.subject: notice.what for notice in heard if was_sealed(view, notice.heard_ms)}
+    visit.seen = replace(seen, seals=worst_states((*seen.seals.items(), *broken.items())))
+    ucrs = (declaration["ucr"] for declaration in view["declarations"])
+    identify(lane, visit, view["mrn"], plates_of(view), (*(text for _, text in own), *ucrs))
+    return view

@@ -1,0 +1,187 @@
+"""Decides at a border lane by the crossing pass, while the ledger cannot be reached.
+
+### Offline
+
+A lane is offline after 5 seconds in which it cannot record a statement, or 10 without a response.
+[The guide](docs/guides/outage.md) says what to do then.
+
+- **Passes.** A lane that signs `offer` or `accept` asks every 10 seconds which trucks have started or been stopped. It
+  renews each pass when its movement changes, and at least every 5 minutes. A truck may also bring a pass of form 3.
+- **The comparison** is the contract's own. A load that was never weighed is compared with its estimate.
+- **A difference** keeps this barrier shut until an officer has answered it, unless it is a poor reading and the lane
+  then reads the value exactly. A pass opens this barrier once.
+- **The entry lane needs the offer**, signed by one of its `exit_lanes` after that barrier opened, or a pass from after
+  the offer. It sends that offer to the ledger before its own statement, so either gate may reconnect first. It refuses
+  an offer of another post or ledger, and one dated over five minutes ahead or three days back.
+- **A barrier that refuses the command** counts as shut. After a lost answer or a power cut, it counts as opened.
+- **Other lanes**, and all before `escort` 7, compare only plate, containers and seals with a pass that the truck shows.
+  It must have the state that the lane expects.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Any, Final
+
+from comity._api.bridge.alerts import Halt
+from comity._api.bridge.lane.core import superseded
+from comity._api.bridge.lane.core.context import LaneContext
+from comity._api.bridge.lane.core.decisions import Case, Decision, not_ready
+from comity._api.bridge.lane.core.events import Action, KnownPass, LogPassage, Passes, Sign
+from comity._api.bridge.lane.core.holds import halt_by_officer
+from comity._api.bridge.lane.core.matching import NOTHING_READ, choose, identify
+from comity._api.bridge.lane.core.movement_status import (
+    READ,
+    MovementStatus,
+    has_passed_lane,
+    missing_readings,
+    next_event,
+    reads_seals,
+)
+from comity._api.bridge.lane.core.plates import fitting, plates_are_alike
+from comity._api.bridge.lane.core.readings import INTACT
+from comity._api.bridge.lane.core.statements import lane_payload
+from comity._api.bridge.lane.core.visit import Visit
+from comity._contracts.escort.views import movement_view
+from comity._contracts.proofs.crossing_pass import parse_pass
+from comity._contracts.proofs.file_verifier import Context
+from comity._contracts.proofs.pass_record import LaneReading, findings_on_pass, record_of
+from comity._contracts.proofs.proof_verifiers import check_pass
+from comity._ledger.statement import parse_statement
+from comity._ledger.tlog.proof_check import Verdict
+
+# While a truck is held, a flickering camera must not fill its record.
+_READINGS_KEPT: Final = 12
+
+
+def _reading(raw: bytes) -> LaneReading:
+    statement = parse_statement(raw)
+    return LaneReading(statement.kind.removeprefix("escort."), statement.iss, statement.iat_s, statement.payload)
+
+
+def decide(lane: LaneContext, visit: Visit, passes: Sequence[KnownPass], shown_fault: str) -> Decision:
+    """Find the truck among the passes, by the rule that finds it on the ledger, and judge it."""
+    if not visit.shows_vehicle:
+        return NOTHING_READ
+    view = choose(lane, [movement_view(record_of(known.facts)) for known in passes])
+    if view is None:
+        return Halt("bad_pass", shown_fault) if shown_fault else Halt("no_pass", missing=("pass",))
+    if isinstance(view, Halt):
+        return view
+    known = next(known for known in passes if known.facts.mrn == view["mrn"])
+    return not_ready(lane, visit) or _judge(Case(lane, visit, view), known)
+
+
+def _known_obstacle(lane: LaneContext, visit: Visit) -> Halt | None:
+    """A pass from before a finding still verifies, so only the lane's memory keeps the barrier shut then."""
+    findings = lane.state.memory_of(visit.movement).findings
+    return halt_by_officer(lane, visit) or (Halt("finding", findings) if findings else None)
+
+
+def _judge(case: Case, known: KnownPass) -> Decision:
+    lane = case.lane
+    visit = case.visit
+    step = lane.rules.border_step
+    memory = lane.state.memory_of(visit.movement)
+    cleared = {(row["lane"], row["ticket"]) for row in case.view["clearances"] if row["step"] == step}
+    if memory.opened_ticket not in (0, visit.ticket) or cleared - {(lane.terminal, visit.ticket)}:
+        return Halt("used_pass", visit.movement)
+    unweighed = Halt("incomplete", missing=("mass",)) if case.lacks_mass() else None
+    if not case.has_finished_reading((step,)):
+        return unweighed
+    halt = _known_obstacle(lane, visit)
+    if known.fault or known.facts.as_of_s <= lane.state.lost_s:
+        halt = halt or Halt("bad_pass", known.fault or "the lane's memory was lost after it was issued")
+    if step == "accept" and not known.offer:
+        halt = halt or Halt("no_offer", visit.movement)
+        if not lane.has_lasted(visit.began_ms, lane.rules.patience_s):
+            return halt  # the offer may be on its way, and the ledger should get it before these readings
+    payload = _payload(lane, visit, step, opened=True, **({"offer": known.offer} if known.offer else {}))
+    earlier = map(_reading, (*known.at_exit, *memory.readings))
+    readings = [*earlier, LaneReading(step, lane.terminal, lane.now_ms // 1000, payload)]
+    found = ", ".join(findings_on_pass(known.facts, readings, lane.in_use.plates))
+    if halt := halt or unweighed or (Halt("finding", found) if found else None):
+        report_shut(lane, visit, f"{halt.why} {found}")
+        return halt
+    # The lane signs first, so that no truck passes without a statement. Behind a stuck arm, it has done so already.
+    return Action.OPEN_BARRIER if memory.opened_ticket else Sign(step, visit.movement, payload)
+
+
+def _payload(lane: LaneContext, visit: Visit, event: str, **about: Any) -> dict[str, Any]:
+    payload = lane_payload(lane, visit, event, lane.rules.border_step, with_seals=True)
+    return payload | {"passage": payload["passage"] | about}
+
+
+def report_shut(lane: LaneContext, visit: Visit, why: str) -> None:
+    """Sign what was read of a truck for which the barrier stays shut."""
+    mark = repr((why, replace(visit.seen, mass_g=None, photo_sha256=None)))
+    if mark not in visit.signing.marks and len(visit.signing.marks) < _READINGS_KEPT:
+        lane.effects.append(Sign(READ, visit.movement, _payload(lane, visit, READ, opened=False), (mark,)))
+
+
+# ---- lanes that keep no passes
+
+
+def decide_on_shown_pass(lane: LaneContext, visit: Visit, passes: Passes, error: str) -> Decision:
+    if not visit.seen.vehicle or visit.gap_ms:
+        return NOTHING_READ
+    if not visit.crossing_pass or lane.rules.weighs_empty_vehicles:
+        return Halt("no_pass", error, ("pass",))
+    signed_for = visit.signing.movement
+    status = _check_shown_pass(lane, visit, passes.policy)
+    if isinstance(status, Halt):
+        return status
+    if halt := _known_obstacle(lane, visit) or not_ready(lane, visit):
+        return halt
+    if any(notice.kind == "seal" and notice.subject in status.seals for notice in lane.state.notices):
+        return Halt("finding", "seal_broken")
+    first = next_event(lane.rules.signs, status)
+    if first is None and not (signed_for == status.mrn and has_passed_lane(lane.rules.signs, status)):
+        return Halt("other_state", status.state)
+    if passes.logged_for == "another":
+        return Halt("used_pass", status.mrn)
+    if passes.logged_for == "nobody":  # otherwise this is a retry after the barrier failed to open
+        steps = _steps_on_shown_pass(lane, visit, status, first) if first else ()
+        lane.effects += [step for step in steps if (status.mrn, step.event) not in lane.local.unsent]
+        lane.effects.append(LogPassage(visit))
+    return Action.OPEN_BARRIER
+
+
+def _check_shown_pass(lane: LaneContext, visit: Visit, policy: bytes) -> MovementStatus | Halt:
+    """Compare plate, containers and seals with the pass that a truck shows."""
+    plates = [reading.reported for reading in visit.plates if not reading.is_trailer]
+    if not all(plates_are_alike(plate, plates[0]) for plate in plates) or visit.arrival == "in another's place":
+        return Halt("ambiguous", ", ".join(plates))
+    expected = parse_pass(visit.crossing_pass).facts.vehicle
+    if any(fitting(plate, [expected]) for plate in plates):
+        visit.seen = replace(visit.seen, vehicle=expected)
+    seen = visit.seen
+    intact = tuple(sorted(number for number, state in seen.seals.items() if state == INTACT))
+    seals = intact if seen.seals or reads_seals(lane.rules.signs) else None
+    context = Context(
+        policy, lane.now_ms // 1000, vehicle=seen.vehicle, containers=seen.containers or None, seals=seals
+    )
+    found = check_pass(visit.crossing_pass, context)
+    if not found.holds:
+        return Halt("bad_pass", "; ".join(check.detail for check in found.checks if check.verdict is Verdict.FAILS))
+    facts = found.facts
+    ucrs = (declaration["ucr"] for declaration in facts["declarations"])
+    identify(lane, visit, facts["mrn"], [expected], (expected, *facts["containers"], *facts["seals"], *ucrs))
+    return MovementStatus(facts["mrn"], facts["state"], tuple(facts["seals"]), tuple(facts["containers"]))
+
+
+def _steps_on_shown_pass(lane: LaneContext, visit: Visit, status: MovementStatus, first: str) -> Iterator[Sign]:
+    """Yield the lane's steps. The ledger judges their readings when it is reachable again."""
+    rules = lane.rules
+    events = rules.signs[rules.signs.index(first) :]
+    if lane.has_clearances and events in (("reach_border",), ("arrive",)):
+        events = (READ, *events)  # these steps have no fields for readings
+    for event in events:
+        if lane.has_clearances:
+            with_seals = event != "load" and (rules.has_seal_reader or bool(visit.seen.seals))
+            yield Sign(event, status.mrn, lane_payload(lane, visit, event, rules.signs[-1], with_seals=with_seals))
+        elif missing_readings(event, visit.seen, status, weighs=not rules.not_weighed):
+            return  # earlier versions cannot be told that something was unread
+        else:
+            yield superseded.statement(lane, event, visit.seen, status)

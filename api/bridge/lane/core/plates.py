@@ -1,0 +1,77 @@
+"""Compares plates by what a camera has reported of them.
+
+### Partial plates
+
+A reader's `country` is only a guess, and many cameras omit Chinese characters or write `?` for them. What a camera has
+not reported contradicts nothing: `G12345` fits `CN/新G12345`. The lane then **signs the country and the Chinese
+characters of the plan**, and completes nothing else. The lanes' screen also shows what the camera reported.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from enum import IntEnum
+from functools import lru_cache
+from typing import Final, cast
+
+from comity._contracts.escort.lane_steps import is_near
+
+_LOOK_ALIKES: Final = str.maketrans("OQDILZSGB", "000112568")
+_PLATE: Final = re.compile("([^/]*/|)([\u4e00-\u9fff]?)(.*?)([\u4e00-\u9fff]?)", re.DOTALL)
+
+
+class Relation(IntEnum):
+    """How sure it is that a name or a reading is a certain truck's."""
+
+    OTHER = 0
+    NEAR = 1  # one character differs
+    LIKELY = 2  # only characters that cameras confuse differ, or it fits another truck too
+    SAME = 3
+
+
+@lru_cache(maxsize=8192)
+def _parts(plate: str) -> tuple[str, ...]:
+    """Split a plate into its country, province, number and Chinese suffix. All but the number may be missing."""
+    return cast(re.Match[str], _PLATE.fullmatch(plate.replace("?", ""))).groups()
+
+
+def has_province(plate: str) -> bool:
+    return bool(_parts(plate)[1])
+
+
+def complete(reading: str, plate: str) -> str:
+    """Return a reading with the country and the Chinese characters that it lacks, taken from a plate."""
+    country, province, number, suffix = _parts(reading)
+    own_country, own_province, _, own_suffix = _parts(plate)
+    if country and own_country not in ("", country):
+        return reading
+    return f"{country or own_country}{province or own_province}{number}{suffix or own_suffix}"
+
+
+def fitting(reading: str, plates: Iterable[str]) -> set[str]:
+    """Return the plates that nothing in a reading contradicts."""
+    number = _parts(reading)[2]
+    return {plate for plate in plates if number in plate and "/" in plate and complete(reading, plate) == plate}
+
+
+def compare(one: str, other: str) -> Relation:
+    first = complete(one, other).upper()
+    second = complete(other, one).upper()
+    if not (one and other):
+        return Relation.OTHER
+    if first == second:
+        return Relation.SAME
+    if first.translate(_LOOK_ALIKES) == second.translate(_LOOK_ALIKES):
+        return Relation.LIKELY
+    return Relation.NEAR if is_near(first.rpartition("/")[2], second.rpartition("/")[2]) else Relation.OTHER
+
+
+def plates_are_similar(one: str, other: str) -> bool:
+    """Return whether a camera may have misread one plate as the other."""
+    return one == other or compare(one, other) >= Relation.LIKELY
+
+
+def plates_are_alike(one: str, other: str) -> bool:
+    """Return whether two plates are similar, or differ in any one character."""
+    return compare(one, other) >= Relation.NEAR

@@ -1,0 +1,138 @@
+"""Puts a lane's notices on record, or else before an officer.
+
+### Broken seals and alarms
+
+A seal that was reported broken or missing stays so for the visit, whatever is read afterwards. Only a sealing lane lets
+an open seal be closed. If the truck backs out, stands behind another one or is in doubt, the lane signs the report by
+itself, for the movement that has this seal. It keeps trying for three days, also after a restart.
+
+An alarm or a broken seal that the lane cannot see on any record is in the officers' queue for eight hours. Lanes that
+seal loads or weigh empty trucks leave out the seals of no movement, because open seals lie about there.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any, Final
+
+from comity._api.bridge.alerts import LaneAlert
+from comity._api.bridge.lane.core import notices
+from comity._api.bridge.lane.core.context import LaneContext
+from comity._api.bridge.lane.core.events import Found, LookUp, Sign, View
+from comity._api.bridge.lane.core.identification import identifiers_of, is_closed, is_expected, was_sealed
+from comity._api.bridge.lane.core.matching import plates_to_look_up
+from comity._api.bridge.lane.core.movement_status import READ
+from comity._api.bridge.lane.core.readings import ALARM
+from comity._api.bridge.lane.core.rules import ESCORT_WITH_TAGS
+from comity._api.bridge.lane.core.state import Notice
+from comity._api.bridge.lane.core.visit import READING
+
+_ESCORT_WITH_READINGS: Final = 4
+# How long bad news is left to the visit, which may yet be identified, and signs it with the mass and the photo.
+_LEFT_TO_VISIT_S: Final = 30.0
+_LOOK_UPS_PER_ROUND: Final = 8
+_ALERT_MS: Final = 8 * 3_600_000
+
+
+def due(lane: LaneContext) -> list[Notice]:
+    """Return the notices to work on now, alarms first."""
+    found = [notice for notice in lane.state.notices if _is_due(lane, notice)]
+    return sorted(found, key=lambda notice: (notice.what != ALARM, notice.looked_up_ms))[:_LOOK_UPS_PER_ROUND]
+
+
+def _is_due(lane: LaneContext, notice: Notice) -> bool:
+    if not notices.is_unrecorded(notice):
+        return notice.what in notices.FOR_FIGURES and notice.kind == "mrn"
+    visit = lane.state.waiting
+    is_visits = visit is not None and notice.subject in (visit.name, *visit.seen.seals)
+    if lane.has_backlog(notice.subject) or (is_visits and not lane.has_lasted(notice.heard_ms, _LEFT_TO_VISIT_S)):
+        return False
+    # A tag of no movement is looked up ever less often.
+    return lane.has_lasted(notice.looked_up_ms, min(600, max(5, (lane.now_ms - notice.heard_ms) / 10_000)))
+
+
+def report_due(lane: LaneContext) -> None:
+    for notice in due(lane):
+        if notice.kind == "plate":
+            plates = plates_to_look_up(lane, notice.subject.removeprefix(READING))
+            lane.effects.append(LookUp("", tuple(("vehicle", plate) for plate in plates), notice))
+        elif notice.kind == "seal":
+            lane.effects.append(LookUp("", (("seal", notice.subject),), notice))
+        elif notice.what == ALARM:
+            lane.effects.append(LookUp(notice.subject if notice.kind == "mrn" else "", (), notice))
+        else:
+            lane.state.notices.remove(notice)
+            figure = {"blocked_s": notice.blocked_s} if notice.what == notices.BLOCKED else {"called": notice.source}
+            about = {"step": lane.rules.signs[-1], "ticket": notice.heard_ms, **figure}
+            if lane.state.escort_version >= ESCORT_WITH_TAGS:
+                lane.effects.append(Sign(READ, notice.subject, {"passage": about}, notice=notice))
+
+
+def take_records(lane: LaneContext, notice: Notice, found: Found) -> None:
+    """Sign a notice, or forget it if the record has it."""
+    if notice not in lane.state.notices or any(lane.has_backlog(view["mrn"]) for view in found.views):
+        return
+    notice.looked_up_ms = lane.now_ms
+    if notice.kind == "seal":
+        _report_seal(lane, notice, found.views)
+    elif notice.kind == "mrn":
+        text = f"alarm of {notice.source}"
+        findings = [finding for view in found.views for finding in _own_findings(lane, view, text)]
+        if any(finding["open"] or notice.is_signed for finding in findings):
+            lane.state.notices.remove(notice)
+        else:
+            _sign_or_alert(lane, notice, notice.subject, {"found": [text]})
+    else:
+        named = (view for view in found.views if identifiers_of(view).intersection(found.request.identifiers))
+        owners = [view for view in named if not is_closed(view)]
+        for view in [view for view in owners if is_expected(lane.rules, view)] or owners[:1]:
+            notices.claim(lane, notice, view["mrn"])
+        notice.unrecorded_ms = notice.unrecorded_ms or lane.now_ms
+
+
+def _own_findings(lane: LaneContext, view: View, text: str) -> list[View]:
+    return [row for row in view.get("finding_details", ()) if (row["by"], row["seen"]) == (lane.terminal, text)]
+
+
+def _sign_or_alert(lane: LaneContext, notice: Notice, mrn: str, payload: Mapping[str, Any]) -> None:
+    if notice.is_signed or lane.state.escort_version < _ESCORT_WITH_READINGS:
+        notice.unrecorded_ms = notice.unrecorded_ms or lane.now_ms
+    else:
+        lane.state.remember(mrn, findings="reported")  # this also keeps the barrier shut in an outage
+        lane.effects.append(Sign(READ, mrn, payload, notice=notice))
+
+
+def _report_seal(lane: LaneContext, notice: Notice, views: Sequence[View]) -> None:
+    owners = [view for view in views if any(seal["id"] == notice.subject for seal in view["seals"])]
+    if not owners:
+        if "seal" not in lane.rules.signs and not lane.rules.weighs_empty_vehicles:
+            notice.unrecorded_ms = notice.unrecorded_ms or lane.now_ms
+        return
+    view = max(owners, key=lambda view: (("seal", notice.subject) in identifiers_of(view), not is_closed(view)))
+    intact = [text for kind, text in identifiers_of(view) if kind == "seal"]
+    entry = {"id": notice.subject, "state": notice.what}
+    text = f"seal {notice.subject} is {notice.what}"
+    is_read = any(row["by"] == lane.terminal and entry in (row["seals"] or ()) for row in view.get("readings", ()))
+    is_recorded = is_read or notice.subject not in intact or _own_findings(lane, view, text)
+    if is_recorded or not was_sealed(view, notice.heard_ms):
+        lane.state.notices.remove(notice)
+    elif len(intact) == 1:
+        _sign_or_alert(lane, notice, view["mrn"], {"seals": [entry]})
+    elif lane.state.escort_version >= ESCORT_WITH_TAGS:
+        _sign_or_alert(lane, notice, view["mrn"], {"seals": [entry], "some_seals": True})
+    else:  # earlier versions would take the other seals for missing
+        _sign_or_alert(lane, notice, view["mrn"], {"found": [text]})
+
+
+def alert(lane: LaneContext) -> LaneAlert | None:
+    """Return one alert about all that no record has, newest first."""
+    unrecorded = filter(notices.is_unrecorded, reversed(lane.state.notices))
+    shown = [notice for notice in unrecorded if notice.unrecorded_ms and lane.now_ms - notice.unrecorded_ms < _ALERT_MS]
+    if not shown:
+        return None
+    shown.sort(key=lambda notice: notice.what != ALARM)
+    texts = []
+    for notice in shown:
+        subject = "" if notice.kind == "visit" else notice.subject.removeprefix(READING)
+        texts.append(f"{notice.source or notice.kind}: {notice.what} {subject}".strip())
+    return LaneAlert(shown[0].heard_ms, "unrecorded", ", ".join(texts), "", ())

@@ -1,0 +1,103 @@
+"""All that a lane remembers across a restart. The shell saves it in one write. A new field needs a default."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from typing import Any, Final, Literal, NamedTuple
+
+from comity._api.bridge.lane.core.device_clocks import ClockOffset
+from comity._api.bridge.lane.core.instruction import Instruction
+from comity._api.bridge.lane.core.visit import Visit
+from comity._api.bridge.lane.core.visit_table import State
+from comity._api.protocol.lanes import OrderResult
+
+# The oldest are forgotten beyond this number. Their passes have expired by then.
+_MOVEMENTS_KEPT: Final = 1000
+
+
+@dataclass(slots=True)
+class Notice:
+    """Something that the lane has heard, until it is on record or has been used."""
+
+    kind: Literal["seal", "plate", "visit", "mrn", "next", "unknown"]  # what `subject` is; the last two have none
+    subject: str  # a name that `Visit.concerns` takes
+    what: str  # a seal's state, an answer, or one of `notices.FOR_FIGURES`
+    source: str = ""  # the system that has answered, or why a person was called
+    heard_ms: int = 0
+    blocked_s: int = 0
+    claimed_by: tuple[str, ...] = ()  # the movements that have got a copy of this alarm
+    is_signed: bool = False
+    looked_up_ms: int = 0
+    unrecorded_ms: int = 0  # since when the officers are told that it is on no record
+
+
+@dataclass(frozen=True, slots=True)
+class Hold:
+    names: tuple[str, ...]  # as `Visit.concerns` takes them
+    by: str
+
+
+@dataclass(slots=True)
+class AsideTruck:
+    visit: Visit
+    sent: Instruction
+    movement: str
+    vehicle: str
+    # What was known when it was sent, so that only news recalls it. None until the ledger can be asked.
+    known: list[str] | None
+    is_recalled: bool = False
+    sent_ms: int = 0
+    has_left: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Memory:
+    """What has happened to a movement in this lane, and may be missing from its pass."""
+
+    findings: str = ""
+    readings: tuple[bytes, ...] = ()  # the statements that kept the barrier shut in an outage
+    opened_ticket: int = 0
+
+
+class Opening(NamedTuple):
+    """A statement that says that the barrier has opened in an outage. It is signed before, and sent after that."""
+
+    movement: str
+    ticket: int
+    statement: bytes
+
+
+@dataclass(slots=True)
+class LaneState:
+    # The state of `visit_table`, the vehicle that waits, and the last one that was let through or sent out.
+    position: State = State.EMPTY
+    waiting: Visit | None = None
+    departed: Visit | None = None
+    # What the scale has shown ever since that counted for the named visit, or since a sensor saw an empty deck.
+    used_mass: tuple[int, str] | None = None
+    # It changes only when the barrier opens, so a truck that backs off a stuck barrier keeps its clearance.
+    ticket: int = 0
+    is_opening: bool = False  # whether the barrier's command is under way
+    withheld: Opening | None = None  # the statement that depends on that command
+    openings: list[Opening] = field(default_factory=list)  # those that are due for the outbox
+    # The movement and ticket of each visit that a border lane has signed for, until it passes or is reported.
+    pending: list[tuple[str, int]] = field(default_factory=list)
+    aside: list[AsideTruck] = field(default_factory=list)
+    holds: dict[str, Hold] = field(default_factory=dict)
+    notices: list[Notice] = field(default_factory=list)  # oldest first
+    memory: dict[str, Memory] = field(default_factory=dict)
+    lost_s: int = 0  # when a damaged file took that memory. No older pass counts.
+    recent_plates: list[str] = field(default_factory=list)  # to complete the plate of a movement that has closed
+    results: dict[str, OrderResult] = field(default_factory=dict)
+    clocks: dict[str, ClockOffset] = field(default_factory=dict)
+    escort_version: int = 0  # it decides the fields of the statements; 0 if unknown
+
+    def memory_of(self, mrn: str) -> Memory:
+        return self.memory.get(mrn, Memory())
+
+    def remember(self, mrn: str, **changes: Any) -> None:
+        self.memory[mrn] = replace(self.memory_of(mrn), **changes)
+        if self.memory[mrn] == Memory():
+            del self.memory[mrn]
+        elif len(self.memory) > _MOVEMENTS_KEPT:
+            del self.memory[next(iter(self.memory))]

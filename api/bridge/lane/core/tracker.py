@@ -1,0 +1,442 @@
+"""Follows the vehicles in a lane: turns readings and time into the events of `visit_table`, and applies its effects."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Final, cast
+
+from comity._api.bridge.lane.core.plates import has_province, plates_are_alike, plates_are_similar
+from comity._api.bridge.lane.core.readings import (
+    NONE,
+    OCCUPIED,
+    PARTIAL,
+    SEVERAL,
+    WHOLE,
+    DeviceReading,
+    LaneReadings,
+    weighing,
+)
+from comity._api.bridge.lane.core.rules import LaneRules
+from comity._api.bridge.lane.core.sensors import AXLE_G, Sensors, StableMass
+from comity._api.bridge.lane.core.state import LaneState
+from comity._api.bridge.lane.core.visit import MAX_IDENTIFIERS, READING, Outcome, Visit, has_lasted
+from comity._api.bridge.lane.core.visit_table import TRANSITIONS, Effect, Event, State
+
+# How long a vehicle that was let through may remain in front of the readers.
+CLEARANCE_S: Final = 10.0
+# How long before its mass a vehicle may be read.
+APPROACH_S: Final = 30.0
+# How often to record that a vehicle is still on the weighbridge.
+PRESENCE_REFRESH_MS: Final = 60_000
+# How long a reading shows that the vehicle is there, while the scale is disconnected.
+_BLIND_S: Final = 3.0
+BEHIND_OPEN_BARRIER: Final = (State.LEAVING, State.FOLLOWING)
+_ON_SCALE: Final = (State.SETTLING, State.WEIGHED)
+_OFF_SCALE: Final = (State.EMPTY, State.APPROACHING, State.CLEARING)
+_NOTHING: Final = DeviceReading(LaneReadings())
+
+
+class VisitTracker:
+    """Call `tick` with the time before anything else. `ended` collects the visits that ended without an opening."""
+
+    def __init__(self, rules: LaneRules, terminal: str, state: LaneState, now_ms: int) -> None:
+        self._rules = rules
+        self._terminal = terminal
+        self._state = state
+        self.now_ms = self.since_ms = now_ms
+        self.sensors = Sensors()
+        self.ended: list[tuple[Visit, Event]] = []
+        # When the departed vehicle was last in view, the extremes of the load since its release, and whether it moved.
+        self._departed_ms = state.departed.released_ms if state.departed else 0
+        self._peak_g = self._lowest_g = 0
+        self.has_moved = True
+        self._left_ms = now_ms if self.front else 0  # when any vehicle last left
+        self._senses_departed = False  # whether the presence sensor has not been free since the release
+        self._rested_g = self._fallen_g = 0  # the waiting vehicle's last stable load, and its lowest after a fall
+        self._queued: LaneReadings | None = None  # the mass of the vehicle behind one that has driven on
+        self._after_gap: list[DeviceReading] = []  # readings whose vehicle is not known yet
+        self._vouched: Visit | None = None
+        self.is_scale_lost = False
+        if state.position in BEHIND_OPEN_BARRIER:
+            self._departed_ms = now_ms
+
+    @property
+    def front(self) -> Visit | None:
+        """The vehicle that is first in the lane, even if the next one has been read."""
+        is_leaving = self._state.position in (*BEHIND_OPEN_BARRIER, State.CLEARING)
+        return self._state.departed if is_leaving else self._state.waiting
+
+    @property
+    def just_departed(self) -> Visit | None:
+        """The vehicle that was let through or sent out, while the readers may still see it."""
+        return None if self._has_lasted(self._departed_ms, CLEARANCE_S) else self._state.departed
+
+    @property
+    def is_misplaced(self) -> bool:
+        is_doubted = self.sensors.presence in (NONE, PARTIAL, SEVERAL) and self._vouched is not self._state.waiting
+        return is_doubted and self._state.position is not State.AT_BARRIER
+
+    @property
+    def is_between_vehicles(self) -> bool:
+        """Whether a message that names no vehicle may be about the last one."""
+        if self._state.position in (*BEHIND_OPEN_BARRIER, State.CLEARING):
+            return True
+        if self.is_scale_lost and self._state.waiting is None:
+            return True
+        sensors = self.sensors
+        has_arrived = sensors.stable or (sensors.load_g is None and sensors.is_occupied and not self._senses_departed)
+        return not has_arrived and not self._has_lasted(max(self._left_ms, self._departed_ms), CLEARANCE_S)
+
+    def _has_lasted(self, since_ms: int, seconds: float) -> bool:
+        return has_lasted(since_ms, self.now_ms, seconds)
+
+    # ---- readers
+
+    def take(self, read: DeviceReading) -> None:
+        if read.presence and read.presence != self.sensors.presence:
+            self._sense(read.presence)
+        if read.is_weighed_once:  # this is all that shows that the last vehicle has gone
+            self._weigh(weighing(0))
+        if read.moving_g is not None or read.seen.mass_g is not None:
+            self._weigh(read)
+        seen = replace(read.seen, mass_g=None, tare_g=None)
+        if read.is_departing:
+            if self._state.waiting is not None and self._state.waiting.has_plate(read.as_reported(seen.vehicle)):
+                self._fire(Event.GONE)
+        elif seen != _NOTHING.seen or read.crossing_pass or read.unclear_seals or read.answer:
+            self._identify(replace(read, seen=seen, photo=b""))
+        self.tick(self.now_ms)
+        if read.is_weighed_once:
+            self.sensors.load_g = self.sensors.stable = None
+            self._fire(Event.SCALE_LOST)
+
+    def _identify(self, read: DeviceReading) -> None:
+        front = self.front
+        if front is not None and front.gap_ms and self._state.position is not State.CLEARING:
+            self._identify_after_gap(front, read)
+            return
+        read = replace(read, seen=self.without_departed(read))
+        if read.seen != _NOTHING.seen or read.crossing_pass or read.unclear_seals or read.answer:
+            self._fire(self._event_of(read), read)
+
+    def without_departed(self, read: DeviceReading) -> LaneReadings:
+        gone = self.just_departed
+        if gone is None:
+            return read.seen
+        plate = read.as_reported(read.seen.vehicle)
+        # If the lane was in doubt, any of the plates may be that truck's, until the next load is on the scale.
+        is_known = gone.movement and gone.stop.why != "ambiguous"
+        may_be_any = gone.outcome == "diverted" and self._state.position not in _ON_SCALE
+        doubted = [own for own in gone.plates if may_be_any and (not is_known or gone.concerns(READING + own.reported))]
+        if gone.has_plate(plate) or any(plates_are_similar(plate, own.reported) for own in doubted):
+            return LaneReadings()
+        trailers = [read.seen.trailer] if gone.has_plate(read.as_reported(read.seen.trailer)) else []
+        names = gone.identity.names or (*gone.seen.containers, *gone.seen.seals)
+        return read.seen.without({*names, *trailers, *gone.seen.tags})
+
+    def _event_of(self, read: DeviceReading) -> Event:
+        visit = self._state.waiting
+        if visit is None:
+            return Event.PLATE if read.seen.vehicle or read.seen.tags else Event.DETAIL
+        if not read.seen.vehicle:
+            return Event.DETAIL
+        is_unseen = self._has_lasted(visit.seen_ms, APPROACH_S if self._rules.weighs else CLEARANCE_S)
+        has_left = is_unseen and not self.sensors.is_occupied and visit.seen.vehicle
+        return (
+            Event.OTHER_PLATE if has_left and not visit.has_plate(read.as_reported(read.seen.vehicle)) else Event.PLATE
+        )
+
+    # ---- gaps in the lane's view
+
+    def require_reading(self) -> None:
+        """Note that another vehicle may have taken the first one's place."""
+        if self._state.position is State.FOLLOWING:
+            self._fire(Event.GONE)
+        self._after_gap = []
+        self._vouched = None
+        if (front := self.front) is not None:
+            front.gap_ms = self.now_ms
+
+    def _identify_after_gap(self, visit: Visit, read: DeviceReading) -> None:
+        """Keep a reading apart until a camera shows whether this is still the same vehicle."""
+        if read not in self._after_gap:
+            self._after_gap = [*self._after_gap, read][-MAX_IDENTIFIERS:]
+        plate = read.as_reported(read.seen.vehicle)
+        trailer = read.as_reported(read.seen.trailer)
+        has_rear = visit.has_plate(trailer) or any(map(visit.concerns, read.seen.containers))
+        may_be_namesake = has_province(visit.vehicle) and not has_province(plate) and visit.seen.trailer
+        if (plate and not visit.has_plate(plate)) or (
+            trailer and visit.seen.trailer and not visit.concerns(READING + trailer)
+        ):
+            self.end_gap(is_same_vehicle=False)
+        elif has_rear or (plate and not may_be_namesake):
+            if visit.outcome == "interrupted":
+                self._resume()
+            if visit.outcome is None:
+                self.end_gap(is_same_vehicle=True)
+
+    def end_gap(self, *, is_same_vehicle: bool) -> None:
+        earlier = cast(Visit, self.front)
+        readings = self._after_gap
+        self._after_gap = []
+        if is_same_vehicle:
+            earlier.gap_ms = 0
+            earlier.seen_ms = self.now_ms
+        else:
+            self._fire(Event.REPLACED)
+            # The earlier vehicle may still be there, and the camera may have read the one behind it.
+            if self.sensors.shows_vehicle or (self.sensors.load_g is None and self._rules.weighs):
+                cast(Visit, self.front).arrival = "in another's place" if earlier.plates else "unseen"
+        for read in readings:
+            self._identify(read)
+        self.tick(self.now_ms)
+
+    def lose_scale(self) -> None:
+        if self.sensors.load_g and self._state.position is not State.AT_BARRIER:
+            self.require_reading()
+        self.is_scale_lost = True
+        self._state.used_mass = None
+        self.sensors.load_g = self.sensors.stable = None
+        self._fire(Event.SCALE_LOST)
+
+    def restart(self) -> None:
+        self.require_reading()
+        self._fire(Event.SCALE_LOST)
+
+    # ---- the scale and the presence sensor
+
+    def _sense(self, presence: str) -> None:
+        sensors = self.sensors
+        before = sensors.presence
+        if before == NONE and sensors.contradict(self.now_ms) and sensors.stable is not None:
+            self._state.used_mass = (cast(int, sensors.load_g), "")  # it showed this before the vehicle came
+        sensors.presence = presence
+        sensors.changed_ms = self.now_ms
+        self._vouched = None
+        self.has_moved |= presence in (NONE, PARTIAL)
+        if before in (PARTIAL, SEVERAL):
+            if presence == WHOLE and self._peak_g - self._lowest_g >= AXLE_G:
+                self._fire(Event.NEXT_LOAD)
+            if sensors.stable is not None:  # the scale may not have caught up with the sensor
+                sensors.stable.since_ms = self.now_ms
+                sensors.stable.is_whole = False
+        if presence == NONE:
+            self._sense_departure(before)
+        elif self.is_misplaced and sensors.load_g:
+            if presence == PARTIAL and self._state.position is State.WEIGHED and self._rules.weighed_until_open:
+                self.require_reading()
+            self._fire(Event.MOTION)
+
+    def _sense_departure(self, before: str) -> None:
+        position = self._state.position
+        is_another_vehicle = position is State.APPROACHING and (self._senses_departed or not before)
+        self._senses_departed = False
+        if position in _ON_SCALE and not self._rules.weighed_until_open:
+            return
+        if not is_another_vehicle:
+            self._fire(Event.VACANT)
+
+    def _weigh(self, read: DeviceReading) -> None:
+        sensors = self.sensors
+        state = self._state
+        stable = sensors.stable
+        before_g = sensors.load_g
+        load_g = sensors.weigh(read, self.now_ms, is_net=self._rules.weighs_net)
+        is_moving_unseen = state.position is State.UNWATCHED and sensors.stable is None
+        if load_g and (self.is_scale_lost or is_moving_unseen) and state.position is not State.AT_BARRIER:
+            self.require_reading()
+        self.is_scale_lost = False
+        if state.used_mass is not None and state.used_mass[0] != read.seen.mass_g:
+            state.used_mass = None
+        if not load_g:
+            self._take_empty_scale(before_g)
+        elif state.position in BEHIND_OPEN_BARRIER:
+            self._follow_departure(load_g)
+        elif sensors.presence != NONE or state.position not in _OFF_SCALE or load_g > (before_g or 0):
+            self._watch_for_exchange(load_g, before_g, stable)
+            if sensors.stable is None:
+                self._fire(Event.MOTION)
+            else:
+                self._fire(Event.SAME_MASS if sensors.stable is stable else Event.OTHER_MASS)
+            visit = state.waiting
+            if before_g is None and visit is not None and not visit.plates and visit.arrival == "seen":
+                visit.arrival = "unseen"
+
+    def _take_empty_scale(self, before_g: int | None) -> None:
+        self.has_moved = True
+        if before_g and self.sensors.presence == WHOLE:
+            self.sensors.presence = OCCUPIED  # a sensor that has died must not vouch for the next vehicle
+        if self._state.position is State.APPROACHING:
+            cast(Visit, self._state.waiting).arrival = "seen"
+        else:
+            self._fire(Event.SCALE_EMPTY if self._rules.weighed_until_open else Event.DROVE_ON)
+
+    def _watch_for_exchange(self, load_g: int, before_g: int | None, stable: StableMass | None) -> None:
+        """Require a reading if the load comes long after the plate, or falls after it had come to rest."""
+        visit = self._state.waiting
+        if visit is None or self._state.position not in _ON_SCALE:
+            self._rested_g = self._fallen_g = 0
+            if visit is not None and visit.plates and before_g == 0 and self._state.position is State.APPROACHING:
+                is_late = self._has_lasted(max(visit.seen_ms, self.since_ms), APPROACH_S)
+                if is_late and not visit.gap_ms:
+                    self.require_reading()
+            return
+        self._rested_g = stable.first_g if stable else self._rested_g
+        if self._rested_g - load_g >= AXLE_G:
+            if (visit.counted_g or 0) - load_g >= AXLE_G and self._rules.weighed_until_open:
+                self.require_reading()
+            self._rested_g = 0
+            self._fallen_g = load_g
+        elif self._fallen_g and load_g - self._fallen_g >= AXLE_G:
+            self.require_reading()
+            self._fallen_g = 0
+        else:
+            self._fallen_g = min(self._fallen_g, load_g)
+
+    def _follow_departure(self, load_g: int) -> None:
+        """A vehicle that drives off only lightens the scale, even if it pauses. A rise after that is the next one."""
+        if min(self._peak_g, load_g) - self._lowest_g >= AXLE_G:
+            self._fire(Event.NEXT_LOAD)
+        elif load_g > self._peak_g:
+            self._peak_g = self._lowest_g = load_g
+        else:
+            self._lowest_g = min(self._lowest_g, load_g)
+            self.has_moved |= self._peak_g - load_g >= AXLE_G
+
+    # ---- what the lane and its officers do
+
+    def vouch(self) -> None:
+        """Take an officer's word that the waiting vehicle stands in the lane. It replaces a sensor, but not a mass."""
+        if self._state.position is State.FOLLOWING:
+            self._fire(Event.NEXT_LOAD if self.sensors.load_g else Event.VACANT)
+        self._vouched = self._state.waiting
+        self.tick(self.now_ms)
+
+    def release(self, outcome: Outcome) -> None:
+        cast(Visit, self._state.waiting).outcome = outcome
+        is_in_view = self._state.position is not State.APPROACHING or self.sensors.is_occupied
+        self._fire(Event.OPENED)
+        if not is_in_view and outcome != "interrupted":  # no sensor has reported since the restart
+            self._fire(Event.VACANT)
+
+    def recall(self) -> None:
+        """Judge the vehicle again that was let through or sent out, and has not left."""
+        self._resume()
+        self.require_reading()
+
+    def _resume(self) -> None:
+        self._fire(Event.RECALLED)
+        if not self.sensors.load_g:
+            self._fire(Event.SCALE_LOST)
+
+    # ---- time
+
+    def tick(self, now_ms: int) -> None:
+        """Fire the events that only the passing of time causes."""
+        self.now_ms = now_ms
+        state = self._state
+        sensors = self.sensors
+        if state.position in BEHIND_OPEN_BARRIER and (sensors.load_g or sensors.is_occupied):
+            self._departed_ms = now_ms
+        self._senses_departed &= self.just_departed is not None
+        if sensors.load_g is None and sensors.is_occupied and not self._senses_departed:
+            self._fire(Event.OCCUPIED)
+        if (visit := state.waiting) is not None:
+            self._watch(visit)
+        if sensors.load_g and state.position in _OFF_SCALE and sensors.presence != NONE:
+            self._fire(Event.MOTION)
+        if state.position in (State.SETTLING, State.AT_BARRIER) and self._has_settled():
+            self._fire(Event.SETTLED)
+        if self._has_timed_out():
+            self._fire(Event.TIMEOUT)
+
+    def _watch(self, visit: Visit) -> None:
+        position = self._state.position
+        is_in_view = self.sensors.shows_vehicle and position not in (State.FOLLOWING, State.AT_BARRIER)
+        visit.is_sensed |= is_in_view
+        if self.now_ms < visit.seen_ms or (is_in_view and self.now_ms - visit.seen_ms >= PRESENCE_REFRESH_MS):
+            visit.seen_ms = self.now_ms
+        if position is State.APPROACHING and visit.seen.mass_g:  # it was weighed behind the last vehicle
+            self._fire(Event.DROVE_ON)
+        is_blind = self.is_scale_lost and visit.plates and position in (State.UNWATCHED, State.APPROACHING)
+        trusted_s = APPROACH_S if self._vouched is visit else _BLIND_S
+        if is_blind and not visit.gap_ms and self._has_lasted(visit.seen_ms, trusted_s):
+            self.require_reading()
+
+    def _has_settled(self) -> bool:
+        stable = self.sensors.stable
+        visit = cast(Visit, self._state.waiting)
+        used = self._state.used_mass
+        if self._state.position is State.AT_BARRIER:
+            is_doubted = self.sensors.presence in (PARTIAL, SEVERAL)
+        else:
+            is_doubted = self.is_misplaced or bool(visit.gap_ms) or (used is not None and used[1] != visit.name)
+        if stable is None or is_doubted:
+            return False
+        return stable.is_whole or self._has_lasted(stable.since_ms, self._rules.settle_s)
+
+    def _has_timed_out(self) -> bool:
+        visit = self._state.waiting
+        if visit is None or self._state.position is State.FOLLOWING:
+            return self.just_departed is None
+        if not visit.shows_vehicle:
+            return self._has_lasted(visit.began_ms, APPROACH_S)
+        is_sensed = self.sensors.shows_vehicle and self._state.position is not State.AT_BARRIER
+        return not is_sensed and self._has_lasted(visit.seen_ms, self._rules.unseen_s)
+
+    # ---- from events to effects
+
+    def _fire(self, event: Event, read: DeviceReading = _NOTHING) -> None:
+        position, *effects = TRANSITIONS[self._state.position].get(event, (self._state.position,))
+        for effect in effects:
+            self._apply(effect, event, read)
+        if position is not self._state.position:
+            self._state.position = position
+            self.since_ms = self.now_ms
+
+    def _apply(self, effect: Effect, event: Event, read: DeviceReading) -> None:
+        state = self._state
+        visit = cast(Visit, state.waiting)
+        stable = cast(StableMass, self.sensors.stable)
+        match effect:
+            case Effect.BEGIN:
+                state.waiting = self._new_visit()
+            case Effect.ADD:
+                visit.add(read, self.now_ms, is_sealing="seal" in self._rules.signs)
+            case Effect.END:
+                state.waiting = None
+                state.departed = self.just_departed
+                self._left_ms = self.now_ms if visit.is_sensed else self._left_ms
+                self.ended.append((visit, event))
+            case Effect.COUNT_MASS:
+                visit.count_mass(stable.latest, stable.since_ms)
+                state.used_mass = (cast(int, visit.counted_g), visit.name)
+            case Effect.DROP_MASS if self._rules.weighed_until_open:  # otherwise it moves in order to drive on
+                visit.seen = replace(visit.seen, mass_g=None, tare_g=None)
+            case Effect.QUEUE_MASS:
+                self._queued = LaneReadings(mass_g=stable.latest.mass_g, tare_g=stable.latest.tare_g)
+            case Effect.RESUME:
+                state.waiting = cast(Visit, state.departed)
+                state.waiting.outcome = state.departed = None
+            case Effect.RELEASE:
+                state.departed = visit
+                state.waiting = None
+                visit.released_ms = self._departed_ms = self.now_ms
+                self._peak_g = self._lowest_g = self.sensors.load_g or 0
+                self.has_moved = False
+                self._senses_departed = self.sensors.is_occupied
+                self.sensors.presence = self.sensors.presence.replace(WHOLE, OCCUPIED)
+
+    def _new_visit(self) -> Visit:
+        # Orders name a visit by its beginning, so no two have the same.
+        earlier = [self._state.departed, *(visit for visit, _ in self.ended)]
+        began_ms = self.now_ms - any(visit is not None and visit.began_ms == self.now_ms for visit in earlier)
+        visit = Visit(began_ms, f"visit:{self._terminal}:{began_ms}", seen_ms=self.now_ms)
+        if self._queued is not None and not self.sensors.load_g:
+            visit.seen = self._queued
+        self._queued = None
+        self._rested_g = self._fallen_g = 0
+        if (gone := self.just_departed) is not None:
+            others = [plate for plate in gone.front_plates if not gone.has_plate(plate)]
+            visit.next_in_queue = min(others, key=lambda plate: plates_are_alike(plate, gone.vehicle), default="")
+        return visit

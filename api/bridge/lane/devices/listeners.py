@@ -1,0 +1,79 @@
+"""Limits what one of a lane's HTTP listeners can take from the lane.
+
+### Limits of the listeners
+
+`listen` and `offers_listen` each keep at most 64 connections. One more closes the oldest of the address that has the
+most, so a flood displaces only itself. A request must be complete within 30 seconds, and the bodies in progress may
+have 64 MiB together. A list in a message has at most 256 different entries, and 10,000 with the repeats of tags and
+seals. A visit keeps 64 identifiers of each kind.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from typing import Final, cast
+
+from starlette.exceptions import HTTPException
+from starlette.requests import ClientDisconnect, Request
+from uvicorn.protocols.http.h11_impl import H11Protocol
+
+MAX_CONNECTIONS: Final = 64
+MAX_REQUEST_S: Final = 30
+MAX_BUFFERED_BYTES: Final = 64 * 1024 * 1024
+
+
+class LimitedConnection(H11Protocol):
+    """With httptools, which uvicorn prefers if it is installed, request heads and pipelines would have no limit."""
+
+    _deadline: asyncio.TimerHandle
+
+    def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
+        super().connection_made(transport)
+        # uvicorn logs each malformed request, with which a stranger could fill the disk.
+        self.logger = self.logger.getChild("lane")
+        self.logger.setLevel("ERROR")
+        self._deadline = self.loop.call_later(MAX_REQUEST_S, transport.abort)
+        if len(self.connections) > MAX_CONNECTIONS:
+            others = cast(set[LimitedConnection], self.connections)
+            counts = Counter(each._address for each in others)
+            oldest = min(others, key=lambda each: (-counts[each._address], each._deadline.when()))
+            others.discard(oldest)
+            oldest.transport.abort()
+
+    @property
+    def _address(self) -> str:
+        return self.client[0] if self.client else ""
+
+    def on_response_complete(self) -> None:
+        self._deadline.cancel()
+        self._deadline = self.loop.call_later(MAX_REQUEST_S, self.transport.abort)
+        super().on_response_complete()
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        self._deadline.cancel()
+        super().connection_lost(exc)
+
+
+class BodyReader:
+    """Reads the request bodies of one listener."""
+
+    def __init__(self) -> None:
+        self._buffered = 0
+
+    async def read(self, request: Request, limit: int) -> bytes:
+        """Raises HTTPException, which Starlette turns into the response."""
+        body = bytearray()
+        try:
+            async for chunk in request.stream():
+                body += chunk
+                self._buffered += len(chunk)
+                if len(body) > limit:
+                    raise HTTPException(413, f"expected at most {limit} bytes\n")
+                if self._buffered > MAX_BUFFERED_BYTES:
+                    raise HTTPException(503, "too many large requests at once; send it again\n")
+        except ClientDisconnect:
+            raise HTTPException(400, "the request was not completed\n") from None
+        finally:
+            self._buffered -= len(body)
+        return bytes(body)

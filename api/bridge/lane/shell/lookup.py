@@ -1,0 +1,81 @@
+"""Fetches the records that the core asks for. Its functions raise ClientError."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Sequence
+from contextlib import suppress
+from itertools import chain
+from typing import Final
+
+from comity._api.bridge.alerts import T
+from comity._api.bridge.lane.core import superseded
+from comity._api.bridge.lane.core.events import LookUp, PlatesInUse, View
+from comity._api.bridge.lane.core.identification import CLOSED_STATES
+from comity._api.bridge.lane.core.movement_status import EXPECTING_STATES
+from comity._api.client.errors import NotFound
+from comity._api.client.http import AsyncClient
+from comity._contracts.escort.record import DISPUTED, HELD
+
+# A gateway of an earlier release returns every movement that a truck has ever made, newest first.
+_RESULTS_READ: Final = 20
+
+
+async def plates_in_use(link: AsyncClient) -> PlatesInUse:
+    rows = [row async for row in link._for_lanes("plates")]
+    return PlatesInUse(frozenset(row["id"] for row in rows), {row["tag"]: row["id"] for row in rows if row.get("tag")})
+
+
+async def find_views(link: AsyncClient, request: LookUp) -> list[View]:
+    found = await _together([_movements(link, *identifier) for identifier in request.identifiers])
+    mrns = dict.fromkeys((request.movement, *chain.from_iterable(found)))
+    return [view for view in await _together([_view(link, mrn) for mrn in mrns if mrn]) if view is not None]
+
+
+async def _together(requests: Sequence[Awaitable[T]]) -> list[T]:
+    return await asyncio.gather(*requests) if len(requests) > 1 else [await request for request in requests]
+
+
+async def _movements(link: AsyncClient, kind: str, text: str) -> list[str]:
+    results = []
+    async for result in link.find(text, kind=kind):
+        results.append(result)
+        if len(results) == _RESULTS_READ:
+            break
+    states = {result["subject"]: result["state"] for result in results if result["contract"] == "escort"}
+    closed = [mrn for mrn, state in states.items() if state in CLOSED_STATES]
+    # An empty truck's movement closes while it still stands at the barrier.
+    return [*(mrn for mrn in states if mrn not in closed), *closed[:1]]
+
+
+async def _view(link: AsyncClient, mrn: str) -> View | None:
+    with suppress(NotFound):  # it has moved on, and this lane may not read it any more
+        return dict((await link.movement(mrn))["record"])
+    return None
+
+
+async def find_by_plate(link: AsyncClient, signs: tuple[str, ...], request: LookUp) -> list[View]:
+    """Before `escort` 7: return the movement of each front plate, in the order in which they were read."""
+    known: View | None = (await link.movement(request.movement))["record"] if request.movement else None
+    views = []
+    for _, plate in request.identifiers:
+        view = known if known and known["vehicle"] == plate else None
+        if not (view and superseded.is_here(signs, view)):  # another movement may have been planned meanwhile
+            view = await _movement_of(link, signs, plate) or view
+        views += [view] if view else []
+    return views
+
+
+async def _movement_of(link: AsyncClient, signs: tuple[str, ...], vehicle: str) -> View | None:
+    """Return the vehicle's newest movement that waits for this lane, or else a held one."""
+    states = {state for event in signs for state in EXPECTING_STATES[event]} | {DISPUTED, HELD}
+    held = None
+    async for found in link.find(vehicle, kind="vehicle"):
+        if found["contract"] == "escort" and found["state"] in states:
+            view: View = (await link.movement(found["subject"]))["record"]
+            if view["vehicle"] != vehicle:  # the search also finds movements that have changed vehicle
+                continue
+            if found["state"] != HELD:
+                return view
+            held = held or view
+    return held

@@ -1,0 +1,150 @@
+"""Reports a lane's state to its gateway, and fetches the officers' orders and holds."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from typing import Any, Final
+
+from comity._api.bridge.alerts import with_timeout
+from comity._api.bridge.health import DEVICE_FAULT, DeviceHealth
+from comity._api.bridge.lane.core import aside
+from comity._api.bridge.lane.core.context import LaneContext
+from comity._api.bridge.lane.core.director import DirectedTruck
+from comity._api.bridge.lane.core.events import OfficersOrder, SideHolds
+from comity._api.bridge.lane.core.holds import holds_on, names_to_hold
+from comity._api.bridge.lane.core.state import Hold
+from comity._api.bridge.lane.core.visit import has_lasted
+from comity._api.bridge.lane.shell.lane import Lane
+from comity._api.client.errors import ProblemError
+from comity._api.client.exchange import ClientError, NotFound
+from comity._api.client.http import AsyncClient
+from comity._api.protocol.lanes import MAX_HOLDS, SILENT_AFTER_S
+from comity._ledger.keys.token import KeyUnavailable
+
+# The name under which a wrong scale or presence sensor is reported.
+_SENSORS: Final = "sensors"
+_POLL_S: Final = 0.25
+# Orders come with the answer to a report, so a lane with a stopped truck reports more often.
+_STOPPED_INTERVAL_S, _INTERVAL_S = 1.0, 3.0
+# A gateway of an earlier release has no such route.
+_UNSUPPORTED_PAUSE_S: Final = 60.0
+# The limits of `api.gateway.models.lanes`.
+_TEXT_CHARS, _ENTRIES = 200, 16
+
+
+def _truck_status(lane: LaneContext, truck: DirectedTruck) -> dict[str, Any]:
+    visit = truck.visit
+    seen = visit.seen
+    why = (visit.stop.why or ("stopped" if truck.is_held else "")) if truck.instruction else ""
+    photos = visit.photos if why else ()
+    seals = sorted(seen.seals.items(), key=lambda each: each[1] == "intact")
+    return {
+        "visit": visit.began_ms,
+        "movement": truck.movement,
+        "claimed_movement": "" if why == "ambiguous" else visit.movement,
+        "vehicle": truck.vehicle,
+        "in_lane": truck.is_in_lane,
+        "since_ms": truck.aside.sent_ms
+        if truck.aside and not truck.is_in_lane
+        else visit.stop.blocking_ms or visit.began_ms,
+        "action": truck.instruction and truck.instruction.action,
+        "place": truck.aside.sent.place if truck.aside else "",
+        "why": why,
+        "detail": visit.stop.detail[:_TEXT_CHARS] if why else "",
+        "held": truck.is_held,
+        "holds": holds_on(lane, visit)[:_ENTRIES],
+        "hold_names": names_to_hold(visit, truck.movement),
+        "orders": truck.orders,
+        "overdue": truck.aside is not None and aside.is_overdue(lane, truck.aside),
+        "read": {
+            "reported_plates": [*dict.fromkeys(reading.reported for reading in visit.plates)][:_ENTRIES],
+            "vehicle": seen.vehicle,
+            "other_plates": [each for each in visit.front_plates if each != seen.vehicle][:_ENTRIES],
+            "trailer": seen.trailer,
+            "containers": [*seen.containers, *seen.garbled][:_ENTRIES],
+            "seals": [{"id": number, "state": state} for number, state in seals[:_ENTRIES]],
+            "mass_g": seen.mass_g,
+        },
+        "photos": [{name: text[:_TEXT_CHARS] for name, text in each._asdict().items()} for each in photos],
+    }
+
+
+class StatusReporter:
+    """`devices` names those of the lane. `say` logs why reports fail."""
+
+    def __init__(
+        self, lane: Lane, link: AsyncClient, health: DeviceHealth, devices: Sequence[str], say: Callable[[str], None]
+    ) -> None:
+        self._lane, self._link, self._health, self._devices, self._log = lane, link, health, devices, say
+        self._uploading: asyncio.Task[None] | None = None
+        self._answered_ms = 0
+        lane.refresh_holds = self._refresh_holds
+
+    async def _refresh_holds(self) -> None:
+        """After a restart or an outage, the lane must not be quicker than the news of a hold."""
+        if has_lasted(self._answered_ms, self._lane.clock_ms(), SILENT_AFTER_S):
+            with suppress(ProblemError):  # the gateway may be too old for holds, or its storage may be down
+                await self.report(self.status())
+            self._answered_ms = self._lane.clock_ms()
+
+    def status(self) -> dict[str, Any]:
+        """Return the body of `PUT /v1/lanes/status`."""
+        lane = self._lane
+        if fault := lane.core.tracker.sensors.fault(lane.clock_ms()):
+            self._health.fault(_SENSORS, DEVICE_FAULT, fault)
+        else:
+            self._health.recovered(_SENSORS)
+        devices = dict.fromkeys(self._devices, "") | self._health.faults()
+        return {
+            "lane": lane.rules.name,
+            "step": lane.rules.border_step or lane.rules.signs[-1],
+            "now_ms": lane.clock_ms(),
+            "side_exit": lane.rules.side_exit.place if lane.rules.side_exit else "",
+            "devices": [{"name": name[:_TEXT_CHARS], "fault": fault} for name, fault in devices.items()],
+            "trucks": [_truck_status(lane.core.lane, truck) for truck in lane.director.trucks()],
+            "holds": [*lane.core.state.holds][:MAX_HOLDS],
+            "results": lane.core.state.results,
+        }
+
+    async def report(self, status: dict[str, Any]) -> None:
+        """Raises ClientError, KeyUnavailable or OSError."""
+        answer = await with_timeout(self._link._report_lane(status))
+        self._answered_ms = self._lane.clock_ms()
+        holds = {hold["id"]: Hold(tuple(hold["names"]), hold["by"]) for hold in answer.get("holds", ())}
+        self._lane.apply(SideHolds(holds, answer.get("lifted", ())))
+        for each in answer["orders"]:
+            self._lane.order(OfficersOrder(*(each[name] for name in OfficersOrder._fields)))
+        if answer["wanted_photos"] and (self._uploading is None or self._uploading.done()):
+            self._uploading = asyncio.create_task(self._upload(answer["wanted_photos"]))
+
+    async def _upload(self, names: Sequence[str]) -> None:
+        for name in names:
+            with suppress(ClientError, KeyUnavailable):  # the gateway asks again
+                if photo := self._lane.photos.get(name):
+                    await self._link._put_lane_photo(name, photo)
+
+    async def run(self) -> None:
+        """Report until cancelled: at once when an officer or a carrier needs to know, and otherwise now and then."""
+        reported, due_s, is_failing = None, 0.0, False
+        try:
+            while True:
+                status, pause_s = self.status(), _POLL_S
+                trucks = [each if each["why"] else (each["movement"], each["action"]) for each in status["trucks"]]
+                news = trucks, status["results"], status["devices"]
+                if news != reported or time.monotonic() >= due_s:
+                    is_stopped = any(each["why"] for each in status["trucks"])
+                    try:
+                        await self.report(status)
+                        reported, is_failing = news, False
+                        due_s = time.monotonic() + (_STOPPED_INTERVAL_S if is_stopped else _INTERVAL_S)
+                    except (ClientError, KeyUnavailable, OSError, KeyError, TypeError) as error:
+                        if not is_failing:
+                            self._log(f"the lanes' screen cannot show this lane: {error}")
+                        is_failing, pause_s = True, _UNSUPPORTED_PAUSE_S if isinstance(error, NotFound) else _INTERVAL_S
+                await asyncio.sleep(pause_s)
+        finally:
+            if self._uploading is not None:
+                self._uploading.cancel()
