@@ -1,0 +1,137 @@
+"""Which truck an answer or a hold concerns. Masses are in tonnes."""
+
+import asyncio
+
+import pytest
+
+from comity._api.bridge.lane.core.events import SideHolds
+from comity._api.bridge.lane.core.state import Hold
+from comity._api.bridge.lane.shell.stops import Stops
+from tests.border_day.post import ENTRY, EXIT, Gate, Ledger
+from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, TRAILER, after, drives_in, empty, opens, trip
+from tests.border_day.stopped_truck import Scene
+from tests.contracts.escort.v4.post_support import KZ, grams
+
+MISREAD = "KZ/778A8C18"
+NAMED = {"plate": PLATE}
+
+
+@pytest.fixture
+def lane(tmp_path):
+    return Gate(Ledger(), tmp_path, EXIT, required=("portal",))
+
+
+@pytest.mark.parametrize("seen", [PLATE, MISREAD])
+@pytest.mark.parametrize("named", [MISREAD, NEAR, TRAILER])
+async def test_an_alarm_with_a_misread_plate_stops_the_truck(lane, seen, named):
+    mrn = trip(lane.ledger, "started")
+    lane.hear("portal", answer="alarm", plate=named)
+    lane.hear("portal", answer="yes", plate=PLATE)
+    assert (await drives_in(lane, mrn, plate=[seen]), lane.ledger.open(mrn)) == (False, ["reported"])
+
+
+@pytest.mark.parametrize("answer", ["alarm", "no"])
+async def test_bad_news_of_a_truck_with_a_near_plate_stops_only_that_one(lane, answer):
+    mrn = empty(lane.ledger, PLATE)
+    other = empty(lane.ledger, NEAR)
+    lane.hear("portal", answer="yes", plate=PLATE)
+    lane.hear("portal", answer=answer, plate=NEAR)
+    assert await drives_in(lane, mrn, 15)
+    assert not await drives_in(lane, other, 15)
+
+
+@pytest.mark.parametrize("is_follower_read", [False, True])
+@pytest.mark.parametrize(("answer", "found"), [("alarm", ["reported"]), ("yes", [])])
+async def test_between_two_trucks_an_alarm_is_for_both_and_a_yes_for_neither(lane, is_follower_read, answer, found):
+    first, second = (empty(lane.ledger, plate) for plate in (PLATE, BEHIND))
+    lane.hear("portal", answer="yes", plate=PLATE)
+    assert await drives_in(lane, first, 15)
+    lane.see(plate=[BEHIND] * is_follower_read)
+    lane.hear("portal", answer=answer)
+    assert not await drives_in(lane, second, 15)
+    assert lane.ledger.open(first) == lane.ledger.open(second) == found
+
+
+@pytest.mark.parametrize("earlier", [{}, NAMED])
+@pytest.mark.parametrize("later", [{}, NAMED])
+@pytest.mark.parametrize("answers", [("no", "yes"), ("yes", "no")])
+async def test_the_latest_answer_counts_however_long_the_truck_waits(lane, earlier, later, answers):
+    empty(lane.ledger, PLATE)
+    lane.enter(grams(15), plate=[PLATE])
+    lane.hear("portal", answer=answers[0], **earlier)
+    lane.hear("portal", answer=answers[1], **later)
+    assert await after(lane, 3600) == (answers[1] == "yes")
+
+
+@pytest.mark.parametrize("is_renewed", [False, True])
+async def test_a_yes_lasts_30_minutes_from_its_renewal(lane, is_renewed):
+    mrn = empty(lane.ledger, PLATE)
+    lane.hear("portal", answer="yes", plate=PLATE)
+    await after(lane, 29 * 60)
+    lane.hear("portal", answer="yes", plate=PLATE if is_renewed else BEHIND)
+    await after(lane, 120)
+    assert await drives_in(lane, mrn, 15) == is_renewed
+
+
+async def test_a_yes_that_comes_as_the_truck_pulls_aside_recalls_it(tmp_path):
+    lane = Scene(tmp_path, required=("guard",))
+    lane.arrive()
+    assert await lane.after(30) == ["aside"]
+    lane.hear("guard", answer="yes", plate=PLATE)
+    lane.leave()
+    assert await lane.after(5) == ["return"]
+
+
+@pytest.mark.parametrize("alarm", [NAMED, {}, {"stored": True}])
+async def test_an_alarm_of_no_movement_reaches_the_queue_also_after_a_restart(lane, alarm):
+    lane.hear("portal", answer="alarm", **alarm)
+    lane.start()
+    await after(lane, 60)
+    assert lane.alerts_beside == {"1: unrecorded": "unrecorded"}
+
+
+async def test_an_alarm_for_an_empty_truck_whose_movement_has_just_closed_is_not_lost(tmp_path):
+    p = Ledger()
+    mrn = empty(p, PLATE)
+    for signs in (EXIT, ENTRY):
+        lane = Gate(p, tmp_path, signs)
+        assert await drives_in(lane, mrn, 15)
+    lane.hear("portal", answer="alarm", plate=PLATE)
+    assert lane.lane.director.sign().action == "wait"
+    lane.leave()
+    await after(lane, 5)
+    assert p.open(mrn) == ["reported"] or lane.alerts_beside == {"1: unrecorded": "unrecorded"}
+
+
+async def test_an_alarm_does_not_wait_for_an_upload(lane):
+    mrn = empty(lane.ledger, PLATE)
+    lane.lane._pictures.send = lambda _: asyncio.Event().wait()
+    await after(lane, 1)
+    lane.hear("portal", answer="alarm", plate=PLATE)
+    await after(lane, 1)
+    assert lane.ledger.open(mrn) == ["reported"]
+
+
+async def test_the_hold_of_a_misread_truck_follows_it(tmp_path):
+    lane = Scene(tmp_path, "planned")
+    mrn = empty(lane.ledger, BEHIND)
+    lane.enter(grams(15), plate=["KZ/123XY202"])
+    await lane.after(12)
+    assert [await lane.order("hold"), await lane.order("aside")] == ["done", "done"]
+    assert not await drives_in(lane, mrn, 15)
+    assert await lane.order("release") == "done"
+    assert await opens(lane)
+
+
+@pytest.mark.parametrize("by", ["gateway", "command"])
+async def test_a_hold_outlasts_a_restart_and_a_gateway_that_has_forgotten_it(tmp_path, by):
+    lane = Scene(tmp_path)
+    lane.lane.apply(SideHolds({"h": Hold((lane.mrn,), KZ)}, ()))
+    lane.start()
+    lane.lane.apply(SideHolds({}, ()))
+    assert not await drives_in(lane, lane.mrn)
+    if by == "gateway":
+        lane.lane.apply(SideHolds({}, ["h"]))
+    else:
+        Stops(lane.folder).lift_hold("h")
+    assert await opens(lane)
