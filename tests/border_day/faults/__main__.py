@@ -1,0 +1,53 @@
+"""Plays seeds of the lane's simulator, and tells each failure as the shortest story that still shows it."""
+
+import argparse
+import sys
+
+from tests.border_day.faults.planted import BUGS, planted
+from tests.border_day.faults.simulation import play
+from tests.border_day.faults.story import draw, shrink
+
+
+def tell(story, violation):
+    def still_fails(simpler):
+        found = play(simpler).violation
+        return found is not None and found.args[0] == violation.args[0]
+
+    played = play(shrink(story, still_fails))
+    return "\n".join((str(played.story), "What happened:", *played.log[-25:], ": ".join(played.violation.args), ""))
+
+
+def find_bugs(seeds):
+    status = 0
+    for name in BUGS:
+        with planted(name):
+            found = next(((seed, found.args[0]) for seed in seeds if (found := play(draw(seed)).violation)), None)
+        print(f"{name}: {found or 'NOT FOUND'}", flush=True)  # noqa: T201
+        status |= found is None
+    return status
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="python -m tests.border_day.faults", description=__doc__)
+    parser.add_argument("--first", type=int, default=0, help="the first seed")
+    parser.add_argument("--seeds", type=int, default=500)
+    parser.add_argument("--stories", type=int, default=3, help="how many failures to shorten and tell")
+    parser.add_argument("--bugs", action="store_true", help="plant each bug, and print the first seed that finds it")
+    given = parser.parse_args()
+    seeds = range(given.first, given.first + given.seeds)
+    if given.bugs:
+        return find_bugs(seeds)
+    failures = 0
+    for seed in seeds:
+        if violation := play(draw(seed)).violation:
+            failures += 1
+            text = tell(draw(seed), violation) if failures <= given.stories else ": ".join(violation.args)[:120]
+            print(f"seed {seed}: {text}", flush=True)  # noqa: T201
+        if seed % 250 == 249:
+            print(f"seed {seed} is done", file=sys.stderr)  # noqa: T201
+    print(f"{failures} of {given.seeds} seeds have failed")  # noqa: T201
+    return int(bool(failures))
+
+
+if __name__ == "__main__":
+    sys.exit(main())

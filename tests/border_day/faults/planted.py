@@ -1,0 +1,48 @@
+"""Bugs that the simulator must find. Each is planted by changing one piece of a function's source."""
+
+import inspect
+import textwrap
+from contextlib import contextmanager
+
+from comity._api.bridge.lane.core import notices, reports
+from comity._api.bridge.lane.core.controller import LaneCore
+from comity._api.bridge.lane.core.director import Director
+from comity._api.bridge.lane.core.tracker import VisitTracker
+from comity._api.bridge.lane.shell.lane import Lane
+from comity._api.bridge.lane.shell.status import StatusReporter
+
+BUGS = {
+    "a restart needs no new reading": (VisitTracker.restart, "self.require_reading()", "pass"),
+    "a fall of the load needs no new reading": (VisitTracker._watch_for_exchange, "self.require_reading()", "pass"),
+    "a frozen mass counts again": (VisitTracker._has_settled, "used[1] != visit.name", "False"),
+    "a yes between two trucks is the follower's": (notices._take_unnamed_answer, "YES and is_between", "None"),
+    "an alarm needs the recorded plate": (
+        notices.take_answer,
+        "add(lane, notice)",
+        "any(plate in own for own in lane.in_use.plates) and add(lane, notice)",
+    ),
+    "a restart forgets the notices": (
+        LaneCore.__init__,
+        "self.tracker.restart()",
+        "self.tracker.restart(); state.notices.clear()",
+    ),
+    "a broken seal is left to the visit": (reports.take_records, "_report_seal(lane, notice, found.views)", "pass"),
+    "a hold binds one lane": (StatusReporter.report, "SideHolds(holds,", "SideHolds({},"),
+    "a lost answer counts as an opening": (Lane._open, '"uncertain"', '"opened"'),
+    "the command ends the visit": (Director.follow, "self._watch_cleared(blocking)", "pass"),
+}
+
+
+@contextmanager
+def planted(name):
+    function, right, wrong = BUGS[name]
+    source = textwrap.dedent(inspect.getsource(function))
+    assert right in source
+    changed = {}
+    exec(f"from __future__ import annotations\n{source.replace(right, wrong)}", function.__globals__, changed)
+    original = function.__code__
+    function.__code__ = changed[function.__name__].__code__
+    try:
+        yield
+    finally:
+        function.__code__ = original
