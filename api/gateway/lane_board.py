@@ -127,7 +127,9 @@ class LaneBoard:
         known_as = [truck["movement"], truck["vehicle"]]  # all that a lane of 0.7.0 tells
         if order["order"] == "hold":
             for number, names in enumerate(truck.get("hold_names") or [known_as]):
-                self.holds.place(f"{order_id}-{number}", names, order["by"])
+                # A lane that may not read the record names only its cameras' readings, which match no movement here.
+                with_plate = dict.fromkeys((*names, truck["vehicle"]))
+                self.holds.place(f"{order_id}-{number}", list(with_plate), order["by"])
         elif order["order"] == "release":
             hold_ids = truck.get("holds")
             if hold_ids is None:

@@ -132,7 +132,7 @@ def test_known_holds_stand_while_the_storage_is_down(post, monkeypatch):
 def test_an_ordered_hold_reaches_every_lane_and_outlasts_a_restart_and_years(tmp_path, names):
     status = status_of(MRNS[0])
     truck = status["trucks"][0]
-    truck.update(hold_names=names, held=True)
+    truck.update(hold_names=names, held=True, vehicle="" if names else truck["vehicle"])
     order = {"order": "hold", "visit": 5, "movement": "", "by": KZ}
     board = LaneBoard(NoticeStore(tmp_path, "kz"), lambda _: False, lambda: 1000)
     board.report(GATE, status | {"holds": ["made up"]})
@@ -148,6 +148,19 @@ def test_an_ordered_hold_reaches_every_lane_and_outlasts_a_restart_and_years(tmp
     board.order(GATE, "2", order | {"order": "release"})
     answer = board.report(GATE, status | {"holds": [*holds]})
     assert (answer["holds"], answer["lifted"]) == ([], [*holds])
+
+
+@from_departure
+def test_the_hold_of_a_truck_that_its_lane_knows_only_by_plate_shows_on_its_movement(post):
+    mrn = trip(post, "sealed")
+    plate = post.border.movement(mrn).vehicle
+    status = status_of("")
+    status["trucks"][0].update(vehicle=plate, hold_names=[["visit:5", f"read:{plate.partition('/')[2]}"]])
+    post.report(status)
+    post.ask("lanes/orders", method="POST", json={"terminal": GATE, "lane": "1", "visit": 5, "order": "hold"})
+    assert post.is_held(mrn)
+    post.set_hold(mrn, False)
+    assert post.report(status)["holds"] == []
 
 
 def test_a_silent_lane_is_in_the_queue_until_it_reports_again(post):
