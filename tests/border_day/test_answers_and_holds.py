@@ -1,12 +1,15 @@
 """Which truck an answer or a hold concerns. Masses are in tonnes."""
 
 import asyncio
+from unittest import mock
 
 import pytest
 
 from comity._api.bridge.lane.core.events import SideHolds
 from comity._api.bridge.lane.core.state import Hold
+from comity._api.bridge.lane.core.visit import READING
 from comity._api.bridge.lane.shell.stops import Stops
+from comity._api.client.exchange import error_of
 from tests.border_day.post import ENTRY, EXIT, Gate, Ledger
 from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, TRAILER, after, drives_in, empty, opens, trip
 from tests.border_day.stopped_truck import Scene
@@ -135,3 +138,56 @@ async def test_a_hold_outlasts_a_restart_and_a_gateway_that_has_forgotten_it(tmp
     else:
         Stops(lane.folder).lift_hold("h")
     assert await opens(lane)
+
+
+async def test_releasing_a_truck_with_a_near_plate_keeps_the_hold_of_the_other(tmp_path):
+    lane = Scene(tmp_path)
+    lane.lane.apply(SideHolds({"h": Hold((READING + NEAR,), KZ)}, ()))
+    assert (await drives_in(lane, lane.mrn), lane.trucks()[0].holds) == (False, [])
+    assert (await lane.order("release"), await opens(lane)) == ("done", True)
+    assert not await drives_in(lane, empty(lane.ledger, NEAR), 15)
+
+
+async def test_neither_a_busy_gateway_nor_an_older_release_frees_a_held_truck(tmp_path):
+    lane = Scene(tmp_path)
+    lane.arrive()
+    release = {"id": "1", "order": "release", "visit": lane.trucks()[0].visit, "movement": "", "by": KZ}
+    answer = {"orders": [release], "wanted_photos": [], "holds": [{"id": "h", "names": [lane.mrn], "by": KZ}]}
+    busy = error_of({"type": "urn:comity:problem:overloaded", "status": 429})
+    lane.link._report_lane = mock.AsyncMock(side_effect=[busy, answer, answer])
+    assert (await opens(lane), lane.alert.why) == (False, "stopped")
+
+
+async def test_a_look_alike_does_not_take_a_trucks_place_during_a_restart(tmp_path):
+    lane = Scene(tmp_path)
+    lane.arrive()
+    lane.start()
+    lane.enter(grams(45), plate=[MISREAD])
+    assert (await opens(lane), lane.link.said) == (False, [])
+    lane.see(trailer=[TRAILER])
+    assert await opens(lane)
+
+
+async def test_an_alarm_with_a_partial_plate_is_shown_in_a_long_outage_and_signed_after_it(lane):
+    mrn = empty(lane.ledger, "CN/新G12345")
+    lane.cameras = "latin"
+    lane.ledger.is_down = True
+    lane.hear("portal", answer="alarm", plate="CN/新G12345")
+    await after(lane, 4 * 86_400)
+    assert lane.alerts_beside == {"1: unrecorded": "unrecorded"}
+    lane.ledger.is_down = False
+    await after(lane, 1)
+    assert "reported" in lane.ledger.open(mrn)
+
+
+async def test_a_broken_seal_takes_back_the_go(tmp_path):
+    lane = Scene(tmp_path)
+    assert await drives_in(lane, lane.mrn)
+    lane.see(seals=[{"id": seal, "state": "broken"} for seal in lane.ledger.movement(lane.mrn).seals_in_force()])
+    assert (await lane.after(1), lane.alert.why) == (["wait"], "finding")
+
+
+async def test_a_late_no_takes_back_a_yes(lane):
+    lane.hear("portal", answer="yes", plate=PLATE)
+    lane.hear("portal", answer="no", plate=PLATE, stored=True)
+    assert not await drives_in(lane, empty(lane.ledger, PLATE), 15)

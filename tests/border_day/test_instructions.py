@@ -175,7 +175,7 @@ async def test_a_hold_outlasts_the_visit_and_the_console_lifts_only_its_own(tmp_
     assert (await lane.order("release"), await lane.after(60)) == ("not_now", ["wait"])
     Stops(lane.folder).lift(PLATE)
     assert await lane.after(1) == ["go"]
-    assert await lane.order("hold") == "gone"
+    assert (await lane.order("aside"), await lane.order("hold"), await lane.after(0)) == ("gone", "done", ["wait"])
 
 
 async def test_reading_again_forgets_no_broken_seal(tmp_path):

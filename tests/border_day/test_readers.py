@@ -63,7 +63,9 @@ def check_table(truth, row):
 def check_epcis(truth, events):
     assert events[-1]["comity:custody"] == ("cn-gacc" if truth.has_crossed and truth.fate != "sent_back" else "kz-kgd")
     assert events[-1]["disposition"] != "in_transit"  # every truck has stopped or arrived
-    assert (events[-1]["disposition"] == "non_conformant") == (truth.fate == "caught")
+    # A lane may report its readings after an officer's own have stopped the truck.
+    verdicts = [event for event in events if (event["bizStep"], event["disposition"]) != ("inspecting", "in_progress")]
+    assert (verdicts[-1]["disposition"] == "non_conformant") == (truth.fate == "caught")
 
 
 def test_every_reader_agrees_with_the_model(tmp_path, node):  # noqa: F811

@@ -14,7 +14,7 @@ PLATES = ("KZ/111AAA01", "CN/新G22222", "KZ/333CCC03", "KZ/444DDD04")
 # It runs with the release's own code and test support.
 BEFORE = f"""
 import asyncio, pathlib, pickle, sys
-from comity._api.bridge.lane.core.events import OfficersOrder
+from comity._api.bridge.lane.director import OfficersOrder
 from tests.border_day.outage import PassGate, PassLedger
 from tests.border_day.post import EXIT
 from tests.border_day.single_trucks import drives_in, trip

@@ -107,8 +107,6 @@ def lift(truck: str, files: tuple[Path, ...]) -> None:
 
     Exit status: 0 success, 1 no lane had this stop, 2 usage error, 3 a lane's data folder cannot be written.
     """
-    from comity._api.bridge.lane.core.plates import fitting
-    from comity._api.bridge.lane.core.visit import READING
     from comity._api.bridge.lane.shell.stops import Stops
 
     identifier, was_stopped = _identifier(truck), False
@@ -119,8 +117,7 @@ def lift(truck: str, files: tuple[Path, ...]) -> None:
                 was_stopped = True
                 click.echo(f"lane {config.rules.name}: no longer stops {_as_argument(identifier)}")
             for hold_id, hold in _holds(config).items():
-                readings = (name.removeprefix(READING) for name in hold.names if name.startswith(READING))
-                if identifier in hold.names or any(fitting(reading, [identifier]) for reading in readings):
+                if _is_about(hold, identifier):
                     stops.lift_hold(hold_id)
                     was_stopped = True
                     click.echo(f"lane {config.rules.name}: ignores the hold of {hold.by}; lift it in the console too")
@@ -141,6 +138,15 @@ def _holds(config: LaneConfig) -> dict[str, Hold]:
     return {hold_id: hold for hold_id, hold in _state(config).holds.items() if hold_id not in lifted}
 
 
+def _is_about(hold: Hold, *names: str) -> bool:
+    from comity._api.bridge.lane.core.holds import relation_to
+    from comity._api.bridge.lane.core.plates import Relation
+    from comity._api.bridge.lane.core.visit import Identity, Visit
+
+    plates = tuple(name for name in names if "/" in name)
+    return relation_to(hold, Visit(0, identity=Identity(plates=plates, names=names))) >= Relation.LIKELY
+
+
 def _stops(config: LaneConfig) -> dict[str, str]:
     """Return the reason for each name that a lane stops, whether by this command or by its side's holds."""
     from comity._api.bridge.lane.core.holds import HELD_BY
@@ -152,9 +158,13 @@ def _stops(config: LaneConfig) -> dict[str, str]:
     return {name.removeprefix(READING): why for name, why in held.items() if not name.startswith("visit")} | stopped
 
 
-def _trucks(store: PassStore, lane: LaneState, stops: dict[str, str], now_s: int) -> Iterator[dict[str, Any]]:
+def _trucks(store: PassStore, config: LaneConfig, now_s: int) -> Iterator[dict[str, Any]]:
     from comity._api.bridge.lane.core.holds import EVERY_TRUCK
+    from comity._api.bridge.lane.core.state import Hold
+    from comity._api.bridge.lane.shell.stops import Stops
 
+    lane = _state(config)
+    holds = [*_holds(config).values(), Hold(tuple(Stops(config.data).reasons()), "")]
     for mrn, truck in store.trucks.items():
         if (facts := truck.facts) is not None:
             states = {
@@ -162,7 +172,7 @@ def _trucks(store: PassStore, lane: LaneState, stops: dict[str, str], now_s: int
                 "refused": truck.refusal,
                 "expired": facts.until_s < now_s,
                 "kept back": lane.memory_of(mrn).readings,
-                "stopped": any(name.removeprefix("ucr:") in (EVERY_TRUCK, *truck.names) for name in stops),
+                "stopped": any(_is_about(hold, EVERY_TRUCK, *truck.names) for hold in holds),
             }
             state = next((name for name, applies in states.items() if applies), "valid")
             yield {"mrn": mrn, "vehicle": facts.vehicle, "until_s": facts.until_s, "state": state, "why": truck.refusal}
@@ -184,7 +194,7 @@ def passes(file: Path, as_json: bool) -> None:
     with _using(config):
         store = PassStore(config.data, now_s, lambda text: click.echo(text, err=True))
         stops = _stops(config)
-        rules, trucks = config.rules, [*_trucks(store, _state(config), stops, now_s)]
+        rules, trucks = config.rules, [*_trucks(store, config, now_s)]
     unknown = ", ".join(each for each in rules.exit_lanes if each not in store.lanes)
     faults = {
         "it signs neither offer nor accept": not rules.border_step,

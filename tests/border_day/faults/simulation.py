@@ -319,7 +319,8 @@ class Simulation:
                 elif not card["in_lane"] and "recall" in card.get("orders", ()) and card["action"] != "return":
                     self._order(road, card, "recall")
             is_shown = any(
-                card["in_lane"] and card["why"] in ("already_passed", "ambiguous") for card in road.status["trucks"]
+                card["in_lane"] and card["why"] in ("already_passed", "ambiguous", "objection")
+                for card in road.status["trucks"]
             )
             if road.first is not None and (is_shown or road.alerts.get("1")) and road.first not in road.drives_off_s:
                 self._help(road, road.first)
@@ -331,7 +332,12 @@ class Simulation:
         if attempt == 1 and road.status["trucks"]:
             self._order(road, road.status["trucks"][0], "read_again")
         elif attempt == 2:
-            outcome = self.ledger.say("read", self._officer, drive.truck.mrn, {"lane": road.gate.who})
+            payload = {"lane": road.gate.who}
+            if (alert := road.alerts.get("1: unrecorded")) and drive.truck.mrn in alert.detail:
+                payload["stands_in_for"] = ["portal"]
+                drive.truck.approved_at.add(road)
+                drive.truck.bad_news_heard_by.clear()
+            outcome = self.ledger.say("read", self._officer, drive.truck.mrn, payload)
             self.note(road, f"is named for {drive.truck}: {outcome}")
         elif attempt > 3:
             drive.is_let_through = True

@@ -157,6 +157,9 @@ class LaneCore:
                     self._online.asked = None
             case Found(LookUp(about=AsideTruck() as truck), views):
                 aside.review(lane, truck, views)
+            case PlatesInUse():
+                lane.in_use = event
+                self._online.plates_ms = lane.now_ms
             case Version(escort):
                 state.escort_version = escort
             case OfficersOrder():
@@ -257,9 +260,7 @@ class LaneCore:
             case Poll():
                 self._online.poll = event
                 return self._online.look_up(visit)
-            case PlatesInUse():
-                lane.in_use = event
-                self._online.plates_ms = lane.now_ms
+            case Signal.LOOK_UP_AGAIN:
                 return self._online.look_up(visit)
             case Found():
                 lane.is_offline = False
@@ -319,6 +320,8 @@ class LaneCore:
         if request.notice is not None:
             request.notice.is_signed = True
             request.notice.looked_up_ms = 0
+            if request.notice.what in notices.FOR_FIGURES and request.notice in state.notices:
+                state.notices.remove(request.notice)
         elif "kept_back" in about:
             state.pending.remove((request.movement, about["ticket"]))
             self.lane.log(f"{request.movement}: reporting that the barrier stayed shut")

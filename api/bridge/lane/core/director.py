@@ -25,6 +25,7 @@ from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.events import Action, Commanded, OfficersOrder
 from comity._api.bridge.lane.core.holds import halt_by_officer, holds_on, names_to_hold
 from comity._api.bridge.lane.core.instruction import GO, WAIT, Instruction, Situation, instruction_for
+from comity._api.bridge.lane.core.plates import Relation
 from comity._api.bridge.lane.core.state import AsideTruck, Hold, Notice
 from comity._api.bridge.lane.core.tracker import BEHIND_OPEN_BARRIER, CLEARANCE_S
 from comity._api.bridge.lane.core.visit import Visit
@@ -67,7 +68,7 @@ class DirectedTruck(NamedTuple):
     def orders(self) -> list[str]:
         """The orders that fit where it is."""
         if self.instruction in (GO, None):
-            return []
+            return ["hold"] if self.instruction else []
         orders = ["read_again", "aside"] if self.aside is None else []
         if self.aside is not None and not self.is_held:
             orders += ["recall"] if self.is_in_lane else ["recall", "dismiss"]
@@ -100,10 +101,12 @@ class Director:
         """Return what the sign shows. The next driver sees it too, so `go` ends as soon as the truck has moved."""
         lane = self._lane
         first = next((truck for truck in self.trucks() if truck.is_in_lane), None)
-        if first is None or first.instruction != GO:
-            return (first and first.instruction) or WAIT
+        if first is None or first.visit.gap_ms > first.visit.released_ms:
+            return WAIT
+        if first.instruction != GO:
+            return first.instruction or WAIT
         # Without a scale, it is unknown when the truck behind reaches the sign.
-        is_followed = len(first.visit.front_plates) > 1 or lane.tracker.is_scale_lost
+        is_followed = len(first.visit.front_plates) > 1
         is_next_near = lane.state.waiting is not None or (
             is_followed and lane.has_lasted(first.visit.released_ms, _FOLLOWER_S)
         )
@@ -223,11 +226,18 @@ class Director:
         """Take back the `go` of a truck that has not passed, after bad news or in time."""
         lane = self._lane
         halt = halt_by_officer(lane, visit) or notices.objection(lane, visit, lane.rules.required)
+        seals = (notice.subject for notice in lane.state.notices if notice.kind == "seal" and lane.rules.border_step)
+        if (
+            findings := "seal_broken"
+            if any(map(visit.concerns, seals))
+            else lane.state.memory_of(visit.movement).findings
+        ):
+            halt = halt or Halt("finding", findings)
         is_told_to_go = visit.outcome == "opened" and not (visit.gap_ms or visit.stop.why)
         if lane.has_lasted(visit.released_ms, max(CLEARANCE_S, lane.rules.patience_s if is_told_to_go else 0)):
             halt = halt or Halt(_NOT_PASSED)
         is_followers_call = self._call is not None and self._call[0] is not visit
-        if halt is not None and lane.tracker.sensors.shows_vehicle | lane.tracker.sensors.is_occupied:
+        if halt is not None and (lane.tracker.sensors.load_g or lane.tracker.sensors.is_occupied):
             self._stop(visit, halt, visit.released_ms)
             if not is_followers_call:
                 self._call_officer(visit, halt)
@@ -291,7 +301,7 @@ class Director:
         # The movement may have been found since the officer looked, but it must not be another.
         shown = (truck for truck in self.trucks() if truck.visit.began_ms == order.visit)
         truck = next((truck for truck in shown if order.movement in ("", truck.movement)), None)
-        if truck is None or not truck.orders:
+        if truck is None or not truck.orders or (truck.instruction == GO and order.order != "hold"):
             self._answer(order, "gone")
         elif order.order not in (*truck.orders, "hold", "release") or not self._carry_out(order, truck):
             self._answer(order, "not_now")
@@ -306,8 +316,9 @@ class Director:
     def _carry_out(self, order: OfficersOrder, truck: DirectedTruck) -> bool:
         lane = self._lane
         visit = truck.visit
-        if order.order in ("aside", "read_again") and visit.outcome is not None:
-            if visit.is_let_through and order.order == "aside":
+        is_kept_back = order.order == "hold" and visit.is_let_through and visit.stop.why == _NOT_PASSED
+        if is_kept_back or (order.order in ("aside", "read_again") and visit.outcome is not None):
+            if visit.is_let_through and order.order != "read_again":
                 lane.expect_passage(visit)
             lane.tracker.recall()
         match order.order:
@@ -315,8 +326,9 @@ class Director:
                 for number, names in enumerate(names_to_hold(visit, truck.movement)):
                     lane.state.holds.setdefault(f"{order.id}-{number}", Hold(names, order.by))
             case "release":
-                for hold_id in holds_on(lane, visit):
+                for hold_id in holds_on(lane, visit, Relation.LIKELY):
                     del lane.state.holds[hold_id]
+                visit.stop.exempt_from += tuple(holds_on(lane, visit))
                 visit.stop.retried_ms = lane.now_ms
                 return halt_by_officer(lane, visit) is None
             case "aside":

@@ -21,7 +21,7 @@ Identifier = tuple[str, str]  # the kind under which it is looked up, and its te
 class Action(Enum):
     OPEN_BARRIER = auto()  # answered by `Commanded`
     OPEN_SIDE_EXIT = auto()  # answered by `Commanded`
-    FETCH_PLATES = auto()  # answered by `PlatesInUse`
+    FETCH_PLATES = auto()  # answered by `PlatesInUse`, and then `LOOK_UP_AGAIN`
     TRIGGER = auto()  # have the readers read again
 
 
@@ -75,6 +75,7 @@ LaneEffect = Action | Log | Sign | LookUp | FetchProof | ReadPasses | LogPassage
 class Signal(Enum):
     TICK = auto()
     SCALE_LOST = auto()
+    LOOK_UP_AGAIN = auto()
     REPORT_NOTICES = auto()
     REVIEW_ASIDE = auto()
 

@@ -4,15 +4,19 @@
 
 A lane gets its side's holds from its gateway, and keeps each until it is told that an officer has lifted it. The hold
 of an identified truck names its movement and its plate. Any other names what the cameras have read, and also stops a
-truck whose plate is one character off, unless that reading is the plate of another open movement.
+truck whose plate is one character off, unless that reading is the plate of another open movement. Releasing such
+a truck frees only its visit.
 """
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Final
 
 from comity._api.bridge.alerts import Halt
 from comity._api.bridge.lane.core.context import LaneContext
+from comity._api.bridge.lane.core.plates import Relation
+from comity._api.bridge.lane.core.state import Hold
 from comity._api.bridge.lane.core.visit import READING, Visit
 from comity._api.protocol.lanes import MAX_HOLDS_PER_ORDER
 
@@ -20,11 +24,17 @@ EVERY_TRUCK: Final = "all"
 HELD_BY: Final = "held in the console by "
 
 
-def holds_on(lane: LaneContext, visit: Visit) -> list[str]:
+def relation_to(hold: Hold, visit: Visit, in_use: Collection[str] = ()) -> Relation:
+    return max((visit.concerns(name, in_use) for name in hold.names), default=Relation.OTHER)
+
+
+def holds_on(lane: LaneContext, visit: Visit, at_least: Relation = Relation.NEAR) -> list[str]:
     """Return the ids of the holds that concern a truck."""
-    holds = lane.state.holds
-    active = (hold_id for hold_id in holds if hold_id not in lane.local.lifted)
-    return [hold_id for hold_id in active if any(lane.concerns(name, visit) for name in holds[hold_id].names)]
+    ignored = (*lane.local.lifted, *visit.stop.exempt_from)
+    holds = lane.state.holds.items()
+    return [
+        name for name, hold in holds if name not in ignored and relation_to(hold, visit, lane.in_use.plates) >= at_least
+    ]
 
 
 def halt_by_officer(lane: LaneContext, visit: Visit) -> Halt | None:

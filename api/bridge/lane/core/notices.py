@@ -13,7 +13,8 @@ reader has `required = true`, the lane signs no step and opens no barrier before
   counts if its plate is one character off, and is no other open movement's. Without a plate, it counts for each truck
   that it may be about, and for the next one if a vehicle leaves unread.
 - Silence is no yes. From `escort` 8 on, an officer can stand in for a silent system, or for one whose alarm has been
-  answered: `comity movement read MRN --lane TERMINAL --stands-in-for NAME`. That counts for ten minutes.
+  answered or fits no open movement: `comity movement read MRN --lane TERMINAL --stands-in-for NAME`. That counts for
+  ten minutes.
 """
 
 from __future__ import annotations
@@ -62,7 +63,8 @@ def expire(lane: LaneContext) -> None:
         is_lasting = is_unrecorded(notice) or (notice.kind == "mrn" and notice.what in FOR_FIGURES)
         is_old = lane.now_ms - notice.heard_ms > (_LONG_LIFE_MS if is_lasting else _SHORT_LIFE_MS)
         visit = lane.state.waiting
-        if is_old and not (visit is not None and lane.concerns(notice.subject, visit)):
+        awaits_link = is_unrecorded(notice) and not notice.looked_up_ms
+        if is_old and not awaits_link and not (visit is not None and lane.concerns(notice.subject, visit)):
             lane.state.notices.remove(notice)
 
 
@@ -73,7 +75,7 @@ def take_answer(lane: LaneContext, read: DeviceReading, *, is_old: bool) -> None
     gone = lane.tracker.just_departed
     if read.answer == ALARM:
         lane.log(f"{read.device}: alarm for {plate or 'a vehicle that it does not name'}")
-    elif is_old or read.is_departing:
+    elif (is_old or read.is_departing) and not (plate and read.answer == NO):
         return
     if not plate and is_old:
         add(lane, replace(notice, kind="unknown", subject=""))

@@ -39,8 +39,10 @@ class OnlineJudge:
         self.asked: tuple[str, tuple[Identifier, ...]] | None = None
 
     def _has_old_plates(self, visit: Visit) -> bool:
-        is_old = self.plates_ms < visit.began_ms or self._lane.has_lasted(self.plates_ms, _PLATES_VALID_S)
-        return is_old and self.plates_ms != self._lane.now_ms and self._lane.has_clearances
+        is_old = self.plates_ms < visit.began_ms <= self._lane.now_ms or self._lane.has_lasted(
+            self.plates_ms, _PLATES_VALID_S
+        )
+        return is_old and self._lane.has_clearances
 
     def look_up(self, visit: Visit) -> Decision:
         lane = self._lane

@@ -60,12 +60,12 @@ def report_due(lane: LaneContext) -> None:
             lane.effects.append(LookUp("", (("seal", notice.subject),), notice))
         elif notice.what == ALARM:
             lane.effects.append(LookUp(notice.subject if notice.kind == "mrn" else "", (), notice))
-        else:
+        elif lane.state.escort_version < ESCORT_WITH_TAGS:
             lane.state.notices.remove(notice)
+        else:
             figure = {"blocked_s": notice.blocked_s} if notice.what == notices.BLOCKED else {"called": notice.source}
             about = {"step": lane.rules.signs[-1], "ticket": notice.heard_ms, **figure}
-            if lane.state.escort_version >= ESCORT_WITH_TAGS:
-                lane.effects.append(Sign(READ, notice.subject, {"passage": about}, notice=notice))
+            lane.effects.append(Sign(READ, notice.subject, {"passage": about}, notice=notice))
 
 
 def take_records(lane: LaneContext, notice: Notice, found: Found) -> None:
@@ -124,10 +124,17 @@ def _report_seal(lane: LaneContext, notice: Notice, views: Sequence[View]) -> No
         _sign_or_alert(lane, notice, view["mrn"], {"found": [text]})
 
 
+def _needs_officer(lane: LaneContext, notice: Notice) -> bool:
+    if notice.unrecorded_ms:
+        return lane.now_ms - notice.unrecorded_ms < _ALERT_MS
+    # In an outage, the lane's own gateway may still take an alert.
+    return notice.what == ALARM and not notice.looked_up_ms and lane.has_lasted(notice.heard_ms, lane.rules.patience_s)
+
+
 def alert(lane: LaneContext) -> LaneAlert | None:
     """Return one alert about all that no record has, newest first."""
     unrecorded = filter(notices.is_unrecorded, reversed(lane.state.notices))
-    shown = [notice for notice in unrecorded if notice.unrecorded_ms and lane.now_ms - notice.unrecorded_ms < _ALERT_MS]
+    shown = [notice for notice in unrecorded if _needs_officer(lane, notice)]
     if not shown:
         return None
     shown.sort(key=lambda notice: notice.what != ALARM)

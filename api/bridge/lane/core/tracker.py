@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final, cast
 
-from comity._api.bridge.lane.core.plates import has_province, plates_are_alike, plates_are_similar
+from comity._api.bridge.lane.core.plates import Relation, has_province, plates_are_alike, plates_are_similar
 from comity._api.bridge.lane.core.readings import (
     NONE,
     OCCUPIED,
@@ -163,13 +163,13 @@ class VisitTracker:
             self._after_gap = [*self._after_gap, read][-MAX_IDENTIFIERS:]
         plate = read.as_reported(read.seen.vehicle)
         trailer = read.as_reported(read.seen.trailer)
-        has_rear = visit.has_plate(trailer) or any(map(visit.concerns, read.seen.containers))
+        front = visit.concerns(READING + plate)
+        rear = max((visit.concerns(READING + trailer), *map(visit.concerns, read.seen.containers)))
         may_be_namesake = has_province(visit.vehicle) and not has_province(plate) and visit.seen.trailer
-        if (plate and not visit.has_plate(plate)) or (
-            trailer and visit.seen.trailer and not visit.concerns(READING + trailer)
-        ):
+        # A similar plate decides nothing: it may be a misreading, or the next truck of a fleet.
+        if (plate and not front) or (trailer and visit.seen.trailer and not rear):
             self.end_gap(is_same_vehicle=False)
-        elif has_rear or (plate and not may_be_namesake):
+        elif rear is Relation.SAME or (front is Relation.SAME and not may_be_namesake):
             if visit.outcome == "interrupted":
                 self._resume()
             if visit.outcome is None:
@@ -184,6 +184,8 @@ class VisitTracker:
             earlier.seen_ms = self.now_ms
         else:
             self._fire(Event.REPLACED)
+            if self._state.used_mass == (earlier.counted_g, earlier.name) and not (earlier.plates or earlier.movement):
+                self._state.used_mass = None  # it has counted for nobody
             # The earlier vehicle may still be there, and the camera may have read the one behind it.
             if self.sensors.shows_vehicle or (self.sensors.load_g is None and self._rules.weighs):
                 cast(Visit, self.front).arrival = "in another's place" if earlier.plates else "unseen"
@@ -338,6 +340,9 @@ class VisitTracker:
         sensors = self.sensors
         if state.position in BEHIND_OPEN_BARRIER and (sensors.load_g or sensors.is_occupied):
             self._departed_ms = now_ms
+        gone = state.departed if self.is_scale_lost and state.position in BEHIND_OPEN_BARRIER else None
+        if gone is not None and gone.gap_ms <= gone.released_ms and self._has_lasted(gone.released_ms, _BLIND_S):
+            self.require_reading()
         self._senses_departed &= self.just_departed is not None
         if sensors.load_g is None and sensors.is_occupied and not self._senses_departed:
             self._fire(Event.OCCUPIED)
@@ -437,6 +442,7 @@ class VisitTracker:
         self._queued = None
         self._rested_g = self._fallen_g = 0
         if (gone := self.just_departed) is not None:
-            others = [plate for plate in gone.front_plates if not gone.has_plate(plate)]
+            fronts = (reading.reported for reading in gone.plates if not reading.is_trailer)
+            others = [plate for plate in fronts if not gone.has_plate(plate)]
             visit.next_in_queue = min(others, key=lambda plate: plates_are_alike(plate, gone.vehicle), default="")
         return visit

@@ -65,6 +65,7 @@ class Stop:
     blocking_ms: int = 0  # since when it has blocked the lane, until that is noted for the figures
     retried_ms: int = 0  # when an officer last gave it another try
     has_called: bool = False
+    exempt_from: tuple[str, ...] = ()  # the holds of which an officer has said that they are another truck's
 
 
 @dataclass(slots=True)

@@ -188,8 +188,9 @@ class Lane:
             self.apply(Signal.SCALE_LOST)
 
     def order(self, order: OfficersOrder) -> None:
-        """A hold counts at once. Other orders wait for the next step, so that none cuts into an opening."""
-        if order.order == "hold":
+        """Holds change at once. Other orders wait for the next step, so that none cuts into an opening."""
+        if order.order in ("hold", "release"):
+            self.apply(self._local())
             self.apply(order)
         else:
             self._orders[order.id] = order
@@ -293,10 +294,8 @@ class Lane:
             case LookUp():
                 return await with_timeout(self._look_up(effect))
             case Action.FETCH_PLATES:
-                with suppress(Unavailable, NotFound):  # a validator that rebuilds its lists still finds movements
-                    return await with_timeout(plates_in_use(self._link))
-                stored = self.offline.in_use()
-                return stored if stored.plates else self.core.lane.in_use
+                await self._fetch_plates()
+                return Signal.LOOK_UP_AGAIN
             case FetchProof(movement):
                 return await self._fetch_proof(movement)
             case ReadPasses():
@@ -312,6 +311,13 @@ class Lane:
             case Action.TRIGGER:
                 self.reread.set()
         return None
+
+    async def _fetch_plates(self) -> None:
+        try:
+            self.apply(await with_timeout(plates_in_use(self._link)))
+        except (Unavailable, NotFound):  # a validator that rebuilds its lists still finds movements
+            stored = self.offline.in_use()
+            self.apply(stored if stored.plates else self.core.lane.in_use)
 
     async def _look_up(self, request: LookUp) -> Found:
         if request.about is None and not self.core.lane.has_clearances:
@@ -443,6 +449,8 @@ class Lane:
 
     async def _report_notices(self) -> None:
         await self._learn_version()
+        if any(notice.kind == "plate" for notice in reports.due(self.core.lane)):
+            await self._fetch_plates()
         await self._handle(Signal.REPORT_NOTICES)
 
     async def _learn_version(self) -> None:
@@ -455,6 +463,8 @@ class Lane:
 
     async def _keep_up(self) -> None:
         """Forget the refusals that are settled, and follow the keys with which passes are checked in an outage."""
+        if not all(truck.visit.movement for truck in self.core.state.aside):  # it may have been planned since
+            await self._fetch_plates()
         for mrn, gone in [*self._let_through.refused.items()]:
             is_settled = False
             with suppress(ClientError, KeyError, TypeError):  # the lane may no longer read the movement

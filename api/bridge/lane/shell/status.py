@@ -15,6 +15,7 @@ from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.director import DirectedTruck
 from comity._api.bridge.lane.core.events import OfficersOrder, SideHolds
 from comity._api.bridge.lane.core.holds import holds_on, names_to_hold
+from comity._api.bridge.lane.core.plates import Relation
 from comity._api.bridge.lane.core.state import Hold
 from comity._api.bridge.lane.core.visit import has_lasted
 from comity._api.bridge.lane.shell.lane import Lane
@@ -26,6 +27,8 @@ from comity._ledger.keys.token import KeyUnavailable
 
 # The name under which a wrong scale or presence sensor is reported.
 _SENSORS: Final = "sensors"
+# A gateway that answers so has no holds to give, and the lane goes by those that it has.
+_WITHOUT_HOLDS: Final = ("not_found", "bad_request", "too_large", "storage_unavailable")
 _POLL_S: Final = 0.25
 # Orders come with the answer to a report, so a lane with a stopped truck reports more often.
 _STOPPED_INTERVAL_S, _INTERVAL_S = 1.0, 3.0
@@ -55,7 +58,7 @@ def _truck_status(lane: LaneContext, truck: DirectedTruck) -> dict[str, Any]:
         "why": why,
         "detail": visit.stop.detail[:_TEXT_CHARS] if why else "",
         "held": truck.is_held,
-        "holds": holds_on(lane, visit)[:_ENTRIES],
+        "holds": holds_on(lane, visit, Relation.LIKELY)[:_ENTRIES],
         "hold_names": names_to_hold(visit, truck.movement),
         "orders": truck.orders,
         "overdue": truck.aside is not None and aside.is_overdue(lane, truck.aside),
@@ -86,8 +89,11 @@ class StatusReporter:
     async def _refresh_holds(self) -> None:
         """After a restart or an outage, the lane must not be quicker than the news of a hold."""
         if has_lasted(self._answered_ms, self._lane.clock_ms(), SILENT_AFTER_S):
-            with suppress(ProblemError):  # the gateway may be too old for holds, or its storage may be down
+            try:
                 await self.report(self.status())
+            except ProblemError as error:
+                if error.code not in _WITHOUT_HOLDS:
+                    raise
             self._answered_ms = self._lane.clock_ms()
 
     def status(self) -> dict[str, Any]:
@@ -113,10 +119,11 @@ class StatusReporter:
         """Raises ClientError, KeyUnavailable or OSError."""
         answer = await with_timeout(self._link._report_lane(status))
         self._answered_ms = self._lane.clock_ms()
-        holds = {hold["id"]: Hold(tuple(hold["names"]), hold["by"]) for hold in answer.get("holds", ())}
-        self._lane.apply(SideHolds(holds, answer.get("lifted", ())))
         for each in answer["orders"]:
             self._lane.order(OfficersOrder(*(each[name] for name in OfficersOrder._fields)))
+        # These come last, because a hold may be newer than an order to release.
+        holds = {hold["id"]: Hold(tuple(hold["names"]), hold["by"]) for hold in answer.get("holds", ())}
+        self._lane.apply(SideHolds(holds, answer.get("lifted", ())))
         if answer["wanted_photos"] and (self._uploading is None or self._uploading.done()):
             self._uploading = asyncio.create_task(self._upload(answer["wanted_photos"]))
 

@@ -1,0 +1,37 @@
+"""The lanes keep the simulator's invariants, and the simulator notices when they do not."""
+
+import pytest
+
+from tests.border_day.faults.planted import BUGS, planted
+from tests.border_day.faults.simulation import play
+from tests.border_day.faults.story import draw, shrink
+
+# `python -m tests.border_day.faults --bugs` prints these.
+FINDING_SEEDS = dict(zip(BUGS, (41, 282, 195, 176, 13, 139, 11, 8, 4, 3), strict=True))
+# Each of these needs a rule of the lane that few other seeds reach.
+RARE_SEEDS = (32, 54, 95, 169, 198, 395, 513, 751, 930, 1055, 1070, 1338, 1543)
+
+
+def failures(seeds):
+    return {seed: violation for seed in seeds if (violation := play(draw(seed)).violation)}
+
+
+def test_a_few_seeds_hold():
+    assert failures(range(8)) == {}
+
+
+def test_the_seeds_that_find_the_planted_bugs_hold_without_them():
+    assert failures((*FINDING_SEEDS.values(), *RARE_SEEDS)) == {}
+
+
+@pytest.mark.parametrize("bug", BUGS)
+def test_a_planted_bug_is_found(bug):
+    with planted(bug):
+        violation = play(draw(FINDING_SEEDS[bug])).violation
+    assert violation.args[0] != "an exception"
+
+
+def test_a_failure_is_shrunk_to_its_cause():
+    with planted(bug := "a lost answer counts as an opening"):
+        story = shrink(draw(FINDING_SEEDS[bug]), lambda story: play(story).violation)
+    assert [incident.what for incident in story.incidents] == ["lost answer"]
