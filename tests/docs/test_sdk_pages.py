@@ -59,7 +59,7 @@ def reader(tmp_path_factory, full_size):
     installed.pip(installed.empty_environment(folder / "env", "client"), "install", f"{wheel}[client]")
     installed_typescript.project(folder)
     with practice_network(folder, full_size) as terminals:
-        terminals.run(next(text for language, text, _ in blocks("python.md") if language == "sh"))
+        terminals.run("".join(text for _, text, _ in blocks("python.md") if "cp $PEOPLE" in text))
         yield Reader(folder, terminals)
 
 
@@ -79,6 +79,10 @@ def test_the_page_shows_a_trucks_program_in_20_lines():
 @pytest.mark.processes
 def test_the_python_page_runs_and_passes_the_type_checker(reader):
     names = reader.follow("python.md", ".py", "python {name}.py")
+    (program,) = (text for language, text, _ in blocks("../../README.md") if language == "python")
+    names.append("readme.py")
+    (reader.folder / "readme.py").write_text(program)
+    assert reader.run("python readme.py") == "True\n"
     crossing = (reader.folder / "examples/crossing.py").read_text()
     misspelt = crossing.replace("tare_g", "tara_g").replace('"class"', '"klass"').replace(".open_findings", ".open")
     (reader.folder / "misspelt.py").write_text(misspelt)
