@@ -46,6 +46,9 @@ NO_ANSWER: Final = "no answer"
 # How a validator begins to say that it is behind, and how far it has come.
 CATCHING_UP: Final = "catching up"
 CATCH_UP_MAX_S: Final = 600.0
+# An index grows with the ledger, so its rebuilding has a least rate instead of a time limit.
+INDEX_PROGRESS: Final = re.compile(r"rebuilding the ([^:]+): .*?([\d,]+) of ")
+INDEX_MIN_PER_S: Final = 100
 # Of each authority, for validators that join later; a name is never used twice. One more for each minute of a run, as
 # far as the subnet has addresses.
 SPARE_MACHINES: Final = 14
@@ -442,11 +445,13 @@ class Cluster:
         """Wait until all nodes are ready or have exited. Return those that are not ready, with their messages.
 
         The wait continues while a node makes progress catching up, since that time depends on the machine.
+        Rebuilding an index earns time by `INDEX_MIN_PER_S`, but never more than `timeout_s` ahead.
         """
         began_s = time.monotonic()
         deadline_s = began_s + timeout_s
         waiting = list(names)
         said: dict[str, str] = {}
+        indexed: Counter[tuple[str, str]] = Counter()
         while waiting:
             for name in list(waiting):
                 node = self.nodes[name]
@@ -457,6 +462,10 @@ class Cluster:
                 ready, said[name] = self.readiness(name)
                 if CATCHING_UP in said[name] and said[name] != before:
                     deadline_s = min(time.monotonic() + timeout_s, began_s + CATCH_UP_MAX_S)
+                for index, count in INDEX_PROGRESS.findall(said[name]):
+                    gained = max(0, int(count.replace(",", "")) - indexed[name, index])
+                    indexed[name, index] += gained
+                    deadline_s = min(time.monotonic() + timeout_s, deadline_s + gained / INDEX_MIN_PER_S)
                 if ready:
                     waiting.remove(name)
                     del said[name]
