@@ -39,9 +39,9 @@ READERS = {
 }
 
 
-_decoded = lru_cache(64)(decode_movement)
-_view = lru_cache(64)(lambda raw: movement_view(_decoded(raw)))
-_viewers = lru_cache(64)(lambda raw: named_by_movement(_decoded(raw)))
+_decoded = lru_cache(512)(decode_movement)
+_view = lru_cache(512)(lambda raw: movement_view(_decoded(raw)))
+_viewers = lru_cache(512)(lambda raw: named_by_movement(_decoded(raw)))
 
 
 class Ledger(Border):

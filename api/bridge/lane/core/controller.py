@@ -226,10 +226,10 @@ class LaneCore:
             self.accounted_ms = lane.now_ms
         front = self.tracker.front
         is_moving = self.tracker.sensors.load_g and self.tracker.sensors.stable is None
-        is_unread = front is not None and (
-            front.gap_ms or (front.is_sensed and not front.seen.vehicle and not front.movement)
-        )
-        if is_unread and not is_moving and lane.has_lasted(self._triggered_ms, _TRIGGER_INTERVAL_S):
+        if front is None or is_moving:
+            return
+        is_unread = front.is_sensed and not front.movement and (not front.seen.vehicle or front.arrival != "seen")
+        if (front.gap_ms or is_unread) and lane.has_lasted(self._triggered_ms, _TRIGGER_INTERVAL_S):
             self._triggered_ms = lane.now_ms
             lane.effects.append(Action.TRIGGER)
 

@@ -226,12 +226,12 @@ class Director:
         """Take back the `go` of a truck that has not passed, after bad news or in time."""
         lane = self._lane
         halt = halt_by_officer(lane, visit) or notices.objection(lane, visit, lane.rules.required)
-        seals = (notice.subject for notice in lane.state.notices if notice.kind == "seal" and lane.rules.border_step)
-        if (
-            findings := "seal_broken"
-            if any(map(visit.concerns, seals))
-            else lane.state.memory_of(visit.movement).findings
-        ):
+        findings = lane.state.memory_of(visit.movement).findings
+        for notice in lane.state.notices if lane.rules.border_step else ():
+            is_news = notice.kind == "seal" and visit.seen.seals.get(notice.subject) != notice.what
+            if is_news and visit.concerns(notice.subject):
+                findings = "seal_broken"
+        if findings:
             halt = halt or Halt("finding", findings)
         is_told_to_go = visit.outcome == "opened" and not (visit.gap_ms or visit.stop.why)
         if lane.has_lasted(visit.released_ms, max(CLEARANCE_S, lane.rules.patience_s if is_told_to_go else 0)):

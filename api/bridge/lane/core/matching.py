@@ -85,7 +85,7 @@ def choose(lane: LaneContext, known: Sequence[View]) -> View | Halt | None:
     if visit.gap_ms:
         if named is None:
             return Halt("incomplete", missing=("vehicle",))
-        lane.tracker.end_gap(is_same_vehicle=named["mrn"] == visit.movement or not visit.plates)
+        lane.tracker.end_gap(is_same_vehicle=named["mrn"] == visit.movement or not visit.plates, is_by_officer=True)
         visit = cast(Visit, lane.state.waiting)
     undecided = _complete_plates(lane, visit, known)
     best = best_matches(lane.rules, lane.terminal, views, {*identifiers_read(visit)}, visit.ticket, lane.now_ms)

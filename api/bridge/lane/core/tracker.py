@@ -55,6 +55,7 @@ class VisitTracker:
         self._rested_g = self._fallen_g = 0  # the waiting vehicle's last stable load, and its lowest after a fall
         self._queued: LaneReadings | None = None  # the mass of the vehicle behind one that has driven on
         self._after_gap: list[DeviceReading] = []  # readings whose vehicle is not known yet
+        self._trusted_s = _BLIND_S
         self._vouched: Visit | None = None
         self.is_scale_lost = False
         if state.position in BEHIND_OPEN_BARRIER:
@@ -175,7 +176,8 @@ class VisitTracker:
             if visit.outcome is None:
                 self.end_gap(is_same_vehicle=True)
 
-    def end_gap(self, *, is_same_vehicle: bool) -> None:
+    def end_gap(self, *, is_same_vehicle: bool, is_by_officer: bool = False) -> None:
+        self._trusted_s = CLEARANCE_S if is_by_officer else _BLIND_S  # an officer cannot repeat it like a camera
         earlier = cast(Visit, self.front)
         readings = self._after_gap
         self._after_gap = []
@@ -212,6 +214,11 @@ class VisitTracker:
         before = sensors.presence
         if before == NONE and sensors.contradict(self.now_ms) and sensors.stable is not None:
             self._state.used_mass = (cast(int, sensors.load_g), "")  # it showed this before the vehicle came
+        has_stood = self._state.position is State.WEIGHED or (
+            before == WHOLE and self._has_lasted(sensors.changed_ms, _BLIND_S)
+        )
+        if presence == PARTIAL and has_stood and self.front is self._state.waiting and self._rules.weighed_until_open:
+            self.require_reading()
         sensors.presence = presence
         sensors.changed_ms = self.now_ms
         self._vouched = None
@@ -225,8 +232,6 @@ class VisitTracker:
         if presence == NONE:
             self._sense_departure(before)
         elif self.is_misplaced and sensors.load_g:
-            if presence == PARTIAL and self._state.position is State.WEIGHED and self._rules.weighed_until_open:
-                self.require_reading()
             self._fire(Event.MOTION)
 
     def _sense_departure(self, before: str) -> None:
@@ -364,8 +369,7 @@ class VisitTracker:
         if position is State.APPROACHING and visit.seen.mass_g:  # it was weighed behind the last vehicle
             self._fire(Event.DROVE_ON)
         is_blind = self.is_scale_lost and visit.plates and position in (State.UNWATCHED, State.APPROACHING)
-        trusted_s = APPROACH_S if self._vouched is visit else _BLIND_S
-        if is_blind and not visit.gap_ms and self._has_lasted(visit.seen_ms, trusted_s):
+        if is_blind and not visit.gap_ms and self._has_lasted(visit.seen_ms, self._trusted_s):
             self.require_reading()
 
     def _has_settled(self) -> bool:
