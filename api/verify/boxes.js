@@ -7,7 +7,7 @@ import { decode, equal } from "./cbor.js";
 import { known, say } from "./languages.js";
 import { itemName } from "./overview.js";
 import { readMovement } from "./timeline.js";
-import { observationsOf, withoutPlaceholder, witnessedFacts } from "./witnesses.js";
+import { equipmentAt, observationsOf, witnessedFacts } from "./witnesses.js";
 
 const MAX_RECORD_BYTES = 1024 * 1024;
 const NOTHING = "–";
@@ -78,6 +78,11 @@ const amendmentTimes = ({ amendments }, fields) =>
   amendments
     .filter(({ changes }) => changes.some(([name]) => fields.includes(name)))
     .map(({ recorded_ms }) => recorded_ms);
+
+function stepOf({ event, mass_g, tare_g }) {
+  if (event !== "read") return event;
+  return tare_g ? "tare" : mass_g ? "weighing" : "read";
+}
 
 class Filler {
   constructor(form, language) {
@@ -199,7 +204,10 @@ class Filler {
     const rows = [this.number("vehicle", crossing.vehicle)];
     if (movement.vehicle !== crossing.vehicle)
       rows.push(this.number("vehicle", movement.vehicle, this.t("box.later_vehicle")));
-    if (this.timeline?.trailer) rows.push(this.number("trailer", this.timeline.trailer, this.t("field.trailer")));
+    const { trailer } = Object.fromEntries(equipmentAt(movement, crossing.crossed_ms));
+    for (const { part, subject } of this.facts)
+      if (part === "trailer")
+        rows.push(this.number(part, subject, this.t(subject === trailer ? "field.trailer" : "box.later_trailer")));
     return rows;
   }
 
@@ -236,7 +244,10 @@ class Filler {
     const unknown = [[this.t("box.not_shown"), ""]];
     if (!this.timeline) return { loaded: unknown, arrived: unknown, difference: unknown };
     const arrivals = this.arrivals(crossed_ms);
-    const arrived = arrivals.map((seen) => [this.mass(goods.length ? seen.goods_g : null), this.weighedBy(seen)]);
+    const arrived = arrivals.map((seen) => [
+      goods.length ? this.mass(seen.goods_g) : this.t("box.none"),
+      this.weighedBy(seen),
+    ]);
     const booked = this.bookedDifferences();
     return {
       loaded: [this.loaded()],
@@ -246,8 +257,14 @@ class Filler {
   }
 
   weighings = (side) => this.observations.filter((seen) => seen.goods_g !== null && seen.reading.authority === side);
-  weighedBy = ({ source }) => this.t("box.weighed_by", { who: this.source(source) });
   signedMass = (mass_g) => `${mass_g > 0 ? "+" : ""}${this.mass(mass_g)}`;
+
+  // Credit a scale only with what it read. The tare may be a yard's, and may include allowances.
+  weighedBy({ source, goods_g, reading: { mass_g } }) {
+    const who = this.source(source);
+    if (mass_g === null || mass_g === goods_g) return this.t("box.weighed_by", { who });
+    return this.t("box.net_of", { who, gross: this.mass(mass_g), tare: this.mass(mass_g - goods_g) });
+  }
 
   loaded() {
     const { movement, crossing, departure } = this.form;
@@ -275,8 +292,11 @@ class Filler {
 
   bookedDifferences() {
     const { gained_g } = this.timeline.supplement;
-    const rows = Object.entries(this.form.crossing.masses_g)
-      .filter(([place]) => place !== "crossed")
+    const { masses_g } = this.form.crossing;
+    // A load that is still whole on its truck is no difference.
+    const isWhole = Object.keys(masses_g).every((place) => ["planned", "under_way"].includes(place));
+    const rows = Object.entries(masses_g)
+      .filter(([place]) => place !== "crossed" && !isWhole)
       .map(([place, mass_g]) => [this.mass(mass_g), this.word("timeline.account", place)]);
     return gained_g ? [...rows, [this.mass(gained_g), this.t("timeline.balance.gained")]] : rows;
   }
@@ -300,19 +320,27 @@ class Filler {
     const tare_g = reading.tare_g || timeline.tare_g;
     const isComparable = timeline.lots.length && !amendmentTimes(timeline, ["tare_g"]).length;
     const allowed_g = reading.mass_g - tare_g - reading.goods_g;
-    if (tare_g && isComparable && allowed_g) rows.push([this.signedMass(allowed_g), this.t("box.of_vehicle")]);
+    if (tare_g && isComparable && allowed_g)
+      rows.push([this.t("box.vehicle_differs", { mass: this.signedMass(allowed_g) }), this.t("box.of_vehicle")]);
     return orElse(rows, [this.t("box.none"), ""]);
+  }
+
+  scaleLines({ mass_g, tare_g }) {
+    const lines = mass_g === null ? [] : [this.mass(mass_g)];
+    if (tare_g) lines.push(this.t("box.tare", { mass: this.mass(tare_g) }));
+    return orElse(lines, NOTHING);
   }
 
   checks() {
     return this.observations.map(({ reading, source }) => {
-      const { event, happened_ms, authority, by, goods_g, statement } = reading;
+      const { happened_ms, authority, by, statement } = reading;
+      const event = stepOf(reading);
       const finding = this.timeline.findings.findLast(
         (found) => found.kind === "mass" && found.statement && equal(found.statement, statement),
       );
       const isRepeated = source === "repeated";
       const role = isRepeated ? this.service(authority) : this.source(source);
-      const weighed = isRepeated ? this.t("box.repeated") : this.mass(withoutPlaceholder(this.timeline, goods_g));
+      const weighed = isRepeated ? this.t("box.repeated") : this.scaleLines(reading).join("\n");
       return [
         this.word(known(`box.step.${event}`) ? "box.step" : "event.escort", event),
         this.localTime(happened_ms, authority),

@@ -150,14 +150,18 @@ function dropKeptPolicies() {
 
 // --- files
 
+const hasPdfName = (name) => name.toLowerCase().endsWith(".pdf");
+
 async function take(files) {
   trouble("");
   const read = [];
   for (const file of files) {
     const most = MAX_BYTES_BY_SUFFIX.get(file.name.toLowerCase().split(".").at(-1)) ?? MAX_FILE_BYTES;
     if (file.type.startsWith("image/")) await takePicture(file);
-    else if (file.size > most) trouble(t("verify.tooLarge", { name: file.name, most, got: file.size }));
-    else read.push({ name: file.name, bytes: new Uint8Array(await file.arrayBuffer()) });
+    // A PDF that is too large gets a report of its own, for which one byte too many is enough.
+    else if (file.size > most && !hasPdfName(file.name))
+      trouble(t("verify.tooLarge", { name: file.name, most, got: file.size }));
+    else read.push({ name: file.name, bytes: new Uint8Array(await file.slice(0, most + 1).arrayBuffer()) });
   }
   await takeRead(read);
 }
@@ -236,7 +240,8 @@ async function report(name, file, statement) {
       : verify(proof, { policy: policy?.bytes, statement, now: Math.floor(Date.now() / 1000) });
   let found;
   try {
-    found = await (kindOf(file) === "pdf" ? verifyPdf(file, verifyProof) : verifyProof(file));
+    const isPdf = kindOf(file) === "pdf" || (kindOf(file) === "unknown" && hasPdfName(name));
+    found = await (isPdf ? verifyPdf(file, verifyProof) : verifyProof(file));
   } catch (error) {
     trouble(t("verify.bug", { name, error }));
     return;
@@ -280,14 +285,17 @@ function written(shown, name, found) {
   shown.className = `report ${isGood && !assessment.pdf ? "holds" : isBad && !isUnverified ? "fails" : "undecided"}`;
   shown.replaceChildren(make("h2", "file", `${name}: ${KINDS[found.kind] ? t(KINDS[found.kind]) : found.kind}`));
   if (isPass) shown.append(make("p", `gate ${isGood ? "holds" : "fails"}`, isGood ? own.mayPass : own.mayNotPass));
-  if (assessment.pdf && assessment.authentic) shown.append(make("p", "page-warning", own.pageNotChecked));
+  const legs = (found.legs ?? [found]).filter((leg) => assessment.authentic && leg.certificate && !leg.isSuperseded);
+  if (assessment.pdf && assessment.authentic) {
+    const mrns = legs.map(({ certificate }) => certificate.mrn).join(", ");
+    shown.append(make("p", "page-warning", `${own.pageNotChecked} ${t("verify.onlyMovements", { mrns })}`));
+  }
   // A certificate's overview says more than its summary.
   if (found.summary && !assessment.crossings.length) shown.append(make("p", "summary", found.summary.in(language)));
   const form = found.holds ? found.form : null;
   if (form) shown.append(make("p", "summary", `${t("box.number")} ${form.crossing.mrn}`), banner(form, assessment));
   else shown.append(...lead(assessment, language).map((line) => make("p", "lead", line)));
   shown.append(answerList(assessment));
-  const legs = (found.legs ?? [found]).filter((leg) => assessment.authentic && leg.certificate && !leg.isSuperseded);
   if (paperCode && legs.length) shown.append(codeAnswer(compareWithCode(paperCode, legs)));
   for (const leg of legs) if (leg.form) shown.append(...provenBoxes(leg.form, leg !== found));
   const checks = make("ol", "checks");

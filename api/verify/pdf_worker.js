@@ -23,9 +23,19 @@ function* filesIn(tree) {
   for (let at = 0; at < children?.size(); at++) yield* filesIn(children.lookup(at));
 }
 
-async function attachmentsOf(pdf) {
-  if (!String.fromCharCode(...pdf.subarray(-END_WITHIN_BYTES)).includes("%%EOF"))
-    throw new Error("the end of the PDF is missing");
+// The library ignores offsets. It would read a file whose line ends were converted, and its proof would look forged.
+function checkEnd(pdf) {
+  const end = String.fromCharCode(...pdf.subarray(-END_WITHIN_BYTES));
+  if (!end.includes("%%EOF")) throw new Error("the end of the PDF is missing");
+  const offset = Number([...end.matchAll(/startxref\s+(\d+)/g)].at(-1)?.[1]);
+  if (!/^\s*(xref|\d+\s+\d+\s+obj)/.test(String.fromCharCode(...pdf.subarray(offset, offset + 64))))
+    throw new Error("the PDF cannot be read: its cross-reference table has moved");
+}
+
+async function attachmentsOf(bytes) {
+  if (bytes.length > MAX_PDF_BYTES) throw new Error(`expected a PDF of at most ${MAX_PDF_BYTES} bytes, got more`);
+  const pdf = bytes.subarray(0, bytes.findLastIndex((byte) => byte !== 0) + 1); // some transfers pad a file
+  checkEnd(pdf);
   const { catalog } = await PDFDocument.load(pdf, { password: "", updateMetadata: false, parseSpeed: Infinity });
   if (!catalog) throw new Error("the PDF has no catalogue");
   const proofs = [];

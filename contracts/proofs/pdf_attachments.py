@@ -59,6 +59,7 @@ def read_attachments(pdf: bytes) -> Attachments:
     """Return the proof and the disclosures, unverified. Raises Malformed."""
     if len(pdf) > MAX_PDF_BYTES:
         raise Malformed("too_large", f"expected a PDF of at most {MAX_PDF_BYTES} bytes, got more")
+    pdf = pdf.rstrip(b"\0")  # some transfers pad a file
     if b"%%EOF" not in pdf[-_END_WITHIN_BYTES:]:
         raise Malformed("bad_pdf", "the end of the PDF is missing")
     limits = {f"{name}_maximum_output_length": MAX_PDF_BYTES for name in _FILTERS}

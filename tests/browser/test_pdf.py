@@ -50,7 +50,8 @@ def test_a_forged_page_gets_the_true_buyer_mass_and_verdict(page):
     report = report_on(page, forged())
     for language in ("en", "ru", "zh"):
         page.select_option("#language", language)
-        expect(report.locator(".page-warning")).to_have_text(translate(language, "verify.pageNotChecked"))
+        expect(report.locator(".page-warning")).to_contain_text(translate(language, "verify.pageNotChecked"))
+        expect(report).to_contain_text(translate(language, "verify.onlyMovements", mrns=sale().mrn))
         expect(report.locator(".banner strong")).to_have_text(translate(language, "box.verdict.no"))
         expect(report.locator("[data-box=consignee] strong")).to_have_text(BUYER)
         assert_same_boxes(report, forged(), language)
@@ -71,6 +72,10 @@ def test_a_missing_proof_damage_and_forgery_are_told_apart(page):
         expect(report, name).to_contain_text(answer)
         expect(report, name).not_to_contain_text("was not read within")
         expect(report.locator(".box")).to_have_count(0)
+
+
+def test_padding_is_no_damage(page):
+    expect(report_on(page, forged() + bytes(5000))).to_contain_text(BUYER)
 
 
 def test_it_verifies_after_qpdf_has_rewritten_it(page, tmp_path):

@@ -19,6 +19,7 @@ from comity._contracts.declaration.list_summary import listed_codes
 from comity._contracts.escort.account import balance_of
 from comity._contracts.escort.summary import witnesses
 from comity._contracts.escort.summary.witnesses import Observation
+from comity._contracts.escort.timeline import Reading
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.proofs.assessment.certificate import MAX_ITEMS_NAMED, _item_name, assess_certificate
 from comity._contracts.proofs.assessment.result import Assessment, Goods, Overview
@@ -229,8 +230,11 @@ class _Filler:
         if isinstance(story, RecordedHistory):
             if story.vehicle != rows[0][0]:
                 rows.append(self._number("vehicle", story.vehicle, self._t("box.later_vehicle")))
-            if story.timeline.trailer:
-                rows.append(self._number("trailer", story.timeline.trailer, self._t("field.trailer")))
+            at_border = dict(witnesses.equipment_at(story.record, crossing.crossed_ms if crossing else None))
+            for part, number, _ in self._facts:
+                if part == "trailer":
+                    note = "field.trailer" if number == at_border.get(part) else "box.later_trailer"
+                    rows.append(self._number(part, number, self._t(note)))
         return rows
 
     def _goods(self, ucr: str) -> Row:
@@ -257,7 +261,8 @@ class _Filler:
             return {key: [(self._t("box.not_shown"), "")] for key in ("loaded", "arrived", "difference")}
         arrivals = self._arrivals(story, crossing.crossed_ms)
         arrived: list[Row] = [
-            (self._mass(seen.goods_g if crossing.goods else None), self._weighed_by(seen)) for seen in arrivals
+            (self._mass(seen.goods_g) if crossing.goods else self._t("box.none"), self._weighed_by(seen))
+            for seen in arrivals
         ]
         reason = "box.not_crossed" if crossing.crossed_ms is None else "box.not_weighed"
         return {
@@ -270,7 +275,12 @@ class _Filler:
         return [seen for seen in self._observations if seen.goods_g is not None and seen.reading.authority == authority]
 
     def _weighed_by(self, seen: Observation) -> str:
-        return self._t("box.weighed_by", who=self._source(seen.source))
+        """Credit a scale only with what it read. The tare may be a yard's, and may include allowances."""
+        who = self._source(seen.source)
+        gross_g = seen.reading.mass_g
+        if gross_g is None or seen.goods_g is None or gross_g == seen.goods_g:
+            return self._t("box.weighed_by", who=who)
+        return self._t("box.net_of", who=who, gross=self._mass(gross_g), tare=self._mass(gross_g - seen.goods_g))
 
     def _loaded(self, story: RecordedHistory, crossing: Overview) -> Row:
         if not crossing.masses_g or "planned" in crossing.masses_g or story.state == "refused":
@@ -295,10 +305,12 @@ class _Filler:
         return official if official and official[0].goods_g == whole[-1].goods_g else official + whole[-1:]
 
     def _booked_differences(self, story: RecordedHistory, crossing: Overview) -> list[Row]:
+        # A load that is still whole on its truck is no difference.
+        is_whole = crossing.masses_g.keys() <= {"planned", "under_way"}
         rows: list[Row] = [
             (self._mass(mass_g), self._word("timeline.account", place))
             for place, mass_g in crossing.masses_g.items()
-            if place != "crossed"
+            if place != "crossed" and not is_whole
         ]
         if gained_g := story.timeline.supplement.gained_g:
             rows.append((self._mass(gained_g), self._t("timeline.balance.gained")))
@@ -323,7 +335,7 @@ class _Filler:
         tare_g = reading.tare_g or story.record.extension.tare_g
         is_comparable = timeline.lots and not _amendment_times_ms(story, ("tare_g",))
         if tare_g and is_comparable and (allowed_g := (reading.mass_g or 0) - tare_g - (reading.goods_g or 0)):
-            rows.append((self._signed_mass(allowed_g), self._t("box.of_vehicle")))
+            rows.append((self._t("box.vehicle_differs", mass=self._signed_mass(allowed_g)), self._t("box.of_vehicle")))
         return rows or [(self._t("box.none"), "")]
 
     def _signed_mass(self, mass_g: int) -> str:
@@ -338,17 +350,28 @@ class _Filler:
             return
         verdicts = {each.statement: each.verdict or "open" for each in story.timeline.findings if each.kind == "mass"}
         for reading, source, _ in self._observations:
-            goods_g = reading.goods_g and witnesses.without_placeholder(story.record, reading.goods_g)
-            lines = [self._t("box.repeated") if source == witnesses.REPEATED else self._mass(goods_g)]
+            lines = [self._t("box.repeated")] if source == witnesses.REPEATED else self._scale_lines(reading)
             lines += [self._word("verdict", verdicts[reading.statement])] if reading.statement in verdicts else []
-            signer = self._check(reading.event, reading.happened_ms, reading.authority, reading.by, source)
+            signer = self._check(_step_of(reading), reading.happened_ms, reading.authority, reading.by, source)
             yield *signer, "\n".join(lines)
+
+    def _scale_lines(self, reading: Reading) -> list[str]:
+        lines = [] if reading.mass_g is None else [self._mass(reading.mass_g)]
+        if reading.tare_g:
+            lines.append(self._t("box.tare", mass=self._mass(reading.tare_g)))
+        return lines or [NOTHING]
 
     def _check(self, event: str, at_ms: int, authority: str, by: str, source: str = witnesses.NOT_SHOWN) -> Row:
         role = self._service(authority) if source == witnesses.REPEATED else self._source(source)
         step = self._word("box.step" if f"box.step.{event}" in catalogue("verify") else "event.escort", event)
         signer = ", ".join(filter(None, (self._names.get(by), by)))
         return step, self._local_time(at_ms, authority), f"{role}\n{signer}"
+
+
+def _step_of(reading: Reading) -> str:
+    if reading.event != "read":
+        return reading.event
+    return "tare" if reading.tare_g else "weighing" if reading.mass_g else "read"
 
 
 def _amendment_times_ms(story: RecordedHistory, fields: tuple[str, ...]) -> list[int]:

@@ -69,7 +69,7 @@ def witnessed_facts(record: Movement) -> tuple[WitnessedFact, ...]:
     # A timeline that was derived from a record of `escort` 3 or earlier does not know who planned the movement.
     has_history = record.timeline is not None and bool(timeline.steps and timeline.steps[0].by)
     is_complete = has_history and len(timeline.readings) < MAX_READINGS_KEPT
-    parts = [("mass", ""), *_equipment(record, crossing_time_ms(record)), *_equipment(record, None)]
+    parts = [("mass", ""), *equipment_at(record, crossing_time_ms(record)), *equipment_at(record, None)]
     parts += [("seal", seal.id) for seal in record.seals]
     facts = []
     for part, subject in dict.fromkeys(parts):
@@ -84,7 +84,7 @@ def unwitnessed_remarks(record: Movement) -> Iterator[Remark]:
     crossed_ms = crossing_time_ms(record)
     if not tare_basis or crossed_ms is None:
         return
-    attested = _equipment(record, crossed_ms) if tare_basis == ATTESTED else []
+    attested = equipment_at(record, crossed_ms) if tare_basis == ATTESTED else []
     for part, subject, witness in witnessed_facts(record):
         if part == "mass" and witness in (TRADE, NOT_SHOWN):
             yield from classified("mass", "trade_only")
@@ -139,7 +139,7 @@ def _role_of(reading: Reading, earlier: Iterable[Reading], roles: dict[str, str]
     return roles.get(reading.by, NOT_SHOWN)
 
 
-def _equipment(record: Movement, time_ms: int | None) -> list[tuple[str, str]]:
+def equipment_at(record: Movement, time_ms: int | None) -> list[tuple[str, str]]:
     """Return the parts of the combination at a time, or with None the present ones."""
     timeline = timeline_of(record)
     later = [amended for amended in timeline.amendments if time_ms is not None and amended.happened_ms > time_ms]

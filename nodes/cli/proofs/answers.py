@@ -31,8 +31,11 @@ def echo_proven_boxes(found: Verification, language: str) -> None:
     from comity._api.documents.certificates.boxes import proven_boxes
 
     click.secho(f"\n  {translate(language, 'verify.pageNotChecked')}", fg="yellow", bold=True)
+    proven = proven_boxes(found, language)
+    scope = translate(language, "verify.onlyMovements", mrns=", ".join(proven))
+    click.secho(f"  {scope}", fg="yellow", bold=True)
     click.secho(f"\n  {translate(language, f'box.verdict.{found.assessment.in_order}')}", bold=True)
-    for mrn, boxes in proven_boxes(found, language).items():
+    for mrn, boxes in proven.items():
         click.echo(f"  {translate(language, 'box.number')} {mrn}")
         for box in boxes:
             click.echo(f"  {box.number:>2} {box.label}")

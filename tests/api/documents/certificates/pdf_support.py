@@ -100,6 +100,10 @@ def _with_packed_files(*contents):
 REFUSED = {
     "scan": (forged_page, "no_proof"),
     "cut short": (lambda: true_pdf()[:-2000], "unreadable"),
+    "empty": (bytes, "unreadable"),
+    "line ends": (lambda: true_pdf().replace(b"\n", b"\r\n"), "unreadable"),
+    "prefixed": (lambda: b"\xef\xbb\xbf\r\n" + true_pdf(), "unreadable"),
+    "oversized": (lambda: true_pdf().ljust(MAX_PDF_BYTES + 2, b"\0"), "unreadable"),
     "noise": (lambda: b"%PDF-1.7\n" + random.Random(1).randbytes(100_000) + b"\n%%EOF", "unreadable"),
     "bomb": (lambda: _with_packed_files(bytes(2 * MAX_PDF_BYTES)), "unreadable"),
     "two bombs": (lambda: _with_packed_files(*[bytes(MAX_PDF_BYTES // 2)] * 2), "unreadable"),

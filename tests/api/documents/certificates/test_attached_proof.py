@@ -52,6 +52,17 @@ def test_a_forged_page_gets_the_true_buyer_mass_and_verdict(command, language):
     assert translate(language, "answer.authentic.yes") not in shown
 
 
+def test_a_merged_pdf_names_the_only_movement_that_it_proves(command, tmp_path):
+    post = WitnessedPost()
+    (tmp_path / "other.pdf").write_bytes(certificate_pdf(POLICY, post.certificate(post.crossing()), annex=False))
+    merged = rewritten(tmp_path, ("--pages", "in.pdf", "other.pdf", "--"))
+    assert translate("en", "verify.onlyMovements", mrns=sale().mrn) in command(merged, "--brief").output
+
+
+def test_padding_is_no_damage():
+    assert verified(true_pdf() + bytes(5000)).assessment.authentic
+
+
 def test_programs_get_the_boxes_too(command):
     result = command(true_pdf(), "--json")
     (report,) = json.loads(result.stdout)["proofs"]

@@ -15,12 +15,14 @@ from tests.browser.modules_support import assert_same_answers, run
 from tests.contracts.crossings import POLICY
 from tests.contracts.escort.v4.post_support import box
 
-CHINA = "weighed by: Customs of China"
-YARD = "weighed by: Yard, not customs"
+CHINA = "weighed by: Customs of China; less 15,000 kg booked as tare"
+YARD = "weighed by: Yard, not customs; less 15,000 kg booked as tare"
 UNWEIGHED = {"mass_g": None, "not_weighed": "out of order"}
 TRIPS = {
     "ordinary": {},
     "coal": {"hs": "270112", "entry": {"mass_g": 44_150_000}, "yard_kg": 44_150},
+    "not unloaded": {"hs": "270112", "entry": {"mass_g": 44_150_000}, "arrives": False},
+    "new trailer": {"amend": {"trailer": "KZ/99KLM16", "reason": "A broken axle"}, "arrives": False},
     "yard differs": {"yard_kg": 44_900},
     "fuel": {"manned": True, "border": {"mass_g": 45_300_000}, "yard_kg": None},
     "unweighed": {"border": UNWEIGHED, "yard_kg": None},
@@ -50,13 +52,22 @@ def filled(name):
 @pytest.mark.parametrize(
     ("name", "arrived", "difference"),
     [
-        ("ordinary", [f"30,000 kg | {CHINA}"], ["None"]),
-        ("coal", [f"29,150 kg | {CHINA}"], ["-850 kg | within the tolerance"]),
-        ("yard differs", [f"30,000 kg | {CHINA}", f"29,900 kg | {YARD}"], ["-100 kg | within the tolerance"]),
+        ("ordinary", [f"30,000 kg | 45,000 kg {CHINA}"], ["None"]),
+        ("coal", [f"29,150 kg | 44,150 kg {CHINA}"], ["-850 kg | within the tolerance"]),
+        (
+            "yard differs",
+            [f"30,000 kg | 45,000 kg {CHINA}", f"29,900 kg | 44,900 kg {YARD}"],
+            ["-100 kg | within the tolerance"],
+        ),
+        ("not unloaded", [f"29,150 kg | 44,150 kg {CHINA}"], ["-850 kg | within the tolerance"]),
         ("unweighed", ["Not weighed"], ["Not known"]),
-        ("yards only", [f"30,000 kg | {YARD}"], ["None"]),
-        ("bags", [f"30,000 kg | {CHINA}"], ["See the remarks"]),
-        ("container", [f"– | {CHINA}"], ["-20 kg | within the tolerance"]),
+        ("yards only", [f"30,000 kg | 45,000 kg {YARD}"], ["None"]),
+        ("bags", [f"30,000 kg | 45,000 kg {CHINA}"], ["See the remarks"]),
+        (
+            "container",
+            ["None | 17,180 kg weighed by: Customs of China; less 17,200 kg booked as tare"],
+            ["-20 kg | within the tolerance"],
+        ),
     ],
 )
 def test_the_arrival_is_a_weighing_with_its_source(name, arrived, difference):
@@ -66,13 +77,33 @@ def test_the_arrival_is_a_weighing_with_its_source(name, arrived, difference):
 
 def test_an_allowance_for_fuel_is_printed_with_the_difference():
     rows, _ = filled("fuel")
-    assert sum(int(row.split()[0]) for row in rows["difference"]) == 300
-    assert "fuel" in rows["difference"][-1]
+    assert sum(int(row.removeprefix("Vehicle:").split()[0]) for row in rows["difference"]) == 300
+    assert rows["difference"][-1].startswith("Vehicle: +")
+
+
+def test_each_check_gives_what_its_scale_read():
+    rows, _ = filled("fuel")
+    cells = [row.split(" | ") for row in rows["checks"][:4]]
+    assert [(row[0], row[-1]) for row in cells] == [
+        ("Tare recorded", "tare 15,000 kg"),
+        ("Loading", "45,000 kg"),
+        ("At the exit", "45,300 kg"),
+        ("At the entry", "45,300 kg"),
+    ]
+    assert "45,300 kg weighed by: Customs of China" in rows["arrived"][0]
+
+
+def test_a_later_trailer_does_not_replace_the_one_that_crossed():
+    rows, _ = filled("new trailer")
+    assert rows["vehicle"][1:] == [
+        f"{TRAILER} | Trailer; matched the plan: Customs of both sides",
+        "KZ/99KLM16 | Trailer after the border; read by: Nobody",
+    ]
 
 
 def test_a_figure_that_the_connector_copies_is_not_that_of_customs():
     rows, _ = filled("yards only")
-    assert rows["loaded"] == [f"30,000 kg | {YARD}"]
+    assert rows["loaded"] == [f"30,000 kg | 45,000 kg {YARD}"]
     assert [row for row in rows["checks"] if "Customs of" in row and " kg" in row] == []
 
 

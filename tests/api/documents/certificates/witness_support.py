@@ -18,8 +18,8 @@ class WitnessedPost(NamedPost):
         attest(self, PLATE, 8_000)
         attest(self, TRAILER, 7_000)
 
-    def crossing(self, hs=MACHINES, containers=(), yard_kg=45_000, manned=False, ucr=None, **changes):
-        """`changes` replace fields at the `border`, at the `entry` or in `unload`, or add an `officer`'s reading."""
+    def crossing(self, hs=MACHINES, containers=(), yard_kg=45_000, manned=False, ucr=None, arrives=True, **changes):
+        """`changes` replace fields at the `border`, at the `entry` or in `unload`, or add `officer` or `amend`."""
         ucrs = [ucr or self.declare(hs=hs)] if hs else []
         mrn, plan = self.plan(ucrs, containers, vehicle=PLATE, trailer=TRAILER, burns_fuel=manned, empty=not hs or None)
         self.do("plan", KZ_SYSTEM, mrn, plan if hs else plan | {"partner": "cn-gacc"})
@@ -36,6 +36,10 @@ class WitnessedPost(NamedPost):
         if "officer" in changes:
             self.do("read", CN, mrn, changes["officer"])
         self.do("accept", FAR, mrn, at_border | changes.get("entry", {}))
+        if "amend" in changes:
+            self.do("amend", CN, mrn, changes["amend"])
+        if not arrives:
+            return mrn
         if hs:
             delivered = {"seals": seals, "mass_g": yard_kg and yard_kg * 1000}
             self.do("read", self.far_yard, mrn, delivered)
