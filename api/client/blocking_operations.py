@@ -236,6 +236,9 @@ class Operations:
         """Iterate over the list `/v1/NAME`, with any of its filters."""
         return self._pages(lambda cursor: self._driver._list_page(name, {**query, "cursor": cursor}))
 
+    def _gates(self, query: Mapping[str, object]) -> dict[str, Any]:
+        return self._run(self._driver.queried("/v1/gates", query))
+
     def _fleet(self, query: Mapping[str, object]) -> dict[str, Any]:
         return self._run(self._driver.queried("/v1/fleet", query))
 

@@ -236,6 +236,9 @@ class AsyncOperations:
         """Iterate over the list `/v1/NAME`, with any of its filters."""
         return self._pages(lambda cursor: self._driver._list_page(name, {**query, "cursor": cursor}))
 
+    async def _gates(self, query: Mapping[str, object]) -> dict[str, Any]:
+        return await self._run(self._driver.queried("/v1/gates", query))
+
     async def _fleet(self, query: Mapping[str, object]) -> dict[str, Any]:
         return await self._run(self._driver.queried("/v1/fleet", query))
 

@@ -68,6 +68,24 @@ def _print(session: Session, name: str, items: Iterable[View], limit: int, colum
     session.show({name: found[:limit], "more": bool(more)}, lines + more)
 
 
+def _lane_alerts(session: Session, post: str) -> list[str]:
+    from comity._api.client.exchange import NotFound, ProblemError
+    from comity._api.messages import Message, catalogue
+
+    try:
+        gates = session.client._gates({"post": post.upper() or None})["gates"]
+    except NotFound:  # only this side's customs sees them
+        return []
+    except ProblemError as error:
+        return [f"the alerts of lanes are not available: {error}"]
+    lines = []
+    for gate in gates:
+        code = f"gate.why.{gate['why']}"
+        parts = (Message(code) if code in catalogue() else gate["why"], gate["detail"], gate["movement"])
+        lines.append(printable_line(f"lane {gate['lane']}: {' '.join(filter(None, parts))}"))
+    return lines
+
+
 def _print_csv(header: list[str], rows: list[list[str]]) -> None:
     """Write masses as numbers, which a spreadsheet can add up, and no text as a formula."""
     from comity._api.tables.files import _FORMULA_START
@@ -116,7 +134,10 @@ def _to_do(item: View) -> str:
 @click.option("--watch", is_flag=True, help="Show it again whenever it changes, until Ctrl-C.")
 @with_session
 def queue(session: Session, post: str, limit: int, watch: bool) -> None:
-    """Show what waits for you, in the order in which to serve it."""
+    """Show what waits for you, in the order in which to serve it.
+
+    An officer also gets the alerts of lanes, as warnings.
+    """
     columns: _Columns = {
         "KIND": lambda each: _KINDS.get(each["contract"], each["contract"]),
         "SUBJECT": lambda each: plain_subject(each["contract"], each["subject"]),
@@ -129,20 +150,23 @@ def queue(session: Session, post: str, limit: int, watch: bool) -> None:
     def fetch() -> list[View]:
         return list(islice(session.client._listed("work", {"post": post.upper() or None}), limit + 1))
 
-    def show(work: list[View]) -> None:
+    def show(work: list[View], alerts: list[str]) -> None:
         _print(session, "work", work, limit, columns, f"nothing waits for {session.participant}")
+        for alert in alerts:
+            click.echo(f"warning: {alert}", err=True)
 
     if not watch:
-        show(fetch())
+        show(fetch(), _lane_alerts(session, post))
         return
     shown = None
     with suppress(KeyboardInterrupt):
         while True:
             work = fetch()
+            alerts = _lane_alerts(session, post)
             # Records also change in what the table does not show, such as a truck's position.
-            if (rows := [[cell(each) for cell in columns.values()] for each in work]) != shown:
+            if (rows := [alerts, *([cell(each) for cell in columns.values()] for each in work)]) != shown:
                 click.clear()
-                show(work)
+                show(work, alerts)
                 shown = rows
             sleep(_WATCH_EVERY_S)
 
