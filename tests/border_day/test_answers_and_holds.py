@@ -191,3 +191,24 @@ async def test_a_late_no_takes_back_a_yes(lane):
     lane.hear("portal", answer="yes", plate=PLATE)
     lane.hear("portal", answer="no", plate=PLATE, stored=True)
     assert not await drives_in(lane, empty(lane.ledger, PLATE), 15)
+
+
+@pytest.mark.parametrize("named", ["CN/新G14??6", "?G14796", "新G14790"])
+async def test_an_alarm_that_nearly_names_a_truck_stops_it_at_every_lane(lane, tmp_path, named):
+    mrn = empty(lane.ledger, "CN/新G14796")
+    lane.hear("portal", answer="alarm", plate=named)
+    await after(lane, 1)
+    assert (await drives_in(Gate(lane.ledger, tmp_path, EXIT, "second"), mrn, 15), lane.ledger.open(mrn)) == (
+        False,
+        ["reported"],
+    )
+
+
+@pytest.mark.parametrize("is_under_way", [False, True])
+async def test_an_alarm_that_fits_no_movement_stops_the_truck_in_the_lane(lane, is_under_way):
+    for plate in (PLATE, BEHIND)[: 1 + is_under_way]:
+        empty(lane.ledger, plate)
+    lane.enter(grams(15), plate=[PLATE])
+    lane.hear("portal", answer="alarm", plate=BEHIND)
+    lane.hear("portal", answer="yes", plate=PLATE)
+    assert await opens(lane) == is_under_way

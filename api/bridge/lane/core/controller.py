@@ -62,7 +62,7 @@ from comity._api.bridge.lane.core.holds import halt_by_officer
 from comity._api.bridge.lane.core.matching import identifiers_to_look_up
 from comity._api.bridge.lane.core.movement_status import READ
 from comity._api.bridge.lane.core.online import OnlineJudge
-from comity._api.bridge.lane.core.readings import INTACT, DeviceReading
+from comity._api.bridge.lane.core.readings import ALARM, INTACT, DeviceReading
 from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.core.state import AsideTruck, LaneState, Notice, Opening
 from comity._api.bridge.lane.core.tracker import VisitTracker
@@ -205,6 +205,8 @@ class LaneCore:
                 lane.log(f"{read.device}: ignoring a message that {why}")
         if read.answer:
             notices.take_answer(lane, read, is_old=is_old)
+            if read.answer == ALARM and self.state.waiting is not None and self.state.waiting.movement:
+                self._online.asked = None  # the truck must be matched with it before a proof counts
         elif not is_old:
             self._track(read)
 

@@ -33,7 +33,7 @@ _RECENT_PLATES: Final = 200
 
 def plates_to_look_up(lane: LaneContext, reported: str) -> list[str]:
     known = fitting(reported, lane.in_use.plates) or fitting(reported, lane.state.recent_plates)
-    return sorted(known or ([reported] if "/" in reported else []))
+    return sorted(known or ([reported.replace("?", "")] if "/" in reported else []))
 
 
 def identifiers_to_look_up(lane: LaneContext, visit: Visit) -> tuple[Identifier, ...]:

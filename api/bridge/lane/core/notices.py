@@ -10,8 +10,9 @@ reader has `required = true`, the lane signs no step and opens no barrier before
 - Of `yes` and `no`, the latest counts. A `yes` opens the barrier once, and must fit this truck alone. Without a plate,
   it does not count until the next truck has stopped on the scale, or the last one has been gone for ten seconds.
 - `alarm` becomes the finding `reported`, even if the truck backs out. No later `yes` removes it. Like `no`, it also
-  counts if its plate is one character off, and is no other open movement's. Without a plate, it counts for each truck
-  that it may be about, and for the next one if a vehicle leaves unread.
+  counts if its plate is one character off, and is no other open movement's. If it fits no open movement, it stops the
+  truck in the lane. Without a plate, it counts for each truck that it may be about,
+  and for the next one if a vehicle leaves unread.
 - Silence is no yes. From `escort` 8 on, an officer can stand in for a silent system, or for one whose alarm has been
   answered or fits no open movement: `comity movement read MRN --lane TERMINAL --stands-in-for NAME`. That counts for
   ten minutes.
@@ -26,7 +27,7 @@ from typing import Final
 
 from comity._api.bridge.alerts import Halt
 from comity._api.bridge.lane.core.context import LaneContext
-from comity._api.bridge.lane.core.plates import Relation
+from comity._api.bridge.lane.core.plates import Relation, fitting, plates_are_alike
 from comity._api.bridge.lane.core.readings import ALARM, NO, YES, DeviceReading, LaneReadings
 from comity._api.bridge.lane.core.state import Notice
 from comity._api.bridge.lane.core.visit import READING, Visit
@@ -84,6 +85,8 @@ def take_answer(lane: LaneContext, read: DeviceReading, *, is_old: bool) -> None
     elif read.answer == YES and gone is not None and gone.is_let_through and gone.has_plate(plate):
         add(lane, replace(notice, kind="visit", subject=gone.name))  # a repeat must not open the barrier twice
     else:
+        if read.answer == ALARM and not is_old and lane.state.waiting is not None:
+            notice.heard_during = lane.state.waiting.name
         add(lane, notice)
     if gone is not None:
         hand_over(lane, gone)
@@ -106,6 +109,13 @@ def _take_unnamed_answer(lane: LaneContext, notice: Notice) -> None:
         add(lane, replace(notice, kind="visit", subject=visit.name))
 
 
+def plates_of_alarm(lane: LaneContext, alarm: Notice) -> list[str]:
+    """Return the plates of the open movements that an alarm names, or else those that it nearly names."""
+    text = alarm.subject.removeprefix(READING)
+    in_use = lane.in_use.plates
+    return sorted(fitting(text, in_use) or (plate for plate in in_use if plates_are_alike(text, plate)))
+
+
 def claim(lane: LaneContext, alarm: Notice, mrn: str) -> None:
     """Give a movement its copy of an alarm. The original stays for a while, because it may be about another truck."""
     if mrn not in alarm.claimed_by:
@@ -115,13 +125,17 @@ def claim(lane: LaneContext, alarm: Notice, mrn: str) -> None:
 
 def claim_for(lane: LaneContext, visit: Visit) -> None:
     """Pass the alarms and figures of an identified truck on to its movement."""
+    is_present = visit is lane.state.waiting and not visit.gap_ms
     for notice in [*lane.state.notices]:
-        if notice.kind == "next" and visit is lane.state.waiting and not visit.gap_ms:
+        if notice.kind == "next" and is_present:
             notice.kind = "visit"
             notice.subject = visit.name
         relation = lane.concerns(notice.subject, visit) if notice.kind in ("plate", "visit") else Relation.OTHER
         if relation and notice.what == ALARM:
             claim(lane, notice, visit.movement)
+        elif is_present and notice.heard_during == visit.name and not plates_of_alarm(lane, notice):
+            notice.heard_during = ""
+            add(lane, Notice("mrn", visit.movement, ALARM, notice.source))
         elif relation is Relation.SAME and notice.what in FOR_FIGURES:
             notice.kind = "mrn"
             notice.subject = visit.movement
@@ -131,12 +145,14 @@ def hand_over(lane: LaneContext, visit: Visit) -> None:
     """Keep what speaks against a truck that leaves, under a name by which it will be known again."""
     if visit.movement:
         claim_for(lane, visit)
-    for notice in lane.state.notices:
+    for notice in [*lane.state.notices]:
         if notice.subject != visit.name or notice.what == YES or notice.claimed_by:
             continue
         if visit.movement or visit.plates:
             notice.kind = "plate"
             notice.subject = READING + (visit.vehicle if visit.movement else visit.plates[0].reported)
+            for reading in visit.plates[1:] if notice.what == ALARM else ():  # any of them may be the truck's
+                add(lane, replace(notice, subject=READING + reading.reported))
         elif notice.what == ALARM:
             notice.kind = "next"
             notice.subject = ""

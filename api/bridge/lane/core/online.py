@@ -71,6 +71,8 @@ class OnlineJudge:
             *(notice.subject for notice in state.notices),
             *(name for hold in state.holds.values() for name in hold.names),
         ]
+        if any(notice.heard_during == visit.name for notice in state.notices):
+            return True
         own = {READING + plate for view in views for plate in plates_of(view)}
         if any(name.startswith(READING) and name not in own and visit.concerns(name) for name in names):
             return True

@@ -12,6 +12,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 from enum import IntEnum
+from fnmatch import fnmatchcase
 from functools import lru_cache
 from typing import Final, cast
 
@@ -25,7 +26,7 @@ class Relation(IntEnum):
     """How sure it is that a name or a reading is a certain truck's."""
 
     OTHER = 0
-    NEAR = 1  # one character differs
+    NEAR = 1  # one character differs, or only those that were not read
     LIKELY = 2  # only characters that cameras confuse differ, or it fits another truck too
     SAME = 3
 
@@ -64,7 +65,14 @@ def compare(one: str, other: str) -> Relation:
         return Relation.SAME
     if first.translate(_LOOK_ALIKES) == second.translate(_LOOK_ALIKES):
         return Relation.LIKELY
+    if _fills_placeholders(one, other) or _fills_placeholders(other, one):
+        return Relation.NEAR
     return Relation.NEAR if is_near(first.rpartition("/")[2], second.rpartition("/")[2]) else Relation.OTHER
+
+
+def _fills_placeholders(reading: str, plate: str) -> bool:
+    pattern = "".join(character for character in reading.rpartition("/")[2] if character.isascii())
+    return "?" in pattern[1:] and fnmatchcase(_parts(plate)[2], pattern.replace("?", "*"))
 
 
 def plates_are_similar(one: str, other: str) -> bool:

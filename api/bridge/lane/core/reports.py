@@ -6,8 +6,8 @@ A seal that was reported broken or missing stays so for the visit, whatever is r
 an open seal be closed. If the truck backs out, stands behind another one or is in doubt, the lane signs the report by
 itself, for the movement that has this seal. It keeps trying for three days, also after a restart.
 
-An alarm or a broken seal that the lane cannot see on any record is in the officers' queue for eight hours. Lanes that
-seal loads or weigh empty trucks leave out the seals of no movement, because open seals lie about there.
+An alarm or a broken seal that the lane cannot see on any record is in the officers' queue for eight hours, while the
+lane runs. Lanes that seal loads or weigh empty trucks leave out the seals of no movement, which lie about there.
 """
 
 from __future__ import annotations
@@ -54,8 +54,10 @@ def _is_due(lane: LaneContext, notice: Notice) -> bool:
 def report_due(lane: LaneContext) -> None:
     for notice in due(lane):
         if notice.kind == "plate":
-            plates = plates_to_look_up(lane, notice.subject.removeprefix(READING))
-            lane.effects.append(LookUp("", tuple(("vehicle", plate) for plate in plates), notice))
+            plates = notices.plates_of_alarm(lane, notice) or plates_to_look_up(
+                lane, notice.subject.removeprefix(READING)
+            )
+            lane.effects.append(LookUp("", tuple(("vehicle", plate) for plate in plates[:_LOOK_UPS_PER_ROUND]), notice))
         elif notice.kind == "seal":
             lane.effects.append(LookUp("", (("seal", notice.subject),), notice))
         elif notice.what == ALARM:

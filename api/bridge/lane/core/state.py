@@ -26,6 +26,7 @@ class Notice:
     heard_ms: int = 0
     blocked_s: int = 0
     claimed_by: tuple[str, ...] = ()  # the movements that have got a copy of this alarm
+    heard_during: str = ""  # the visit that an alarm stops if its plate fits no open movement
     is_signed: bool = False
     looked_up_ms: int = 0
     unrecorded_ms: int = 0  # since when the officers are told that it is on no record

@@ -308,11 +308,13 @@ def _plate(value: Any, reading: ReaderConfig) -> DeviceReading:
     if not isinstance(value, str):
         raise Unreadable(f"expected a plate, got {type(value).__name__}")
     text = value.strip().translate(MISDECODED_PROVINCES).translate(LOOK_ALIKES)
-    characters = bare_plate(text)
+    characters = bare_plate(text.rpartition("/")[2])
     text = without_placeholders(text)
     is_guess = "/" not in text
     if is_guess:
-        text = with_country(text, (reading.country, *reading.more_countries) if reading.country else ())
+        # The country that is guessed for an answer is never shown or signed, so such a reader needs none.
+        country = reading.country or ("CN" if "answer" in reading.reads else "")
+        text = with_country(text, (country, *reading.more_countries) if country else ())
     if not text.lower().startswith("fleet/"):
         text = text.replace("-", "").replace(".", "")  # as some countries print them
     try:
@@ -324,9 +326,10 @@ def _plate(value: Any, reading: ReaderConfig) -> DeviceReading:
     if plate.replace("-", "") in _NOTHING_READ or (of != "fleet" and not any(map(str.isdigit, plate))):
         raise Unreadable(f"no plate was read: {value[:40]!r}")
     seen = LaneReadings(trailer=vehicle) if reading.of_trailer else LaneReadings(vehicle=vehicle)
-    if not is_guess or of == "fleet" or has_province(vehicle):
-        return DeviceReading(seen)
-    return DeviceReading(seen, reported={vehicle: characters if characters.replace("?", "") == plate else plate})
+    prefix = f"{of}/" if not is_guess or of == "fleet" or has_province(vehicle) else ""
+    return DeviceReading(
+        seen, reported={vehicle: prefix + (characters if characters.replace("?", "") == plate else plate)}
+    )
 
 
 def _entries(value: Any) -> list[Any]:

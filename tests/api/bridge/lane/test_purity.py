@@ -4,7 +4,19 @@ import ast
 
 from tests.releases import ROOT
 
-PURE = {"__future__", "collections", "copy", "dataclasses", "enum", "functools", "operator", "re", "typing", "comity"}
+PURE = {
+    "__future__",
+    "collections",
+    "copy",
+    "dataclasses",
+    "enum",
+    "fnmatch",
+    "functools",
+    "operator",
+    "re",
+    "typing",
+    "comity",
+}
 
 
 def test_the_core_neither_waits_nor_imports_what_does_io():
