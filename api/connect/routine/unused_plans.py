@@ -20,7 +20,7 @@ from collections.abc import Iterable
 
 from comity._contracts.declaration.record import load_declaration
 from comity._contracts.escort.changeover import timeline_of
-from comity._contracts.escort.record import REFUSED, Movement
+from comity._contracts.escort.record import LOADED, REFUSED, Movement
 from comity._contracts.escort.summary.remarks import declared_items
 from comity._contracts.escort.trip_request import Trip
 from comity._contracts.kernel.plain_record import load_plain
@@ -49,7 +49,10 @@ def due_ms(record: Movement, request: Trip) -> int:
 
 
 def was_cancelled_as_unused(record: Movement) -> bool:
-    return record.state == REFUSED and record.reason.endswith(CANCELLATION["reason"])
+    """An officer can type the same reason, so it does not count for a truck that was loaded or had a finding."""
+    timeline = timeline_of(record)
+    was_used = bool(timeline.findings) or any(step.what == LOADED for step in timeline.steps)
+    return record.state == REFUSED and record.reason.endswith(CANCELLATION["reason"]) and not was_used
 
 
 def may_replace(request: Trip, record: Movement, working: WorkingSet) -> bool:

@@ -9,7 +9,7 @@ import pytest
 from comity._api.client.receipt import Receipt
 from comity._api.connect.config import ROUTINE_STEPS, Routine, RoutineRule
 from comity._api.connect.followers.agenda import Agenda
-from comity._api.connect.routine import clerk, sampling
+from comity._api.connect.routine import clerk, sampling, unused_plans
 from comity._api.connect.store import Store
 from comity._contracts.corridors.in_force import pilot_corridor
 from tests.contracts import corridor as c
@@ -106,6 +106,12 @@ def test_an_unused_plan_is_cancelled_and_the_next_trip_needs_nobody(p):
         p.wait(days * DAY)
         assert (p.connect(), p.movement(unused).state) == ({}, state)
     assert p.depart(p.request(WHEAT)) == "started"
+
+
+def test_the_reason_for_unused_plans_does_not_free_a_loaded_truck(p):
+    mrn = p.trip(p.declare(), "sealed")
+    p.do("end", KZ, mrn, unused_plans.CANCELLATION)
+    assert sampling.is_kept_back(p.movement(mrn), p.now_ms)
 
 
 @pytest.mark.parametrize("why", ["off", "weighed in", "noted", "wanted later", "not routine"])
