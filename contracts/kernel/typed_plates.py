@@ -22,7 +22,8 @@ from comity._contracts.kernel.plates import parse_any_vehicle
 from comity._ledger.parsing.codes import LOOK_ALIKES, normalise_code
 
 _PROVINCE = "[京津冀晋蒙辽吉黑沪苏浙皖闽赣鲁豫鄂湘粤桂琼渝川贵云藏陕甘青宁新]"
-_CHINESE_PLATE = re.compile(f"{_PROVINCE}[A-Z][A-Z0-9]{{4,5}}[A-Z0-9挂港澳试超]")
+# The serial number never has the letters I and O.
+_CHINESE_PLATE = re.compile(f"{_PROVINCE}[A-Z][A-HJ-NP-Z0-9]{{4,5}}[A-HJ-NP-Z0-9挂港澳试超]")
 _KAZAKH_PLATE = re.compile("[0-9]{2,3}[A-Z]{2,3}(0[1-9]|1[0-9]|20)")
 _FLEET_NUMBER = re.compile("[A-Z]{3,}-[0-9]+")
 _CONTAINER = re.compile("[A-Z]{3}[UJZR]-?[0-9]{5}")

@@ -120,7 +120,7 @@ export const VEHICLE_ID =
 
 // These follow contracts/kernel/typed_plates.py, and a test compares the two.
 const PROVINCE = "[京津冀晋蒙辽吉黑沪苏浙皖闽赣鲁豫鄂湘粤桂琼渝川贵云藏陕甘青宁新]";
-const CHINESE_PLATE = new RegExp(`^${PROVINCE}[A-Z][A-Z0-9]{4,5}[A-Z0-9挂港澳试超]$`);
+const CHINESE_PLATE = new RegExp(`^${PROVINCE}[A-Z][A-HJ-NP-Z0-9]{4,5}[A-HJ-NP-Z0-9挂港澳试超]$`);
 const COUNTRIES_BEFORE_SPACE = ["CN", "KG", "KZ", "MN", "RU", "TJ", "UZ"];
 const PLATE_SEPARATORS = /[-.·•‧∙⋅・]/g;
 

@@ -49,7 +49,7 @@ def _identifier(text: str) -> str:
     from comity._api.bridge.lane.core.holds import EVERY_TRUCK
     from comity._contracts.kernel.identifiers import IdentifierError, parse_container, parse_mrn, parse_ucr
     from comity._contracts.kernel.identify import normalise_identifier
-    from comity._contracts.kernel.typed_plates import typed_vehicle
+    from comity._contracts.kernel.typed_plates import typed_equipment
 
     if text.lower() == EVERY_TRUCK:
         return EVERY_TRUCK
@@ -58,7 +58,7 @@ def _identifier(text: str) -> str:
         with suppress(IdentifierError):
             return normalise_identifier(parse, text[4:] if is_ucr else text)
     with suppress(IdentifierError):
-        return typed_vehicle(text)
+        return typed_equipment(text)
     raise click.UsageError(f"expected a plate such as KZ/778ABC18, an MRN, a container, ucr:UCR or all, got {text!r}")
 
 

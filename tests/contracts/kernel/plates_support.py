@@ -20,6 +20,7 @@ DOUBTS = {
     ("KZ/12KLM16", "trailer"): None,
     ("KZ/新G11111", "vehicle"): "plate.not_of_country",
     ("CN/G11111", "vehicle"): "plate.not_chinese",
+    ("CN/新G7O222", "vehicle"): "plate.not_chinese",
     ("CN/新G1234", "trailer"): "plate.not_chinese",
     ("CN/新G12345", "trailer"): "plate.not_of_trailer",
     ("CN/新G1234挂", "vehicle"): "plate.of_trailer",

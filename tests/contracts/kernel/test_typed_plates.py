@@ -1,9 +1,11 @@
 """Plates as people type them."""
 
+import click
 import pytest
 
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.typed_plates import plate_doubt, typed_equipment
+from comity._nodes.cli.bridges.outage import _identifier
 from tests.contracts.kernel.plates_support import DOUBTS, SPELLINGS
 
 
@@ -16,3 +18,9 @@ def test_a_plate_is_read_in_any_spelling_and_an_impossible_one_is_queried():
 def test_no_other_country_is_guessed(text):
     with pytest.raises(IdentifierError):
         typed_equipment(text)
+
+
+def test_an_outage_command_does_not_take_a_mistyped_container_for_a_fleet_number():
+    assert _identifier("bkt-0003") == "fleet/BKT-0003"
+    with pytest.raises(click.UsageError):
+        _identifier("CSQU-3054384")
