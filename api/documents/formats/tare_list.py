@@ -7,7 +7,7 @@ A list has one tractor, trailer or container in each row. The headings may also 
 | column | content |
 | --- | --- |
 | `plate` | [the plate](#plates), or a container's number |
-| `tare` | in kilograms, unless the heading or the cell names another unit |
+| `tare` | 1 to 40 t; in kilograms, unless the heading or the cell names another unit |
 | `country`, `tag` | optional: the plate's country, and the vehicle's radio tag |
 | `type` | required for a container, such as `45G1` |
 
@@ -51,6 +51,8 @@ _HEADINGS = {
     "type": ("type", "containertype", "тип", "типконтейнера", "түрі", "类型", "箱型"),
 }
 _TYPES = {described.name: described.type for described in SCHEMAS["equipment.register"].fields}
+# The ledger takes more, but among hundreds of rows nobody sees that a zero is missing or doubled.
+_USUAL_TARES_G = range(1_000_000, 40_000_001)
 
 
 def _without_unit(heading: str) -> str:
@@ -107,7 +109,15 @@ def _read_plate(listed: ListedTare, country: str, names: Names) -> Message | Non
 
 
 def _read_particulars(listed: ListedTare, row: ListRow, texts: dict[str, str]) -> Message | None:
-    values: dict[str, Any] = {"tare_g": _tare_g(texts.get("tare_g", ""), row.headings[row.columns["tare_g"]].text)}
+    if _is_tare_split(row):
+        return Message("tare_list.split_number")
+    heading = row.headings[row.columns["tare_g"]].text
+    tare_g = _tare_g(texts.get("tare_g", ""), heading)
+    if tare_g is None:
+        return Message("tare_list.bad_tare_g", got=f"{texts.get('tare_g', '')!r:.40} ({heading:.40})")
+    if tare_g not in _USUAL_TARES_G:
+        return Message("tare_list.unusual_tare", got=tare_g // 1000)
+    values: dict[str, Any] = {"tare_g": tare_g}
     if is_container(listed.subject):
         values["type"] = normalise_code(texts.get("type", "")).upper()
     elif "tag" in texts:
@@ -117,6 +127,13 @@ def _read_particulars(listed: ListedTare, row: ListRow, texts: dict[str, str]) -
             return Message(f"tare_list.bad_{name}", got=f"{texts.get(name, '')!r:.40}")
     listed.particulars = values
     return None
+
+
+def _is_tare_split(row: ListRow) -> bool:
+    """Between commas, an unquoted `8,4` becomes two cells, and pushes the row past its headings."""
+    cells = row.sheet.rows[row.number]
+    following = cells.get(row.columns["tare_g"] + 1)
+    return following is not None and following.text[:1].isdigit() and max(cells) > max(row.headings)
 
 
 def _tare_g(text: str, heading: str) -> int | None:

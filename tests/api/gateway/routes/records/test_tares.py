@@ -47,6 +47,7 @@ def test_every_column_of_the_consoles_template_is_read(headings):
         ("CSQU3054383,3900,", "bad_type"),
         ("新G1234,8200,", "not_chinese"),
         *((f"新G12345,{tare},", "bad_tare_g") for tare in ("8.2", "", "-8200", "8200 pcs", "(8200)")),
+        *((f"新G12345,{tare},", "unusual_tare") for tare in (840, 84000)),
         ("新G12345,8200,1.2E+23", "bad_tag"),
         ("新G12345,8200,\nCN/新g-12345,9200,", "repeated"),
         ("新G12345,8200,E280\n新G12346,8200,E280", "repeated"),
@@ -54,6 +55,14 @@ def test_every_column_of_the_consoles_template_is_read(headings):
 )
 def test_a_wrong_row_is_named(rows, code):
     assert {tare.problem.code.split(".")[1] for tare in read_tare_list(f"plate,tare,tag\n{rows}\n".encode())} == {code}
+
+
+def test_a_tare_in_tonnes_is_not_cut_at_its_comma():
+    rows = 'plate,tare (t)\n新G70240,8,4\n新G70241,"8,4",repainted\n新G70242,8400\n'
+    split, quoted, in_kilograms = read_tare_list(rows.encode())
+    assert split.problem.code == "tare_list.split_number"
+    assert quoted.particulars == {"tare_g": 8_400_000}
+    assert "tare (t)" in in_kilograms.problem
 
 
 def test_a_tractor_and_its_trailer_cannot_share_a_row():
