@@ -33,6 +33,7 @@ def placeholders(text):
 def nodes_of_sources():
     sources = {path: path.read_text() for folder in ("api", "nodes") for path in (ROOT / folder).rglob("*.py")}
     users = [text for path, text in sources.items() if "_api.messages" in text or path.parent.name == "messages"]
+    users.append((ROOT / "contracts/kernel/typed_plates.py").read_text())  # it returns codes for its callers to render
     return [node for text in users for node in ast.walk(ast.parse(text))]
 
 

@@ -124,7 +124,8 @@ def _read_particulars(listed: ListedTare, row: ListRow, texts: dict[str, str]) -
         values["tag"] = normalise_code(texts["tag"]).upper()
     for name, value in values.items():
         if not _TYPES[name].fits(value):
-            return Message(f"tare_list.bad_{name}", got=f"{texts.get(name, '')!r:.40}")
+            code = "tare_list.bad_tag" if name == "tag" else "tare_list.bad_type"
+            return Message(code, got=f"{texts.get(name, '')!r:.40}")
     listed.particulars = values
     return None
 
