@@ -212,3 +212,12 @@ async def test_an_alarm_that_fits_no_movement_stops_the_truck_in_the_lane(lane, 
     lane.hear("portal", answer="alarm", plate=BEHIND)
     lane.hear("portal", answer="yes", plate=PLATE)
     assert await opens(lane) == is_under_way
+
+
+async def test_a_new_movement_does_not_free_a_held_truck(tmp_path):
+    lane = Scene(tmp_path, required=("portal",))
+    lane.arrive()
+    await lane.after(6)
+    assert await lane.order("hold") == "done"
+    lane.ledger.on(lane.mrn, "discharged")
+    assert (await drives_in(lane, empty(lane.ledger, PLATE), 15), lane.alert.why) == (False, "stopped")

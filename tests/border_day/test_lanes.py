@@ -238,6 +238,12 @@ async def test_the_entry_accepts_no_equipment_that_no_customs_has_read(p, gate, 
         assert await opens(entry)
 
 
+def test_a_seal_that_the_unloading_does_not_list_is_missing(p):
+    mrn = trip(p, "arrived")
+    p.do("unload", CN, mrn, {"as_declared": True, "seals": [], "not_weighed": "later"})
+    assert [seal["state"] for seal in p.view(mrn)["seals"]] == ["missing"]
+
+
 async def test_a_neighbours_seal_is_not_applied_and_does_not_stop_the_neighbour(p, gate):
     first, second, lane = trip(p, "planned"), trip(p, "planned", vehicle="KZ/123XYZ02", trailer=None), gate(YARD)
     assert not await drives_in(lane, first, tare=15, seals=["HS2", "HS3"])

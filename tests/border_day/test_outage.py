@@ -108,7 +108,8 @@ async def test_a_light_truck_stays_out_even_if_it_comes_back_with_ballast_after_
     await x.leaves(mrn)
     assert not await drives_in(x.entry, mrn, 35)
     x.entry.start()
-    assert not await drives_in(x.entry, mrn)
+    for _ in range(2):
+        assert not await drives_in(x.entry, mrn)
     await x.reconnect(first)
     assert (x.custody(mrn), x.p.open(mrn), x.entry.link.said[-1]) == ("kz", ["mass"], ("read", False))
 

@@ -82,6 +82,17 @@ def test_both_halves_of_a_joint_configuration_must_confirm_a_read() -> None:
     assert [state.context for state in group.reads["k1"]] == [b"read"]
 
 
+def test_the_new_half_of_a_joint_configuration_alone_confirms_no_read() -> None:
+    group = Group(FOUR).elect("k1")
+    group.tick("k1", 2)
+    group.cut("k1", "l1", "c1")
+    steps = (ChangeStep(ChangeAction.ADD_VOTER, "l1", "kz"), ChangeStep(ChangeAction.REMOVE, "k2"))
+    group.nodes["k1"].propose_change(ConfigurationChange(steps))
+    group.nodes["k1"].read_index(b"read")
+    group.settle()
+    assert group.reads["k1"] == []
+
+
 def test_a_lost_heartbeat_is_resent() -> None:
     group = Group(FOUR).elect("k1")
     group.cut("k1")

@@ -251,10 +251,11 @@ class Simulation:
         """A lane that is dead or cut off is the gateway's to report."""
         drive = road.first
         is_blind = road.has("lost scale")  # its driver reports that
+        is_called = road.alerts.get("1") or any(alert and alert.why == "not_left" for alert in road.alerts.values())
         has_fault = any(device["fault"] for device in road.status["devices"])
         if self.ledger.is_down:
             self._unnoticed_s[road] = -GRACE_S
-        elif drive is None or not road.is_up or is_blind or has_fault or road.alerts.get("1"):
+        elif drive is None or not road.is_up or is_blind or has_fault or is_called:
             self._unnoticed_s[road] = 0
         elif road.confirmed.count(drive) > drive.calls.count("opened"):  # it has that long again to drive off
             drive.calls.append("opened")

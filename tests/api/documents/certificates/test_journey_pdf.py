@@ -11,6 +11,7 @@ from comity._contracts.corridors.file import format_corridor_file, parse_corrido
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.proofs.journey.file import encode_journey
 from comity._ledger.errors import Untrue
+from comity.verify import Context, proven_boxes, verify_file
 from tests.contracts.corridors_support import AMUR_FILE
 from tests.contracts.proofs.journey_support import CorridorLedger, citation, content
 
@@ -40,6 +41,14 @@ def test_the_first_page_has_the_result_and_each_certificate_follows(legs):
     assert sha256(whole).hexdigest() in rest[-1]
     assert "Checked: leg 1 of this journey" in " ".join(rest)
     assert "NOT CHECKED" not in " ".join(rest)
+
+
+def test_the_proven_boxes_leave_out_a_superseded_leg_and_no_other(legs):
+    policies, first, whole, _ = legs
+    pdf, _ = journey_pdf(policies, encode_journey([first, first, whole]))
+    boxes = str(proven_boxes(verify_file(pdf, "", Context(policies[0], 0, other_policies=(policies[1],)))))
+    for policy, leg in zip(policies, (first, whole), strict=True):
+        assert verify_file(leg, "", Context(policy, 0)).assessment.crossings[0].mrn in boxes
 
 
 def test_a_loss_is_printed_in_both_languages(legs):

@@ -223,6 +223,16 @@ async def test_a_revoked_key_is_refused_within_seconds(asking: Asking, state: st
         await asking.access.refresh_principal(principal)
 
 
+async def test_polling_does_not_keep_a_revoked_key_in_the_cache(asking: Asking) -> None:
+    key = asking.people[DECLARANT]
+    token = bearer(key, DECLARANT)
+    for _ in range(2):
+        await asking.access.authenticate(f"Bearer {token}")
+        enrol(asking.ledger, with_key_state(participant(DECLARANT, key, ("declarant",)), REVOKED))
+        asking.now_s += 0.6 * CACHE_TTL_S
+    assert await asking.refused(token) == "token_untrusted"
+
+
 async def test_setting_the_clock_back_does_not_extend_cached_access(asking: Asking) -> None:
     key = asking.people[DECLARANT]
     token = bearer(key, DECLARANT, iat=int(asking.now_s) - 200, exp=int(asking.now_s) + 60)

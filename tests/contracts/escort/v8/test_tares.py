@@ -5,7 +5,7 @@ import pytest
 from comity._contracts.equipment.record import attested_entry
 from comity._contracts.kernel.working_set import WorkingSet
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, KZ_SYSTEM, T, box, grams
+from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, KZ_SYSTEM, WHY, T, box, grams
 from tests.contracts.escort.v5.border_support import EMPTY
 from tests.contracts.escort.v8.customs_support import attest, colleague, in_order, remarks, second_answers
 
@@ -47,6 +47,13 @@ def test_an_answer_restores_the_attested_tare_or_needs_a_second_source(p, verdic
     weigh(p, mrn := p.trip(p.declare(), "planned", **TRUCK), 15.9)
     p.answer(KZ, mrn, verdict)
     assert (weigh(p, mrn, 15.9), p.view(mrn)["tare_g"], second_answers(p, mrn)) == ([], grams(tare), awaited)
+
+
+def test_a_tare_that_was_called_a_misreading_is_not_accepted_later(p):
+    weigh(p, mrn := p.trip(p.declare(), "planned", **TRUCK), 15.9)
+    p.answer(KZ, mrn, "misread")
+    p.do("amend", KZ, mrn, {"tare_g": grams(15.9), **WHY})
+    assert [finding["kind"] for finding in p.view(mrn)["finding_details"]] == ["tare", "tare"]
 
 
 def test_the_certificate_says_when_a_tare_is_not_attested(p):
