@@ -94,7 +94,7 @@ class AttachmentLimits:
     #: The folder for attachments.
     directory: Path
     #: The total [quota](docs/reference/storage.md#disk-space).
-    quota_bytes: _AttachmentLimit = 256 * 1024**3  # the tracks of 100 trucks that drive for all of `telemetry_days`
+    quota_bytes: _AttachmentLimit = 6 * 1024**4  # a busy post's photos and tracks, for as long as they are kept
     #: The quota of one participant.
     participant_quota_bytes: _AttachmentLimit = 4 * 1024**3
     #: How long tracks are kept.
@@ -102,6 +102,8 @@ class AttachmentLimits:
     #: How long envelopes, goods lists, documents and photos are kept.
     envelope_days: _AttachmentLimit = 5 * 366
     shared: SharedStorage | None = None
+    #: The share of the total quota, or of a smaller disk, that one lane may use if that exceeds a participant's quota.
+    terminal_share_percent: Annotated[int, Range(1, 100)] = 25
 
 
 class CopySource(NamedTuple):

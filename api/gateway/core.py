@@ -49,6 +49,7 @@ from comity._api.gateway.queries import fetch_visible_statement, may_see_entry
 from comity._api.gateway.reference_check import ReferenceChecker
 from comity._api.gateway.rejection_filter import RejectionFilter
 from comity._api.gateway.signed_holds import SignedHolds
+from comity._api.gateway.signer_monitor import SignerMonitor
 from comity._api.gateway.upstream.feed import EntryFeed
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.read_barrier import ReadBarrier
@@ -161,7 +162,8 @@ class Gateway:
             self.erasing.open_requests,
             self.attended.counts,
         )
-        self._health = GatewayHealth(config, pool, self.metrics, self.endings, _store_record)
+        signers = SignerMonitor(config.authority, self.access, store)
+        self._health = GatewayHealth(config, pool, self.metrics, self.endings, _store_record, signers)
         self.metrics._conditions.read = self._health.conditions
         stamps = folder if store is None or store.shared is None else store.shared
         self.metrics.read_backup_times = export_backup_times(stamps, self.metrics.registry)

@@ -12,6 +12,7 @@ from comity._api.gateway.expiry import ExpiryTime, _expiry_observations, _withou
 from comity._api.gateway.files.signed_rows import HOLDS
 from comity._api.gateway.metrics import GatewayMetrics
 from comity._api.gateway.post_monitor import PostMonitor
+from comity._api.gateway.signer_monitor import SignerMonitor
 from comity._api.gateway.upstream.pool import HEALTH_INTERVAL_S, ValidatorPool
 from comity._api.protocol.conditions import Condition, ConditionTracker, Observation, merged, of_earlier_release
 from comity._api.runtime.store_record import StoreRecord
@@ -46,7 +47,9 @@ class GatewayHealth:
         metrics: GatewayMetrics,
         endings: Sequence[ExpiryTime],
         record: StoreRecord | None,
+        signers: SignerMonitor,
     ) -> None:
+        self._signers = signers
         self._record = record
         self._config = config
         self._pool = pool
@@ -62,7 +65,7 @@ class GatewayHealth:
         probe: asyncio.Task[None] | None = None
         while True:
             if probe is None or probe.done():  # it is not awaited, because a failing disk may never answer
-                probe = asyncio.create_task(asyncio.to_thread(self._probe_store))
+                probe = asyncio.create_task(self._probe())
             await self._metrics._refresh()
             for _ in range(_CHECKS_PER_STORAGE_PROBE):
                 self.conditions()
@@ -83,6 +86,10 @@ class GatewayHealth:
     def without_validators(self) -> str:
         why = "; ".join(f"{name}: {reason}" for name, reason in sorted(self._pool.unreachable.reasons.items()))
         return f"no validator of {self._config.authority} answers this gateway{' (' + why + ')' if why else ''}"
+
+    async def _probe(self) -> None:
+        await asyncio.to_thread(self._probe_store)
+        await self._signers.poll(self.post.signers())
 
     def _probe_store(self) -> None:
         """Notice a folder that has gone since the start. The cause is shown to anybody, so it has no path."""
@@ -130,6 +137,7 @@ class GatewayHealth:
         name = self._config.name
         yield from _expiry_observations(self._endings, time.time_ns() // 1_000_000)
         yield from self.post.observations
+        yield from self._signers.observations
         if self._config.unbound_tokens:
             yield Observation(
                 "unbound_tokens", name, "it accepts read tokens that the other side's gateway could reuse"

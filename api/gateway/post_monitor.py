@@ -36,6 +36,18 @@ class PostMonitor:
             found.append({"name": each.name, "reachable": each.name in self._answering, "release": release})
         return found
 
+    def signers(self) -> dict[str, list[tuple[str, str]]]:
+        """Return the participant ids and key ids with which each running program signs."""
+        found = {
+            name: [(sample.labels.get("participant", ""), sample.labels.get("kid", "")) for sample in samples]
+            for name, history in self._answering.items()
+            if (samples := history.samples("program_signer"))
+        }
+        # Without `watched`, a new gateway waits for its enrolment in the console, which is routine.
+        if self._config.watched and (copying := self._config.copying):
+            found[self._config.name] = [(copying.participant, copying.key.public.kid.hex())]
+        return found
+
     async def run(self) -> None:
         while True:
             await self.poll()

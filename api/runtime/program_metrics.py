@@ -10,6 +10,12 @@ from prometheus_client import CollectorRegistry, Gauge, start_http_server
 from comity._contracts.release_history import current_release
 
 RELEASE_METRIC = "comity_program_release"
+_SIGNERS = Gauge("comity_program_signer", "1 for each key that it signs with", ["participant", "kid"], registry=None)
+
+
+def export_signer(participant: str, kid: bytes) -> None:
+    """Name a key of this process, which a watching gateway compares with the ledger."""
+    _SIGNERS.labels(participant, kid.hex()).set(1)
 
 
 def export_release(registry: CollectorRegistry) -> None:
@@ -23,6 +29,7 @@ def serving_metrics(host: str, port: int, registry: CollectorRegistry | None = N
     """Raises OSError if it cannot listen."""
     registry = registry or CollectorRegistry()
     export_release(registry)
+    registry.register(_SIGNERS)
     server, _ = start_http_server(port, host, registry)
     try:
         yield

@@ -208,6 +208,10 @@ class AttachmentIndex:
         rows = self._rows("SELECT kind, files, size_bytes, taken_bytes FROM usage WHERE sender = ?", sender)
         return {kind: _Usage(*totals) for kind, *totals in rows}
 
+    def _senders_above(self, taken_bytes: int) -> list[str]:
+        sql = "SELECT sender FROM usage WHERE sender != ? GROUP BY sender HAVING sum(taken_bytes) >= ?"
+        return [sender for (sender,) in self._rows(sql, ALL_SENDERS, taken_bytes)]
+
     def quota_locked(self) -> AbstractContextManager[object]:
         """Make the calls inside one transaction, during which no gateway reserves space. Lock the file first."""
         return self._database.transaction("quota")

@@ -147,7 +147,16 @@ class AttachmentService:
             elif kind is DOCUMENT and not is_copy:
                 await self._check_document_recipients(parse_document_header(data).boxes)
             async with self._writing:
-                return await in_file_thread(store.put, sha256, kind, principal.id, data, about, is_copy=is_copy)
+                return await in_file_thread(
+                    store.put,
+                    sha256,
+                    kind,
+                    principal.id,
+                    data,
+                    about,
+                    is_copy=is_copy,
+                    is_terminal="terminal" in principal.roles,
+                )
         except Malformed as error:
             raise Problem("bad_attachment", str(error)) from error
         except Untrue as error:

@@ -155,6 +155,14 @@ class AttachmentStore:
         of_quota, of_disk = max(0, self._limits.quota_bytes - self.used_bytes), self._blobs.free_bytes()
         return of_quota if of_disk is None else min(of_quota, of_disk)
 
+    def _terminal_quota_bytes(self) -> int:
+        """It is a share of the real space, so that one yard cannot fill a small disk either."""
+        share_bytes = (self.used_bytes + self.free_bytes) * self._limits.terminal_share_percent // 100
+        return max(share_bytes, self._limits.participant_quota_bytes)
+
+    def _senders_near_terminal_quota(self, percent: int) -> list[str]:
+        return self._index._senders_above(self._terminal_quota_bytes() * percent // 100)
+
     @property
     def damaged(self) -> int:
         """The number of files that were moved to `damaged/`, and have not been stored again."""
@@ -223,11 +231,12 @@ class AttachmentStore:
         about: str | None = None,
         *,
         is_copy: bool = False,
+        is_terminal: bool = False,
     ) -> bool:
         """Store a file durably. Return False if it was already stored.
 
         `about` is the subject of a file that does not name one itself. `is_copy` marks a copy from another gateway,
-        which is not limited by the participant's quota.
+        which is not limited by the participant's quota. A terminal has a larger quota.
 
         Raises Untrue if the hash differs, Malformed if the bytes are not valid for the kind, AttachmentDeleted,
         QuotaExceeded or OSError.
@@ -240,10 +249,11 @@ class AttachmentStore:
         kind.check(data)
         entry = AttachmentInfo(sha256, kind, by, int(self._clock()), len(data))
         subject = subject_in(kind, data) or about
+        quota_bytes = self._terminal_quota_bytes() if is_terminal else self._limits.participant_quota_bytes
         with self._index.locked(sha256):
             if not self._is_new(sha256):
                 return False
-            token = self._reserve(entry, is_copy=is_copy)
+            token = self._reserve(entry, quota_bytes, is_copy=is_copy)
             # Before the file, so that an erasure finds it even if this upload never finishes.
             if subject is not None:
                 self._index.add(sha256, subject)
@@ -266,13 +276,14 @@ class AttachmentStore:
             raise AttachmentDeleted(f"{sha256.hex()} was deleted at this gateway, and cannot be uploaded again")
         return True
 
-    def _reserve(self, entry: AttachmentInfo, *, is_copy: bool) -> bytes:
+    def _reserve(self, entry: AttachmentInfo, of_sender: int, *, is_copy: bool) -> bytes:
         """Reserve a file's space within the quotas, and return the token of the unsettled upload.
 
         The file is written later, so that no gateway waits for another's write. An interrupted upload keeps its space
         until it is settled, because its file may have arrived.
         """
-        index, of_sender, of_all = self._index, self._limits.participant_quota_bytes, self._limits.quota_bytes
+        index = self._index
+        of_all = self._limits.quota_bytes
         with index.quota_locked():
             if not is_copy and index.claimed_bytes(entry.sha256, entry.by) + entry.taken_bytes > of_sender:
                 raise QuotaExceeded(f"{entry.by} has used its quota of {of_sender} bytes at this gateway")
