@@ -31,6 +31,7 @@ class LedgerConfig:
     log: str
     policy: Path | None = None
     _other_gateways: tuple[str, ...] = ()
+    _gateway_ca: Path | None = None
 
     @property
     def _gateways(self) -> tuple[str, ...]:

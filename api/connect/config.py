@@ -158,6 +158,8 @@ class ConnectorConfig:
     # How long an early answer, or a message whose envelope has not arrived, waits before it is a dead letter.
     patience_s: Annotated[float, Key("patience_hours"), Range(0, 24 * 365, unit=3600)] = 72 * 3600.0
     routine: Routine | None = None
+    other_gateways: tuple[str, ...] = ()
+    gateway_ca: Path | None = None
 
     @property
     def tables_file(self) -> Path:

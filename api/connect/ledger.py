@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
+from pathlib import Path
 from typing import Any, TypeVar
 
 from comity._api.client.errors import UntrueAnswer
+from comity._api.client.failover import blocking_client_of
 from comity._api.client.http import Client, Retry, TokenSigner
 from comity._api.client.sender.runtime import run_blocking
 from comity._api.client.sender.trust import FollowedTrust
@@ -41,18 +43,20 @@ class Ledger:
         self._newest: tuple[bytes, Checkpoint] | None = None
 
     @classmethod
-    def open(cls, url: str, trust: bytes, participant: str, key: PrivateKey) -> Ledger:
-        """Connect to a gateway. Raises the client's errors, and Untrue if it serves another ledger."""
+    def open(
+        cls, urls: Sequence[str], trust: bytes, participant: str, key: PrivateKey, ca: Path | None = None
+    ) -> Ledger:
+        """Connect to any gateway. Raises the client's errors, and Untrue if it serves another ledger."""
         genesis = trust_policy(trust).genesis
         ours = genesis_sha256_of(genesis.encode())
-        with Client(url, retry=_RETRY) as plain:
+        with blocking_client_of(urls, ca, retry=_RETRY) as plain:
             status = plain.status()
         if status.get("genesis_sha256") not in (None, ours.hex()):
             raise Untrue("other_ledger", f"the gateway serves the ledger {status['genesis_sha256']}, not {ours.hex()}")
         signer = TokenSigner(
             key, participant=participant, origin=genesis.origin, authority=status["authority"], genesis_sha256=ours
         )
-        return cls(Client(url, signer=signer, retry=_RETRY), trust)
+        return cls(blocking_client_of(urls, ca, signer=signer, retry=_RETRY), trust)
 
     @property
     def policy(self) -> Policy:

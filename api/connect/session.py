@@ -27,6 +27,7 @@ from comity._api.connect.store import DataMismatchError, Store
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.ucr import _secret_of
+from comity._api.runtime.program_metrics import export_signer
 from comity._contracts.kernel.machine import SYSTEM
 from comity._contracts.registry.record import Participant
 from comity._ledger.algorithms import PrivateKey
@@ -51,7 +52,9 @@ class Session:
     @classmethod
     def open(cls, config: ConnectorConfig, secrets: Secrets) -> Session:
         """Raises the client's errors, and Untrue."""
-        ledger = Ledger.open(config.gateway, secrets.trust, config.participant, secrets.key)
+        export_signer(config.participant, secrets.key.public.kid)
+        urls = (config.gateway, *config.other_gateways)
+        ledger = Ledger.open(urls, secrets.trust, config.participant, secrets.key, config.gateway_ca)
         try:
             return cls(config, secrets, ledger, ledger.participant(config.participant))
         except BaseException:

@@ -9,6 +9,7 @@ Paths are relative to the file, and an unknown key is an error. [Numbers](#numbe
 | key | meaning |
 | --- | --- |
 | `gateway` | an address, or a list of one authority's gateways: the bridge stays with one until it fails |
+| `gateway_ca` | the file of the private CA that has issued their HTTPS certificates |
 | `authority`, `log` | the two names as `comity status` shows them |
 | `policy` | the trust file, which verifies finality and binds statements to its ledger |
 | `data` | a durable folder for messages and statements |
@@ -64,7 +65,7 @@ from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.config.declared import read_fields, read_table
 from comity._nodes.config.device_settings import read_login, read_tls_files
 from comity._nodes.config.table import ConfigTable, parse_address, read_config
-from comity._nodes.config.url import checked_url
+from comity._nodes.config.url import read_gateways
 from comity._nodes.config.url import read_url as read_url
 
 MAX_TRUCKS = 5000
@@ -128,8 +129,8 @@ def _has_misplaced_wildcard(level: str) -> bool:
 
 
 def read_ledger(table: ConfigTable) -> LedgerConfig:
-    urls = [checked_url(table, "gateway", each, "http://", "https://") for each in table.one_or_more_texts("gateway")]
-    return read_fields(LedgerConfig, table, gateway=urls[0], _other_gateways=tuple(urls[1:]))
+    urls, ca = read_gateways(table)
+    return read_fields(LedgerConfig, table, gateway=urls[0], _other_gateways=tuple(urls[1:]), _gateway_ca=ca)
 
 
 def read_broker(table: ConfigTable) -> Broker:

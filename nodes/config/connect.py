@@ -5,7 +5,7 @@
 Paths are relative to the file. Create the exchange folders yourself. [Numbers](#numbers) has the defaults and ranges.
 
 ```toml
-gateway = "https://gateway.customs.example"
+gateway = "https://gateway.customs.example"   # or a list; `gateway_ca` names the file of a private CA
 policy = "cn-gacc.trust"              # the trust file
 participant = "cn-gacc/system"
 key = "system.key"                    # or a pkcs11: URI
@@ -121,7 +121,7 @@ from comity._contracts.queries.kinds import UnknownKindError, select_kinds
 from comity._nodes.config.declared import read_fields, read_table
 from comity._nodes.config.routine import read_routine
 from comity._nodes.config.table import ConfigTable, read_config
-from comity._nodes.config.url import read_url
+from comity._nodes.config.url import read_gateways, read_url
 
 MAX_CHANNELS = 32
 _LEAST_SECRET_BYTES = 24  # as Standard Webhooks asks
@@ -136,13 +136,16 @@ def load_connector_config(path: str | Path) -> ConnectorConfig:
     file = Path(path).resolve()
     table = read_config(file)
     data = table.file("data")
+    urls, ca = read_gateways(table)
     config = read_fields(
         ConnectorConfig,
         table,
         {"participant": _participant, "metrics": lambda _, key: astuple(table.address(key))},
         without=("outputs", "inputs", "tables", "routine"),
         path=file,
-        gateway=read_url(table, "gateway", "http://", "https://"),
+        gateway=urls[0],
+        other_gateways=tuple(urls[1:]),
+        gateway_ca=ca,
         data=data,
         dead_letters=table.file("dead_letters") if "dead_letters" in table else data / "dead-letters",
     )

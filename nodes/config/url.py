@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import ssl
+from pathlib import Path
 from urllib.parse import urlsplit
 
 from comity._nodes.config.table import ConfigTable
@@ -20,3 +22,16 @@ def checked_url(table: ConfigTable, key: str, url: str, *begins: str) -> str:
     if not is_valid:
         raise table.fault(key, f"expected a URL that begins with {' or '.join(begins)}, got {url!r}")
     return url
+
+
+def read_gateways(table: ConfigTable) -> tuple[list[str], Path | None]:
+    """Read `gateway`, which is one address or several, and `gateway_ca`."""
+    urls = [checked_url(table, "gateway", url, "http://", "https://") for url in table.one_or_more_texts("gateway")]
+    if "gateway_ca" not in table:
+        return urls, None
+    ca = table.file("gateway_ca")
+    try:
+        ssl.create_default_context(cafile=ca)
+    except OSError as error:
+        raise table.fault("gateway_ca", f"{ca}: expected a CA's certificate as PEM: {error.strerror}") from error
+    return urls, ca

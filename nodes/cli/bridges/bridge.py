@@ -390,16 +390,19 @@ async def _run(
 
     from comity._api.bridge.counters import BridgeCounters
     from comity._api.bridge.drivers.mqtt import MqttListener
-    from comity._api.bridge.failover import client_of
     from comity._api.bridge.fleet.fleet import Fleet, InboxSigner
     from comity._api.bridge.fleet.inbox import Inbox
     from comity._api.bridge.fleet.runner import Bridge, OutboxSender
     from comity._api.bridge.fleet.unknown_alarms import UnknownAlarms
     from comity._api.bridge.fleet.watch import BROKER_GRACE_S, FleetWatch
     from comity._api.bridge.health import DeviceHealth
+    from comity._api.client.failover import client_of
     from comity._api.client.http import TokenSigner
+    from comity._api.runtime.program_metrics import export_signer
     from comity._nodes.cli.bridges.check import learn_ledger
 
+    for name, device in devices.items():
+        export_signer(name, device.key.public.kid)
     stopping = await _stop_event(for_s)
     counts = BridgeCounters(output.trouble)
     ledger = config.ledger
@@ -408,7 +411,7 @@ async def _run(
     except sqlite3.Error as error:
         stop(f"{config.data / INBOX}: {error}", EXIT_UNAVAILABLE)
     with closing(inbox):
-        async with client_of(ledger._gateways) as client:
+        async with client_of(ledger._gateways, ledger._gateway_ca) as client:
             for device in list(devices.values())[:1]:  # the devices share a folder, so one request serves all
                 await learn_ledger(device, client)
             links = {

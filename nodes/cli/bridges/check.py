@@ -236,7 +236,7 @@ def _check_gateway(
     what = f"gateway {redact(ledger.gateway)}"
     unchecked = BridgeCheckResult("enrolled", "not reached: needs the right gateway", reached=False)
     try:
-        with http.Client(ledger.gateway, retry=http.Retry(attempts=1)) as client:
+        with http.Client(ledger.gateway, verify=ledger._gateway_ca or True, retry=http.Retry(attempts=1)) as client:
             status = client.status()
     except http.ClientError as error:
         return [BridgeCheckResult(what, str(error), unavailable=True), unchecked]
@@ -275,7 +275,9 @@ def _enrolment_problem(ledger: LedgerConfig, name: str, key: PrivateKey, steps: 
 
     signer = http.TokenSigner(key, participant=name, origin=ledger.log, authority=ledger.authority)
     try:
-        with http.Client(ledger.gateway, signer=signer, retry=http.Retry(attempts=1)) as client:
+        with http.Client(
+            ledger.gateway, verify=ledger._gateway_ca or True, signer=signer, retry=http.Retry(attempts=1)
+        ) as client:
             enrolled = client.participant(name)["record"].get("steps") or steps
     except http.ClientError as error:
         return str(error)

@@ -199,19 +199,22 @@ async def _run(
 
 
 def _client(config: LaneConfig, device: Signer) -> AsyncClient:
-    from comity._api.bridge.failover import client_of
+    from comity._api.client.failover import client_of
     from comity._api.client.http import Retry, TokenSigner
     from comity._api.client.onboard import OnboardDevice
+    from comity._api.runtime.program_metrics import export_signer
 
     ledger = config.ledger
+    key = load_bridge_key(config.key)
+    export_signer(config.participant, key.public.kid)
     signer = TokenSigner(
-        load_bridge_key(config.key),
+        key,
         participant=config.participant,
         origin=ledger.log,
         authority=ledger.authority,
         genesis_sha256=device.genesis_sha256 if isinstance(device, OnboardDevice) else configured_ledger(ledger),
     )
-    return client_of(ledger._gateways, signer=signer, retry=Retry(attempts=1))
+    return client_of(ledger._gateways, ledger._gateway_ca, signer=signer, retry=Retry(attempts=1))
 
 
 def _listener(

@@ -5,9 +5,9 @@ import asyncio
 import httpx
 import pytest
 
-from comity._api.bridge.failover import Failover
+from comity._api.client.failover import BlockingFailover, Failover
 from comity._api.protocol.problems import Problem
-from comity.client import AsyncClient, NotFound, Retry
+from comity.client import AsyncClient, Client, NotFound, Retry
 
 
 def problem(code):
@@ -55,3 +55,12 @@ async def test_a_gateways_own_answer_stands():
     async with client_with(lambda: problem("not_found"), []) as client:
         with pytest.raises(NotFound):
             await client.status()
+
+
+@pytest.mark.parametrize("first", [refuse, lambda: problem("validators_unreachable")])
+def test_a_blocking_client_fails_over_too(first):
+    transports = map(httpx.MockTransport, (lambda _: first(), lambda _: problem("not_found")))
+    clients = [httpx.Client(base_url="http://gateway", transport=transport) for transport in transports]
+    client = Client("http://gateway.invalid", transport=BlockingFailover(clients), retry=Retry(1))
+    with client, pytest.raises(NotFound):
+        client.status()

@@ -1,0 +1,125 @@
+"""Gives a bridge or a connector one HTTP client for all its gateways. Their requests are all safe to repeat."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from contextlib import aclosing, closing
+from pathlib import Path
+from typing import Any
+
+import httpx
+
+from comity._api.client import blocking_operations, operations
+from comity._api.client.exchange import Reply, _media_type, problem_of
+from comity._api.client.http import AsyncClient, Client
+from comity._api.client.httpx_transport import _tls_verification
+from comity._api.client.sender.gateways import Gateways
+from comity._api.client.sender.verdicts import Verdict, classify, is_from_gateway
+from comity._api.runtime.proxies import httpx_mounts
+
+# A gateway that works gives these answers too.
+_ORDINARY_CODES = ("not_found", "not_final", "token_expired")
+
+
+def client_of(urls: Sequence[str], ca: Path | None = None, **options: Any) -> AsyncClient:
+    """Return a client that stays with a gateway while it works, and otherwise tries each of the others."""
+    if len(urls) == 1:
+        return AsyncClient(urls[0], verify=ca or True, **options)
+    clients = [httpx.AsyncClient(**_link_options(url, ca)) for url in urls]
+    return AsyncClient("http://gateway.invalid", transport=Failover(clients), **options)
+
+
+def blocking_client_of(urls: Sequence[str], ca: Path | None = None, **options: Any) -> Client:
+    if len(urls) == 1:
+        return Client(urls[0], verify=ca or True, **options)
+    clients = [httpx.Client(**_link_options(url, ca)) for url in urls]
+    return Client("http://gateway.invalid", transport=BlockingFailover(clients), **options)
+
+
+def _link_options(url: str, ca: Path | None) -> dict[str, Any]:
+    return {"base_url": url, "mounts": httpx_mounts(url), "verify": _tls_verification(ca or True, url)}
+
+
+class Failover(httpx.AsyncBaseTransport):
+    """Takes only the path from a request's address."""
+
+    def __init__(self, clients: Sequence[httpx.AsyncClient]) -> None:
+        self._gateways = Gateways(clients)
+
+    async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
+        links, first = self._gateways.links, self._gateways.position
+        failure: httpx.Response | httpx.HTTPError | None = None
+        for client in (*links[first:], *links[:first]):
+            try:
+                response = await client.send(_redirected(client, request), stream=True)
+                if _is_success(response):
+                    return response
+                async with aclosing(response):
+                    failure, works = _judge(response, await operations._read(response))
+                if works:
+                    return failure
+            except httpx.HTTPError as error:
+                failure = failure or error  # an answer tells more than its absence
+            except asyncio.CancelledError:  # a lane gives up on a silent gateway before httpx does
+                self._gateways.leave(client)
+                raise
+            self._gateways.leave(client)
+        if isinstance(failure, httpx.Response):
+            return failure
+        raise failure or httpx.ConnectError("there is no gateway")
+
+    async def aclose(self) -> None:
+        for client in self._gateways.links:
+            await client.aclose()
+
+
+class BlockingFailover(httpx.BaseTransport):
+    def __init__(self, clients: Sequence[httpx.Client]) -> None:
+        self._gateways = Gateways(clients)
+
+    def handle_request(self, request: httpx.Request) -> httpx.Response:
+        links = self._gateways.links
+        first = self._gateways.position
+        failure: httpx.Response | httpx.HTTPError | None = None
+        for client in (*links[first:], *links[:first]):
+            try:
+                response = client.send(_redirected(client, request), stream=True)
+                if _is_success(response):
+                    return response
+                with closing(response):
+                    failure, works = _judge(response, blocking_operations._read(response))
+                if works:
+                    return failure
+            except httpx.HTTPError as error:
+                failure = failure or error
+            self._gateways.leave(client)
+        if isinstance(failure, httpx.Response):
+            return failure
+        raise failure or httpx.ConnectError("there is no gateway")
+
+    def close(self) -> None:
+        for client in self._gateways.links:
+            client.close()
+
+
+def _redirected(client: httpx.Client | httpx.AsyncClient, request: httpx.Request) -> httpx.Request:
+    return client.build_request(
+        request.method,
+        request.url.raw_path.decode(),
+        headers={name: value for name, value in request.headers.items() if name != "host"},
+        content=request.content,
+        extensions=request.extensions,
+    )
+
+
+def _is_success(response: httpx.Response) -> bool:
+    return response.is_success and _media_type(response.headers) != "text/html"
+
+
+def _judge(response: httpx.Response, reply: Reply) -> tuple[httpx.Response, bool]:
+    """Return a refusal that can be read again, and whether it is that of a gateway that works."""
+    error = problem_of(reply)
+    works = is_from_gateway(error) and (classify(error) is not Verdict.TRY_AGAIN or error.code in _ORDINARY_CODES)
+    response.headers.pop("content-encoding", None)  # reading has decoded it
+    return httpx.Response(reply.status, headers=response.headers, content=reply.content), works
