@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import click
@@ -32,3 +35,17 @@ def claim_store(config: Path, folder: Path) -> None:
         stop(f"{folder}: {error.strerror or error}", EXIT_UNAVAILABLE)
     if record.trouble:
         click.echo(f"warning: {config.parent}: {record.trouble}", err=True)
+
+
+@contextmanager
+def keeping_owner(config: Path, folder: Path) -> Iterator[None]:
+    """Give what root writes to a store and its record to the store's owner, or on a new disk to that of `config`."""
+    owner = folder.stat() if folder.exists() and folder.stat().st_uid else config.stat()
+    try:
+        yield
+    finally:
+        if owner.st_uid and os.geteuid() == 0:
+            for top in filter(Path.exists, (folder.resolve(), StoreRecord.beside(config).path.parent)):
+                for _, _, names, descriptor in os.fwalk(top):
+                    for name in (".", *names):
+                        os.chown(name, owner.st_uid, owner.st_gid, dir_fd=descriptor, follow_symlinks=False)

@@ -9,7 +9,7 @@ the run exits with 3 and writes nothing. `--new` begins again.
 also saves [the state for auditors](docs/reference/audit.md#audit-one-period), by executing the month before. The run
 reads as the participant in `[attachments.copy]`. If there is none, add `--as` and `--key`.
 The [timers](docs/guides/repair.md#scheduled-backups) read `OPTIONS` from `/etc/comity/backup-NAME.conf`.
-If the gateway serves HTTPS, add `--gateway` with its public name.
+`comity install` writes that file, with all your gateways and their CA.
 
 **The attachments** are copied with their legal holds, erasures and log of openings. The copy queue, waiting vehicles
 and enrolment requests are not copied from shared storage.
@@ -60,7 +60,7 @@ import json
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import AbstractContextManager, closing, contextmanager, nullcontext
+from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, nullcontext
 from dataclasses import asdict
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -74,9 +74,11 @@ from comity._ledger.folders import is_vacant
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.archives.mirror import _Mirror, _recheck_option, _StopRequest
 from comity._nodes.cli.connection import gateway_option, signer_options
+from comity._nodes.cli.contexts.defaults import first_ready
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.cli.servers.move_in import exit_on_error, print_move_report
+from comity._nodes.cli.stores import keeping_owner
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
@@ -191,6 +193,7 @@ def _unconfirmed(place: Path | SharedState) -> str | None:
 @_config_option
 @click.option("--policy", "policy_path", type=_FILE, help="Your trust file. Default: `policy` in gateway.toml.")
 @gateway_option(required=False)
+@click.option("--fallback-gateway", "fallbacks", multiple=True, metavar="URL", help="Read here if it is not ready.")
 @signer_options
 @_recheck_option
 @_new_option
@@ -205,6 +208,7 @@ def backup_archive(
     as_json: bool,
     recheck: int,
     is_new: bool = False,
+    fallbacks: tuple[str, ...] = (),
 ) -> None:
     """Add the ledger's new entries to the verified archive in DIRECTORY, as `comity mirror --once` does.
 
@@ -227,6 +231,7 @@ def backup_archive(
         if gateway is None:
             address = local_address(Address(config.http_host, config.http_port))
             gateway = f"{'https' if config.public_tls else 'http'}://{address}"
+        gateway = first_ready((gateway, *fallbacks))
         began_s = int(time.time())
         mirror = _Mirror(
             directory, gateway, policy_path, None, participant_id, key, as_json, recheck, keeps_states=True
@@ -307,7 +312,7 @@ def backup_restore(
     """
     from comity._api.gateway.files import backup as _backup
 
-    with exit_on_error(), _opened(config_path) as (config, place):
+    with exit_on_error(), _opened(config_path) as (config, place), ExitStack() as stack:
         if isinstance(place, Path):
             plan = _backup.plan_restore(directory, place)
         else:
@@ -323,6 +328,7 @@ def backup_restore(
         if (is_attended or plan.needs_consent) and not has_consent and (as_json or not _agrees("Restore?")):
             raise Misuse("nothing was changed; --yes restores without asking")
         if isinstance(place, Path):
+            stack.enter_context(keeping_owner(config_path, place))
             with progress_bar("folders") as progress:
                 report = _backup.restore(directory, place, progress)
             _print(report, as_json)
@@ -411,13 +417,15 @@ def backup_confirm(
 
     This is the last question of `comity backup restore`, for scripts and for a gateway that keeps running.
     """
-    with exit_on_error(), _opened(config_path) as (_, place):
+    with exit_on_error(), _opened(config_path) as (_, place), ExitStack() as stack:
         if keep_missing + erase_missing + accept_loss + accept_store > 1:
             raise Misuse("expected at most one of --keep-missing and --erase-missing, or an --accept option alone")
         record = StoreRecord.beside(config_path)
         if (why := _missing_store(place, record)) is not None:
             if not accept_store:
                 raise Misuse(f"{why}. {CONDITION_TYPES['store_missing'].remedy}")
+            if isinstance(place, Path):
+                stack.enter_context(keeping_owner(config_path, place))
             _accept_store(place, record)
             return
         if accept_store:
