@@ -96,3 +96,10 @@ def test_systemd_accepts_the_unit_and_rates_its_exposure_low(kind: str, tmp_path
         assert result.returncode == 0, result.stdout + result.stderr
         # A key that it does not know is a warning to `verify`, and ignored when the node is started.
         assert "ignoring" not in result.stderr
+
+
+@pytest.mark.parametrize("path", sorted(UNITS.glob("*.service")), ids=lambda path: path.stem)
+def test_a_unit_sees_only_the_folder_of_its_own_program(path: Path) -> None:
+    text = path.read_text()
+    assert values(text, "TemporaryFileSystem") == [f"{HOME}:ro"]
+    assert values(text, "Bind(?:ReadOnly)?Paths") == re.findall(rf"{HOME}/\w+/%i", values(text, "ExecStart")[0])
