@@ -86,6 +86,10 @@ class StoreRecord:
             self.trouble = f"{RECORDS} cannot be written ({error.strerror}), so a missing store would go unnoticed"
 
 
+def is_store(folder: Path) -> bool:
+    return bool(_read(folder / _IDENTITY))
+
+
 def _read(path: Path) -> bytes:
     try:
         return path.read_bytes().strip()

@@ -10,6 +10,8 @@ Paths are relative to the file.
 | `folder` | its [folder](docs/reference/nodes.md#folders) with the keys; by default named like the authority |
 | `bundle` | the file from `make bundle`; without it, machines keep the program that is in `/opt/comity` |
 | `copy_from` | the other side's gateways, as `["cn-gacc=https://gateway.example"]` |
+| `peers` | the other side's validators that have moved, as `{ cn-gacc-1 = "198.51.100.7:7000" }` |
+| `gateway_ca` | the private CA of your gateways' HTTPS; your own, if one without `url` serves its `certificate.pem` |
 | `backup` | the gateway whose machine makes hourly backups in `/var/backups/comity` |
 | `monitoring` | the machine that gets `/etc/comity/prometheus.yaml`, with all targets and the alerts |
 | `listen_host` | where programs listen, if not at their machine's address |
@@ -88,6 +90,13 @@ class Program:
     def metrics(self) -> Address:
         return self.port(KINDS[self.kind].ports - 1)
 
+    @property
+    def serves_own_certificate(self) -> bool:
+        """Whether clients see the certificate that the authority's CA has issued, and not that of a proxy."""
+        is_direct = self.url == f"https://{self.address}"
+        tls = self.settings.get("public_tls")
+        return isinstance(tls, dict) and tls.get("certificate") == "certificate.pem" and is_direct
+
     def port(self, offset: int) -> Address:
         return Address(self.address.host, self.address.port + offset)
 
@@ -100,6 +109,8 @@ class Installation:
     folder: Path
     bundle: Path | None
     copy_from: tuple[str, ...]
+    peers: dict[str, Address]
+    gateway_ca: Path | None
     backup: str
     monitoring: str
     listen_host: str
@@ -125,6 +136,9 @@ class Installation:
     def urls(self) -> list[str]:
         return list(dict.fromkeys(each.url for each in self.of_kind("gateways")))
 
+    def context(self, role: str) -> str:
+        return f"{self.country.lower()}-{role}"
+
     def listening(self, address: Address) -> Address:
         return Address(self.listen_host or address.host, address.port)
 
@@ -139,6 +153,7 @@ def load_installation(path: Path) -> Installation:
     programs = _programs(table, machines)
     gateways = tuple(each.name for each in programs if each.kind == "gateways")
     founder_key = folder / "authorities" / authority / "registrar.key"
+    own_ca = founder_key.with_name("ca.pem") if any(program.serves_own_certificate for program in programs) else None
     installation = Installation(
         path=path,
         authority=authority,
@@ -146,6 +161,8 @@ def load_installation(path: Path) -> Installation:
         folder=folder,
         bundle=table.file("bundle") if "bundle" in table else None,
         copy_from=table.texts("copy_from") if "copy_from" in table else (),
+        peers=_peers(table.subtable("peers")) if "peers" in table else {},
+        gateway_ca=table.file("gateway_ca") if "gateway_ca" in table else own_ca,
         backup=table.choice("backup", gateways) if "backup" in table else "",
         monitoring=table.choice("monitoring", tuple(machines)) if "monitoring" in table else "",
         listen_host=_host(table, "listen_host") if "listen_host" in table else "",
@@ -174,6 +191,10 @@ def _host(table: ConfigTable, key: str) -> str:
 
 def _machines(table: ConfigTable) -> dict[str, str]:
     return {name: _host(table, name) for name in _names(table)}
+
+
+def _peers(table: ConfigTable) -> dict[str, Address]:
+    return {name: table.address(name) for name in _names(table)}
 
 
 def _programs(table: ConfigTable, machines: dict[str, str]) -> tuple[Program, ...]:

@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from comity._nodes.setup.installation.changes import Changes
 
 _FOLDER = click.Path(path_type=Path, file_okay=False, exists=True)
+_PATH = click.Path(path_type=Path)
 _file = click.argument("file", type=click.Path(path_type=Path, dir_okay=False))
 _json = click.option("--json", "as_json", is_flag=True, help="Print the changes as JSON.")
 
@@ -27,7 +28,7 @@ _json = click.option("--json", "as_json", is_flag=True, help="Print the changes 
 def install() -> None:
     """Install a whole post from one file (docs/reference/installation.md).
 
-    Exit status: 0 success, 1 the ledger refuses, 2 the file is wrong, 3 a file or the network is unavailable.
+    Exit status: 0 success, 1 the ledger refuses, 2 the file is wrong, 3 a file or a service is unavailable.
     """
 
 
@@ -60,13 +61,27 @@ def install_apply(file: Path, as_json: bool) -> None:
 @click.argument("folder", type=_FOLDER)
 @click.option("--program", type=_FOLDER, help="The installation at which /opt/comity is to point.")
 @click.option("--dry-run", is_flag=True, help="Only show the changes.")
+@click.option("--replace", multiple=True, type=_PATH, help="Take the folder's version of this file of the machine.")
+@click.option("--keep", multiple=True, type=_PATH, help="Keep the machine's changes to this file in a conflict.")
+@click.option("--go-back", is_flag=True, help="Install a folder that does not follow the installed one.")
 @_json
-def install_machine(folder: Path, program: Path | None, dry_run: bool, as_json: bool) -> None:
+def install_machine(
+    folder: Path,
+    program: Path | None,
+    dry_run: bool,
+    as_json: bool,
+    replace: tuple[Path, ...] = (),
+    keep: tuple[Path, ...] = (),
+    go_back: bool = False,
+) -> None:
     """Install a machine's FOLDER here, and start its services. The folder's install.sh runs this, as root."""
     from comity._nodes.setup.installation.machine import Host, MachinePlanner
+    from comity._nodes.setup.installation.reconcile import Reconciler
 
+    reconciler = Reconciler([path.absolute() for path in replace], [path.absolute() for path in keep])
     with _reporting_errors():
-        _carry_out(MachinePlanner(folder, program and program.absolute(), Host()).plan(), as_json, dry_run=dry_run)
+        planner = MachinePlanner(folder, program and program.absolute(), Host(), reconciler, go_back=go_back)
+        _carry_out(planner.plan(), as_json, dry_run=dry_run)
 
 
 @contextmanager
@@ -79,15 +94,22 @@ def _planned(file: Path) -> Iterator[Changes]:
 
     site = load_installation(file)
     if not is_founded(site):
+        for url in site.urls:
+            # The CA is lost with the folder. Nothing secret is sent, and the answer can only stop this run.
+            if _status(url, verify=False).get("authority") == site.authority:
+                advice = f"restore the whole of {site.folder} from its backup, or correct `folder`"
+                stop(f"{site.authority} is already founded, and its gateway answers at {url}: {advice}", EXIT_USAGE)
         yield plan_founding(site)
         return
     faults = []
+    verify = site.gateway_ca or True
     for url in site.urls:
-        if fault := _why_not_ready(url):
-            faults.append(f"{url}: {fault}")
+        status = _status(url, verify=verify)
+        if not status["ready"]:
+            faults.append(f"{url}: {status['state'] or 'not ready'}")
             continue
         with connect(
-            url, participant=site.registrar, key=private_key(site.registrar_key), trust=site.trust
+            url, participant=site.registrar, key=private_key(site.registrar_key), trust=site.trust, verify=verify
         ) as registrar:
             yield Planner(site, LedgerView(registrar)).plan()
         return
@@ -96,15 +118,14 @@ def _planned(file: Path) -> Iterator[Changes]:
     yield changes
 
 
-def _why_not_ready(url: str) -> str:
+def _status(url: str, *, verify: Path | bool) -> dict[str, Any]:
     from comity._api.client import http
 
     try:
-        with http.Client(url, retry=http.Retry(attempts=1)) as client:
-            status = client.status()
+        with http.Client(url, retry=http.Retry(attempts=1), verify=verify) as client:
+            return client.status()
     except http.ClientError as error:
-        return str(error)
-    return "" if status["ready"] else str(status["state"] or "not ready")
+        return {"ready": False, "state": str(error)}
 
 
 @contextmanager
@@ -135,9 +156,14 @@ def _carry_out(changes: Changes, as_json: bool, *, dry_run: bool) -> None:
     if as_json:
         steps = [{"action": each.action, "what": each.what} for each in changes.steps]
         click.echo(json.dumps({"changes": steps, "warnings": changes.warnings, "next": advice}, indent=2))
-        return
-    for warning in changes.warnings:
-        click.echo(f"warning: {warning}", err=True)
-    click.echo(f"Changes {'planned' if dry_run else 'made'}: {len(changes.steps)}" if changes.steps else "No changes.")
-    if advice:
-        click.echo(f"Next: {advice}")
+    else:
+        for warning in changes.warnings:
+            click.echo(f"warning: {warning}", err=True)
+        if changes.steps:
+            click.echo(f"Changes {'planned' if dry_run else 'made'}: {len(changes.steps)}")
+        else:
+            click.echo(f"No changes. Warnings: {len(changes.warnings)}" if changes.warnings else "No changes.")
+        if advice and not changes.failures:
+            click.echo(f"Next: {advice}")
+    if changes.failures:
+        stop("\n".join(changes.failures), EXIT_UNAVAILABLE)

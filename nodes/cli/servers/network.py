@@ -434,6 +434,7 @@ def network_agree(
     """
     from comity._ledger.errors import Malformed, Untrue
     from comity._nodes.config import ConfigError
+    from comity._nodes.setup.installation.history import NEW_INSTALLATION
     from comity._nodes.setup.provisioning.document_exchange import parse_sources
     from comity._nodes.setup.provisioning.founding import FoundingCeremony
 
@@ -458,6 +459,8 @@ def network_agree(
             "made": None if made is None else _network_json(made),
         }
         click.echo(json.dumps(document, indent=2))
+    elif made is not None and (directory / NEW_INSTALLATION).exists():
+        click.echo(f"{made.origin} is founded.\nNext: Run comity install apply again, to write the machines' folders.")
     elif made is not None:
         _show_network(made)
     else:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
@@ -25,9 +26,15 @@ class Changes:
     steps: list[Change] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
     next: str = ""
+    # Why the run fails although its steps succeed.
+    failures: list[str] = field(default_factory=list)
 
     def add(self, action: str, what: str | Path, run: Callable[[], object]) -> None:
         self.steps.append(Change(action, what if isinstance(what, str) else str(what.relative_to(self.base)), run))
+
+    def note(self, action: str, what: str) -> None:
+        """Explain a change that other steps carry out."""
+        self.add(action, what, lambda: None)
 
     def write(self, path: Path, content: bytes, mode: int = PRIVATE_FILE_MODE) -> bool:
         """Add a change unless the file has this content, and return whether one was added."""
@@ -45,3 +52,8 @@ def write_file(path: Path, content: bytes, mode: int = PRIVATE_FILE_MODE, *, rep
 
 def files_in(folder: Path) -> dict[str, Path]:
     return {path.relative_to(folder).as_posix(): path for path in sorted(folder.rglob("*")) if path.is_file()}
+
+
+def backup_path(path: Path, content: bytes) -> Path:
+    """Return where to keep a file's replaced content, so that a later replacement does not overwrite it."""
+    return path.with_name(f"{path.name}.previous-{hashlib.sha256(content).hexdigest()[:8]}")

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import Installation, Program
-from comity._nodes.setup.installation.changes import files_in
+from comity._nodes.setup.installation.changes import Changes, backup_path, files_in
 from comity._nodes.setup.installation.machine_folders import FIRST_START, HOME
 
 
@@ -17,15 +17,25 @@ def _copies(site: Installation, program: Program) -> dict[str, Path]:
     return {machine: folder for machine, folder in folders.items() if folder.is_dir()}
 
 
-def check_keys_are_kept(site: Installation, program: Program, files: Mapping[str, bytes]) -> None:
-    """Raise ConfigError if `files`, from the program's own folder, would replace or remove a delivered key."""
+def keep_replaced_keys(site: Installation, program: Program, files: Mapping[str, bytes], changes: Changes) -> None:
+    """Save each delivered key that `files`, from the program's own folder, replace. A lost one is a ConfigError."""
+    replaced = {}
     for folder in _copies(site, program).values():
         for copy in sorted(folder.glob("*.key")):
-            if files.get(copy.name) != copy.read_bytes():
+            if copy.name not in files:
                 raise ConfigError(
-                    f"{site.folder / program.folder / copy.name} is missing, or differs from {copy}: "
-                    "copy the right key over the other, or delete both if it is no longer to be kept here"
+                    f"{site.folder / program.folder / copy.name} is missing: "
+                    f"copy {copy} back, or delete that too if the key is no longer to be kept here"
                 )
+            if (key := copy.read_bytes()) != files[copy.name]:
+                replaced[backup_path(site.folder / "replaced" / program.folder / copy.name, key)] = key
+    for path, key in replaced.items():
+        changes.write(path, key)
+
+
+def first_starts(site: Installation, program: Program) -> dict[str, bool]:
+    """Return for each machine that has got the program whether it may still start it without data."""
+    return {machine: (folder / FIRST_START).exists() for machine, folder in _copies(site, program).items()}
 
 
 def is_last_copy(site: Installation, name: str, path: Path) -> bool:

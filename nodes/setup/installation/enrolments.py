@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from comity._api.client.errors import NotFound
 from comity._api.client.sdk.blocking_connection import Connection
+from comity._api.protocol.conditions import Condition
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_signable
-from comity._contracts.registry.record import ACTIVE
+from comity._contracts.registry.record import ACTIVE, REVOKED
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.errors import LedgerError
 from comity._nodes.config import ConfigError
+from comity._nodes.config.installation import Installation
+from comity._nodes.shell_commands import command
 
 REASON = "as in the installation's file"
 _REGISTRY_WITH_STEPS = 5
@@ -62,6 +65,10 @@ class LedgerView:
             each["name"] == "registry" and each["version"] >= _REGISTRY_WITH_STEPS for each in contracts
         )
         self.members = {each["name"]: each for each in registrar.client.membership()["members"]}
+        status = registrar.client.status()
+        self.running = {status["gateway"]}
+        self.running.update(program["name"] for program in status.get("programs", ()) if program["reachable"])
+        self.conditions = [Condition.from_json(document) for document in status.get("conditions", ())]
 
     def record(self, participant: str) -> dict[str, Any] | None:
         try:
@@ -72,6 +79,19 @@ class LedgerView:
     def has_envelope_key(self, authority: str) -> bool:
         published = self.registrar.client.envelope_keys()["authorities"]
         return any(each["authority"] == authority and each["keys"] for each in published)
+
+    def leftovers(self, site: Installation, departed: Iterable[str]) -> Iterator[str]:
+        """Yield a warning for each participant and validator that has left the file, but not the ledger."""
+        for participant in departed:
+            record = self.record(participant)
+            if record is not None and any(key["state"] != REVOKED for key in record["keys"]):
+                revoke = command("participant", "revoke", participant, "--all", "--reason", "left")
+                yield f"{participant} has left the file, but is still enrolled: {revoke} -c {site.context('registrar')}"
+        wanted = {validator.name for validator in site.of_kind("validators")}
+        for name, member in self.members.items():
+            if member["party"] == site.authority and name not in wanted:
+                propose = command("membership", "propose", "--genesis", site.trust, "--remove", name)
+                yield f"{name} is not in the file, but is still a member: {propose} --out {name}.change"
 
     def compare(self, wanted: Enrolment) -> Iterator[Draft | str]:
         """Yield what to sign, and a text for each difference that a person must decide."""

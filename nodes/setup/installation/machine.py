@@ -4,11 +4,20 @@
 
 `install.sh` checks the folder against its hashes, and installs the bundle as `/opt/comity-HASH`. It creates the user
 `comity`, adds missing files, and has each program check its settings. Only then does it stop the services that change,
-point `/opt/comity` at the new program, and start them. Earlier programs stay in `/opt` until you remove them.
+point `/opt/comity` at the new program, and start them. It fails unless they stay up for ten seconds. Earlier programs
+stay in `/opt` until you remove them.
 
-- Settings from the installation's file replace those on the machine. Others stay, so you may still edit a program's
-  file there. The file as it was is kept with the ending `.previous`.
-- No other file of a program is replaced, and none that you have deleted comes back. Renew a certificate on its machine.
+One rule covers every file that is not data, and each setting of a program's own file:
+
+| changed since the last installation | what happens |
+| --- | --- |
+| only in the folder | It is installed, and its program restarts. |
+| only on the machine | It stays, with a warning. `--replace FILE` takes the folder's. |
+| in both | The script stops, and changes nothing. Choose with `--replace FILE` or `--keep FILE`. |
+
+- Both options also take a directory. A replaced file stays beside the new one, with `.previous` in its name.
+- A folder from an older copy of the authority's folder is refused, unless you pass `--go-back`.
+- A file that has left the folder stays on the machine, where it may be a key's only copy.
 - A program that has left the file keeps running, with a warning.
 - `/etc/comity/installed.toml` records what was installed. The script refuses the folder of another machine or ledger,
   and a program whose folder has vanished, as when its disk is not mounted.
@@ -20,6 +29,7 @@ import hashlib
 import os
 import pwd
 import subprocess
+import time
 from copy import deepcopy
 from functools import partial
 from pathlib import Path
@@ -28,14 +38,22 @@ from typing import Any
 import tomlkit
 
 from comity._api.connect.config import ROUTINE_STEPS
-from comity._api.runtime.store_record import RECORDS
+from comity._api.runtime.store_record import RECORDS, StoreRecord, is_store
 from comity._ledger.atomic_files import PRIVATE_FOLDER_MODE, PUBLIC_FILE_MODE
 from comity._nodes.config import ConfigError
-from comity._nodes.setup.installation.changes import Changes, write_file
+from comity._nodes.setup.installation.changes import Changes, backup_path, write_file
 from comity._nodes.setup.installation.machine_folders import FIRST_START, HOME, MANIFEST
-from comity._nodes.setup.installation.settings import check_file, merge, merged_file, values_of, with_defaults
+from comity._nodes.setup.installation.reconcile import Reconciler
+from comity._nodes.setup.installation.settings import (
+    changed_settings,
+    check_file,
+    merged_file,
+    values_of,
+    with_defaults,
+)
 
 _USER = "comity"
+_WATCH_S = 10
 _RECORD = "etc/comity/installed.toml"
 
 
@@ -51,6 +69,9 @@ class Host:
 
     def unit_is(self, state: str, unit: str) -> bool:
         return subprocess.run(["systemctl", f"is-{state}", unit], capture_output=True, check=False).returncode == 0
+
+    def sleep(self, seconds: float) -> None:
+        time.sleep(seconds)
 
     def has_user(self) -> bool:
         try:
@@ -69,7 +90,10 @@ class Host:
 class MachinePlanner:
     """`program` is the installation at which /opt/comity is to point. Raises ConfigError and OSError."""
 
-    def __init__(self, folder: Path, program: Path | None, host: Host) -> None:
+    def __init__(
+        self, folder: Path, program: Path | None, host: Host, reconciler: Reconciler, *, go_back: bool
+    ) -> None:
+        self._reconciler = reconciler
         self._folder, self._program, self._host = folder, program, host
         self._manifest = values_of((folder / MANIFEST).read_bytes(), folder / MANIFEST)
         record = host.root / _RECORD
@@ -79,10 +103,20 @@ class MachinePlanner:
         for key in ("machine", "origin"):
             if (found := self._installed.get(key, self._manifest[key])) != self._manifest[key]:
                 raise ConfigError(f"this folder is for the {key} {self._manifest[key]}, but {record} says {found}")
+        revisions = self._installed.get("revisions", [])
+        if self._manifest.get("revisions", [])[: len(revisions)] != revisions and not go_back:
+            raise ConfigError(
+                "this folder does not follow the one that is installed, so it may undo somebody's changes. "
+                "Apply in the newest copy of the authority's folder, or pass --go-back"
+            )
         self._files = {name: (folder / name).read_bytes() for name in self._manifest["sha256"]}
         for name, content in self._files.items():
             if hashlib.sha256(content).hexdigest() != self._manifest["sha256"][name]:
                 raise ConfigError(f"{folder / name}: has changed since comity install apply: copy the folder again")
+        for path in (*reconciler.replace, *reconciler.keep):
+            if not path.exists() and path not in [host.root / name for name in self._files]:
+                raise ConfigError(f"{path}: is neither on this machine nor in the folder")
+        self._awaiting_restore: list[str] = []
         # The first disturb no running program. The others wait until it has stopped.
         self._additions, self._updates = Changes(host.root), Changes(host.root)
 
@@ -91,14 +125,15 @@ class MachinePlanner:
         if programs and not host.has_user():
             options = "--system", "--user-group", "--home-dir", f"/{HOME}", "--shell", "/usr/sbin/nologin"
             changes.add("create", f"user {_USER}", partial(host.run, "useradd", *options, _USER))
-        system = {name: content for name, content in self._files.items() if name.startswith("etc/")}
-        updated = {name for name in system if self._updates.write(host.root / name, system[name], PUBLIC_FILE_MODE)}
+        updated = {name for name in self._files if name.startswith("etc/") and self._plan_file(name)}
         is_switched = self._plan_switch()
         restarted = [
             program["units"][0]
             for name, program in programs.items()
             if self._plan_program(name, program) or is_switched or updated.intersection(program["system_files"])
         ]
+        self._reconciler.check()
+        changes.warnings += self._reconciler.warnings
         units = [unit for program in programs.values() for unit in program["units"]]
         if any(each.endswith(".timer") for each in units):
             self._plan_folder(host.root / "var/backups/comity")
@@ -108,8 +143,9 @@ class MachinePlanner:
         changes.steps += self._updates.steps
         known = sorted({*self._installed.get("units", ()), *units})
         record = self._manifest | {"units": known, "programs": self._installed.get("programs", {}) | programs}
+        record["sha256"] = self._installed.get("sha256", {}) | self._manifest["sha256"]
         changes.write(host.root / _RECORD, tomlkit.dumps(record, sort_keys=True).encode())
-        self._plan_starts(units, restarted)
+        self._plan_starts([unit for unit in units if unit not in self._awaiting_restore], restarted)
         for unit in known:
             if unit not in units and host.unit_is("enabled", unit):
                 changes.warnings.append(f"{unit} is not in the file. To end it: systemctl disable --now {unit}")
@@ -127,6 +163,15 @@ class MachinePlanner:
             changes.next = "Check with comity status. Once the network runs, let it be ready before the next machine."
         for unit in due:
             changes.add("start", unit, partial(host.run, "systemctl", "enable", "--now", unit))
+        if due:
+            changes.add("watch", f"the started services for {_WATCH_S} s", partial(self._watch, due))
+
+    def _watch(self, units: list[str]) -> None:
+        for _ in range(_WATCH_S):
+            self._host.sleep(1)
+            if stopped := [unit for unit in units if not self._host.unit_is("active", unit)]:
+                self._additions.failures += [f"{unit} did not stay up: read journalctl -u {unit}" for unit in stopped]
+                return
 
     def _plan_switch(self) -> bool:
         link = self._host.root / "opt/comity"
@@ -140,68 +185,108 @@ class MachinePlanner:
         self._updates.add("link", f"{link} to {self._program}", partial(_link, link, self._program))
         return True
 
+    def _plan_file(self, name: str) -> bool:
+        """Return whether the file is written."""
+        path = self._host.root / name
+        before = path.read_bytes() if path.exists() else None
+        local = None if before is None else hashlib.sha256(before).hexdigest()
+        source = self._manifest["sha256"][name]
+        base = self._installed.get("sha256", {}).get(name)
+        if path.name == "genesis.cbor" and local not in (None, source):
+            raise ConfigError(f"{path.parent} belongs to another ledger, such as a rehearsal: move it away")
+        # A unit is needed in any case, also after an adoption or on new hardware.
+        is_needed_unit = name.startswith("etc/systemd/") and None in (base, local)
+        if is_needed_unit or (local is None and base != source):
+            base = local
+        if not self._reconciler.takes_source(path, base, source, local):
+            return False
+        write = partial(write_file, mode=PUBLIC_FILE_MODE) if name.startswith("etc/") else self._write
+        if before is None:
+            self._additions.add("create", path, partial(write, path, self._files[name]))
+        else:
+            saved = backup_path(path, before)
+            self._updates.add("save", saved, partial(write, saved, before, replace=True))
+            self._updates.add("update", path, partial(write, path, self._files[name], replace=True))
+        return True
+
     def _plan_program(self, name: str, program: dict[str, Any]) -> bool:
-        """Return whether its settings change."""
-        prefix, home = f"{HOME}/{name}/", self._host.root / HOME / name
-        files = {path.removeprefix(prefix): content for path, content in self._files.items() if path.startswith(prefix)}
-        config, earlier = home / program["config"], self._installed.get("programs", {}).get(name)
-        delivered, is_new = files.pop(config.name, None), not config.exists()
-        if is_new and (earlier is not None or delivered is None):
+        """Return whether any of its files changes."""
+        prefix = f"{HOME}/{name}/"
+        config_name = prefix + program["config"]
+        config = self._host.root / config_name
+        earlier = self._installed.get("programs", {}).get(name, {})
+        is_new = not config.exists()
+        if is_new and (earlier or config_name not in self._files):
             raise ConfigError(f"{config} is missing: mount its disk, or put the program's folder there")
-        self._plan_folder(home)
-        for path, content in files.items():
-            if not (home / path).exists():
-                if prefix + path not in self._installed.get("sha256", ()):
-                    self._additions.add("create", home / path, partial(self._write, home / path, content))
-            elif (home / path).read_bytes() != content:
-                if path == "genesis.cbor":
-                    raise ConfigError(f"{home} belongs to another ledger, such as a rehearsal: move it away")
-                self._additions.warnings.append(f"{home / path} differs from the folder's, and is kept")
-        if is_new:
-            self._plan_first_start(name, home)
-        before = (delivered or b"") if is_new else config.read_bytes()
+        self._plan_folder(config.parent)
+        written = [self._plan_file(path) for path in self._files if path.startswith(prefix) and path != config_name]
+        before = self._files[config_name] if is_new else config.read_bytes()
         values = values_of(before, config)
-        wanted = self._wanted(config, values, program, earlier or {})
+        is_edited = hashlib.sha256(before).hexdigest() != self._installed.get("sha256", {}).get(config_name)
+        wanted = self._wanted(config, values, program, earlier, is_edited=is_edited)
+        if name.startswith("gateways/"):
+            self._plan_store(name, config, wanted["attachments"], program["units"])
+        elif name.startswith("validators/") and is_new:
+            self._plan_first_start(name, config.parent)
         after = merged_file(before, wanted, values, config)
         if after == before and not is_new:
-            return False
+            return any(written)
         self._additions.add("check", config, partial(check_file, config, after, config))
         if not is_new:
             previous = config.with_name(f"{config.name}.previous")
             self._updates.add("save", previous, partial(self._write, previous, before, replace=True))
+            self._updates.note("set", f"{name}: {changed_settings(values, wanted)}")
         self._updates.add("create" if is_new else "update", config, partial(self._write, config, after, replace=True))
         return True
 
     def _wanted(
-        self, config: Path, values: dict[str, Any], program: dict[str, Any], earlier: dict[str, Any]
+        self, config: Path, values: dict[str, Any], program: dict[str, Any], earlier: dict[str, Any], *, is_edited: bool
     ) -> dict[str, Any]:
-        wanted = deepcopy(values)
-        merge(wanted, program["managed"], earlier.get("managed", {}))
+        wanted = self._reconciler.settings(config, values, program, earlier, is_edited=is_edited)
         if "routine" in earlier.get("managed", {}) and wanted.get("routine", {}).keys().isdisjoint(ROUTINE_STEPS):
             wanted.pop("routine", None)
         initial = deepcopy(program["initial"])
         if "routine" in values:  # a connector that takes routine steps already has to opt in
             initial.get("routine", {}).pop("cancels_unused_plans", None)
         wanted = with_defaults(wanted, initial)
-        expected = (program["initial"] | program["managed"]).get("participant")
-        if values.get("participant", expected) != expected:
+        expected = (program["initial"] | program.get("settings", program["managed"])).get("participant")
+        if (wanted if earlier else values).get("participant", expected) != expected:
             raise ConfigError(f"{config} signs as {values['participant']}: give it that `participant` in the file")
         if (origin := values.get("origin") or values.get("log")) not in (None, self._manifest["origin"]):
             raise ConfigError(f"{config} belongs to the ledger {origin}: move its folder away")
         return wanted
 
-    def _plan_first_start(self, name: str, home: Path) -> None:
+    def _plan_store(self, name: str, config: Path, attachments: dict[str, Any], units: list[str]) -> None:
+        """Keep a gateway that has run from starting without its files and legal holds."""
+        home = config.parent
         marker = self._folder / HOME / name / FIRST_START
-        if name.startswith("gateways/"):  # its unit lets it write only there
+        record = StoreRecord.beside(config)
+        has_run_elsewhere = not (config.exists() or marker.exists() or record.path.exists())
+        if not config.exists():  # its unit lets it write only there
             self._plan_folder(home / "attachments")
             self._plan_folder(home / RECORDS)
-        elif marker.exists():
+            if marker.exists():
+                self._updates.add("remove", str(marker), marker.unlink)
+        if has_run_elsewhere:  # an empty record says that there was a store, so the gateway itself refuses too
+            self._additions.add("create", record.path, partial(self._write, record.path, b""))
+        store = home / attachments.get("directory", "attachments")
+        if "database" not in attachments and (has_run_elsewhere or record.is_emptied()) and not is_store(store):
+            self._awaiting_restore += units
+            self._additions.failures.append(
+                f"{home.name} has run before, and is not started without its files and legal holds. "
+                f"Run comity backup restore BACKUP --config {config}, or without a backup "
+                f"comity backup confirm --accept-store --config {config}. Then run install.sh again"
+            )
+
+    def _plan_first_start(self, name: str, home: Path) -> None:
+        marker = self._folder / HOME / name / FIRST_START
+        if marker.exists():
             if not (home / FIRST_START).exists():
                 self._additions.add(
                     "create", home / FIRST_START, partial(self._write, home / FIRST_START, marker.read_bytes())
                 )
             self._additions.add("remove", str(marker), marker.unlink)
-        elif name.startswith("validators/") and not any((home / "data").glob("*")):
+        elif not any((home / "data").glob("*")):
             raise ConfigError(f"{home} has no data, but this validator has run before: see docs/guides/repair.md")
 
     def _plan_folder(self, folder: Path) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 
 from comity._nodes.config.installation import KINDS, Installation, Program
-from comity._nodes.setup.installation.programs import TRUST_FILE
+from comity._nodes.setup.installation.programs import GATEWAY_CA, TRUST_FILE
 from comity._nodes.setup.packaged_files import packaged_files
 
 MANIFEST = "machine.toml"
@@ -62,7 +62,11 @@ def system_files(site: Installation, program: Program) -> dict[str, bytes]:
         options = f"OPTIONS=--metrics {site.listening(program.metrics)}\n"
         files[f"etc/comity/{program.stem}-{program.name}.conf"] = options.encode()
     if program.name == site.backup:
-        options = f"OPTIONS=--policy /{HOME}/{program.folder}/{TRUST_FILE} --gateway {program.url}\n"
+        home = f"/{HOME}/{program.folder}"
+        fallbacks = "".join(f" --fallback-gateway {url}" for url in site.urls if url != program.url)
+        options = f"OPTIONS=--policy {home}/{TRUST_FILE} --gateway {program.url}{fallbacks}\n"
+        if site.gateway_ca:
+            options += f"SSL_CERT_FILE={home}/{GATEWAY_CA}\n"
         files[f"etc/comity/backup-{program.name}.conf"] = options.encode()
     return files
 

@@ -6,21 +6,24 @@
 
 | when | it |
 | --- | --- |
-| there is no folder | creates the authority's keys and its part, as `comity network part` does |
+| no folder exists, and no gateway answers | creates the authority's keys and its part, as `comity network part` does |
 | both sides have agreed | creates missing keys, and writes `machines/NAME` for each machine, and `contexts` |
 | a gateway answers | also signs missing enrolments and each lane's steps, and publishes a first envelope key |
 
-A new installation also signs `registry.require_steps`, once. Nothing replaces a key, deletes data, or changes anybody's
-roles or keys on the ledger: such a difference is a warning. Neither command sees the machines, so carry a folder over
-whenever it has changed. `machines` is rewritten, but a key there that differs from its program's stops the run.
+A new installation also signs `registry.require_steps`, once. Nothing deletes data, or changes anybody's roles or keys
+on the ledger: such a difference is a warning. So is a participant or a validator that has left the file but not the
+ledger. Neither command sees the machines, so carry a folder over whenever it has changed. `machines` is rewritten, and
+a key that you have replaced is kept in `replaced`. `applied.toml` records what the file has said before.
 
 The founding validators are `AUTHORITY-1`, `AUTHORITY-2` and so on. For hardware keys, run `comity network part`
 yourself before the first `apply`. A later validator [needs both sides](docs/guides/members.md#add-a-validator): create
-its folder in `FOLDER/validators`, and then add it to the file.
+its folder in `FOLDER/validators`, and then add it to the file. Older validators dial it at the address in the
+membership, so if it moves, it must be able to dial them.
 
-A validator starts without data only if it has the file `data/first-start`. Installing uses that file up, and `apply`
-removes the copies here once the validator is seen to run. So a folder that is installed again on an emptied machine
-cannot make a validator vote twice. Delete any other copy of a folder from before the first start.
+A node starts without data only if it has the file `data/first-start`. Installing uses that file up, and `apply`
+removes the copies here once the node is seen to run. So a folder that is installed again on an emptied machine
+cannot make a validator vote twice, or a gateway forget its legal holds. Delete any other copy of a folder from before
+the first start.
 
 ## Adopting an installation
 
@@ -52,14 +55,20 @@ from comity._nodes.config.installation import Installation, Program
 from comity._nodes.setup.installation import delivered, machine_folders, programs
 from comity._nodes.setup.installation.changes import Changes, files_in
 from comity._nodes.setup.installation.enrolments import REASON, Draft, Enrolment, LedgerView
+from comity._nodes.setup.installation.history import HISTORY, NEW_INSTALLATION, History
 from comity._nodes.setup.installation.machine_folders import BUNDLE, FIRST_START, HOME, MANIFEST
-from comity._nodes.setup.installation.settings import check_files, merge, merged_file, values_of, with_defaults
+from comity._nodes.setup.installation.settings import (
+    changed_settings,
+    check_files,
+    merge,
+    merged_file,
+    values_of,
+    with_defaults,
+)
 from comity._nodes.setup.provisioning.founding import make_part
 from comity._nodes.setup.provisioning.rehearsal_network import check_authority, load_network
 from comity._nodes.shell_commands import command
 
-# Exists from the founding until `registry.require_steps` is signed, which could stop an adopted post's terminals.
-_NEW_INSTALLATION = "new-installation"
 _ROLES = {"gateways": "auditor", "lanes": "terminal", "connectors": "customs.system"}
 _NOT_CARRIED = ("data", "attachments", RECORDS)
 
@@ -85,7 +94,7 @@ def plan_founding(site: Installation) -> Changes:
         raise ConfigError(f"{part} has other validators than the file: move its folder away, and send the new part")
     elif site.country not in [each.country for each in load_network(site.folder).authorities]:
         raise ConfigError(f"{part} has another country than the file: move its folder away, and send the new part")
-    changes.write(site.folder / _NEW_INSTALLATION, b"")
+    changes.write(site.folder / NEW_INSTALLATION, b"")
     agree = command("network", "agree", os.path.relpath(site.folder), "TERMS", "PART")
     changes.next = (
         f"Send {os.path.relpath(part)} to the other side. "
@@ -104,6 +113,9 @@ class Planner:
             raise ConfigError(f"{site.folder}: is not the folder of {site.authority} in {site.country}")
         self._changes = Changes(site.folder.parent)
         self._enrolments: dict[str, Enrolment] = {}
+        self._history = History.load(site.folder)
+        self._unstarted: list[str] = []
+        self._peers: set[str] = set()
 
     def plan(self) -> Changes:
         site, changes = self._site, self._changes
@@ -115,6 +127,9 @@ class Planner:
         changes.warnings += delivered.leftovers(site)
         for name, (roles, key) in site.participants.items():
             self._want(Enrolment(name, roles, key.read_bytes()))
+        for name in sorted(site.peers.keys() - self._peers):
+            raise ConfigError(f"{site.path}: peers.{name}: no validator.toml in {site.folder} has such a peer")
+        self._plan_history()
         self._plan_contexts()
         if self._ledger is not None:
             self._plan_statements(self._ledger)
@@ -126,12 +141,37 @@ class Planner:
             )
         if self._ledger is None:
             changes.next = f"{changes.next} Apply again when the nodes of both sides run.".lstrip()
+        elif self._unstarted:
+            changes.next = f"{changes.next} Apply again once these run: {', '.join(self._unstarted)}.".lstrip()
         return changes
+
+    def _plan_history(self) -> None:
+        history = self._history
+        changes = self._changes
+        for program in self._site.programs:
+            address = str(program.address)
+            if (before := history.addresses.get(program.name, address)) != address:
+                changes.note("move", f"{program.name} from {before} to {address}")
+                if key := {"validators": "peers", "gateways": "copy_from"}.get(program.kind):
+                    changes.warnings.append(f"tell the other side the new address of {program.name}, for their `{key}`")
+            history.addresses[program.name] = address
+        history.participants = sorted({*history.participants, *self._enrolments})
+        changes.write(self._site.folder / HISTORY, history.encode())
+        if self._ledger is not None:
+            departed = [name for name in history.participants if name not in self._enrolments]
+            changes.warnings += self._ledger.leftovers(self._site, departed)
+            changes.warnings += [
+                f"{condition.subject} cannot sign: {condition.cause}"
+                for condition in self._ledger.conditions
+                if condition.code == "cannot_sign"
+            ]
 
     def _plan_machine(self, name: str, bundle_sha256: str) -> bool:
         """Return whether the folder must be carried over again."""
         site, changes = self._site, self._changes
         files = machine_folders.monitoring_files(site) if name == site.monitoring else {}
+        folder = site.folder / "machines" / name
+        earlier = _last_manifest(folder)
         manifest: dict[str, Any] = {
             "machine": f"{site.authority}/{name}",
             "origin": self._network.origin,
@@ -139,7 +179,8 @@ class Planner:
         }
         for program in (each for each in site.programs if each.machine == name):
             initial, managed = programs.settings_of(site, program, self._network.origin)
-            own, system = self._program_files(program, initial, managed), machine_folders.system_files(site, program)
+            own, settings = self._program_files(program, initial, managed)
+            system = machine_folders.system_files(site, program)
             files |= system | {f"{HOME}/{program.folder}/{path}": content for path, content in own.items()}
             manifest["programs"][program.folder] = {
                 "config": f"{program.stem}.toml",
@@ -148,14 +189,19 @@ class Planner:
                 "initial": initial,
                 "managed": managed,
             }
+            if f"{program.stem}.toml" in own:
+                manifest["programs"][program.folder]["settings"] = settings
+            before = earlier.get("programs", {}).get(program.folder, {}).get("settings", settings)
+            if names := changed_settings(before, settings):
+                changes.note("set", f"{program.folder}: {names}")
         manifest["sha256"] = {
             path: hashlib.sha256(files[path]).hexdigest() for path in sorted(files) if not path.endswith(FIRST_START)
         }
+        manifest["revisions"] = self._history.add_revision(name, [manifest, bundle_sha256])
         files |= {
             MANIFEST: tomlkit.dumps(manifest).encode(),
             "install.sh": machine_folders.install_script(bundle_sha256),
         }
-        folder = site.folder / "machines" / name
         written = [changes.write(folder / path, files[path]) for path in sorted(files)]
         present = files_in(folder)
         if site.bundle and (present.pop(BUNDLE, None) is None or _sha256(folder / BUNDLE) != bundle_sha256):
@@ -163,15 +209,18 @@ class Planner:
         for path in sorted(present.keys() - files.keys()):
             if delivered.is_last_copy(site, path, present[path]):
                 changes.warnings.append(f"{present[path]} is a key that this machine does not need: move it away")
-            elif path.endswith(FIRST_START) or path in _listed_files(folder) or path == BUNDLE:
+            elif path.endswith(FIRST_START) or path in earlier.get("sha256", ()) or path == BUNDLE:
                 changes.add("remove", present[path], present[path].unlink)
         return any(written)
 
-    def _program_files(self, program: Program, initial: dict[str, Any], managed: dict[str, Any]) -> dict[str, bytes]:
+    def _program_files(
+        self, program: Program, initial: dict[str, Any], managed: dict[str, Any]
+    ) -> tuple[dict[str, bytes], dict[str, Any]]:
+        """Return a program's files, and its settings without the initial ones."""
         site, config = self._site, f"{program.stem}.toml"
         home = site.folder / program.folder
         files = _carried_files(home)
-        delivered.check_keys_are_kept(site, program, files)
+        delivered.keep_replaced_keys(site, program, files, self._changes)
         new = programs.new_secrets(program)
         is_new_gateway = program.kind == "gateways" and all(
             each.name != program.name for each in self._network.gateways
@@ -197,14 +246,22 @@ class Planner:
             files |= self._first_start(program, home)
         else:
             files[programs.TRUST_FILE] = site.trust.read_bytes()
+            if site.gateway_ca:
+                files[programs.GATEWAY_CA] = site.gateway_ca.read_bytes()
+        if program.kind == "gateways" and config in files:
+            files |= self._first_gateway_start(program)
+            programs.check_certificate(program, files)
+        source = programs.source_settings(site, values_of(files.get(config, b""), home / config), managed)
         # Of an adopted program, only its machine has the whole file. That machine checks the settings.
         if config in files or not (is_adopted or program.kind in ("validators", "gateways")):
-            files[config] = merged_file(files.get(config, b""), settings, {}, home / config)
+            files[config] = merged_file(files.get(config, b""), with_defaults(source, initial), {}, home / config)
             check_files(config, files, f"{site.path}: {program.kind}.{program.name}")
+            self._peers.update(peer["name"] for peer in source.get("peers", ()))
         if signer:
             steps = list(settings.get("signs", ())) if program.kind == "lanes" else []
-            self._want(Enrolment(participant, (_ROLES[program.kind],), files.get(f"{key}.pub"), program.post, steps))
-        return files
+            public = programs.public_key(files, key) if is_used else files.get(f"{key}.pub")
+            self._want(Enrolment(participant, (_ROLES[program.kind],), public, program.post, steps))
+        return files, source
 
     def _is_adopted(self, participant: str, home: Path) -> bool:
         """Whether a program has its key elsewhere. The answer is kept, for plans during an outage."""
@@ -228,15 +285,26 @@ class Planner:
             self._changes.add("remove", marker, partial(marker.unlink, missing_ok=True))
             return {}
         agreed = [each.peer_address for each in self._network.validators if each.name == validator.name]
+        if not marker.exists():
+            return {}
         if agreed and agreed != [validator.address]:
             self._changes.warnings.append(
-                f"{validator.name} was founded at {agreed[0]}, where its peers may still dial it"
+                f"if {validator.name} has ever started at {agreed[0]}, delete {marker}, and apply again"
             )
-            if marker.exists():
-                self._changes.warnings.append(
-                    f"if {validator.name} has ever started there, delete {marker}, and apply again"
-                )
-        return {FIRST_START: marker.read_bytes()} if marker.exists() else {}
+        self._unstarted.append(validator.name)
+        return {FIRST_START: marker.read_bytes()}
+
+    def _first_gateway_start(self, gateway: Program) -> dict[str, bytes]:
+        """Let a gateway start with an empty store only at its first place, and only until it is seen to run."""
+        given = delivered.first_starts(self._site, gateway)
+        address = self._history.addresses.get(gateway.name)
+        is_new = not given and address is None
+        is_unused = given == {gateway.machine: True} and address in (None, str(gateway.address))
+        is_running = self._ledger is not None and gateway.name in self._ledger.running
+        if is_running or not (is_new or is_unused):
+            return {}
+        self._unstarted.append(gateway.name)
+        return {FIRST_START: b"This gateway has never run, so it may start with an empty store.\n"}
 
     def _want(self, enrolment: Enrolment) -> None:
         enrolment.check()
@@ -251,9 +319,7 @@ class Planner:
         if (officer := f"{site.authority}/officer") in site.participants:
             signers["officer"] = officer, site.participants[officer][1].with_suffix("")
         for role, (participant, key) in signers.items():
-            context = Context(
-                f"{site.country.lower()}-{role}", tuple(site.urls), participant, str(key), str(site.trust)
-            )
+            context = Context(site.context(role), tuple(site.urls), participant, str(key), str(site.trust))
             if context.name not in folder.names() or folder.load(context.name) != context:
                 self._changes.add("save", f"context {context.name}", partial(folder.save, context))
             if role == "registrar" and not folder.current():
@@ -262,7 +328,7 @@ class Planner:
     def _plan_statements(self, ledger: LedgerView) -> None:
         site, changes = self._site, self._changes
         found = [each for wanted in self._enrolments.values() for each in ledger.compare(wanted)]
-        founder, marker = f"{site.authority}/registrar", site.folder / _NEW_INSTALLATION
+        founder, marker = f"{site.authority}/registrar", site.folder / NEW_INSTALLATION
         if not ledger.has_envelope_key(site.authority):
             path = site.keys / "envelope.key"
             key = EnvelopePrivateKey.from_pem(path.read_bytes()) if path.exists() else EnvelopePrivateKey.generate()
@@ -293,10 +359,10 @@ def _carried_files(home: Path) -> dict[str, bytes]:
     return files
 
 
-def _listed_files(folder: Path) -> dict[str, str]:
+def _last_manifest(folder: Path) -> dict[str, Any]:
     """Return what the last run has written. Anything else may be somebody's data."""
     path = folder / MANIFEST
-    return dict(values_of(path.read_bytes(), path).get("sha256", {})) if path.exists() else {}
+    return values_of(path.read_bytes(), path) if path.exists() else {}
 
 
 def _sha256(path: Path) -> str:

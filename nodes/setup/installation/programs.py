@@ -4,9 +4,14 @@ from __future__ import annotations
 
 import base64
 import secrets
+from contextlib import suppress
+from copy import deepcopy
 from typing import Any
 
+from cryptography import x509
+
 from comity._ledger.algorithms import EDDSA, PrivateKey
+from comity._ledger.errors import LedgerError
 from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import Installation, Program
 from comity._nodes.setup.installation.settings import merge
@@ -15,6 +20,7 @@ from comity._nodes.setup.provisioning.node_folders import FileContents, gateway_
 from comity._nodes.validator.transport import certificates
 
 TRUST_FILE = "network.trust"
+GATEWAY_CA = "gateway-ca.pem"
 _PARTICIPANT_KEY = "participant.key"
 _ROUTINE_SECRET = "routine-secret.key"
 
@@ -45,9 +51,46 @@ def settings_of(site: Installation, program: Program, origin: str) -> tuple[dict
         initial |= {"participant": f"{site.authority}/{program.name}", "key": _PARTICIPANT_KEY}
         if "routine" in program.settings:
             initial["routine"] = {"secret_file": _ROUTINE_SECRET, "cancels_unused_plans": True}
-        managed = {"gateway": site.urls[0], "metrics": ports[0]}
+        managed = {"gateway": site.urls if len(site.urls) > 1 else site.urls[0], "metrics": ports[0]}
+    if "gateway" in managed and site.gateway_ca:
+        managed["gateway_ca"] = GATEWAY_CA
     merge(managed, program.settings, {})
     return initial, managed
+
+
+def source_settings(site: Installation, own: dict[str, Any], managed: dict[str, Any]) -> dict[str, Any]:
+    """Return the settings of a program's file in the authority's folder, with the installation's file over them."""
+    addresses = site.peers | {validator.name: validator.address for validator in site.of_kind("validators")}
+    settings = deepcopy(own)
+    for peer in settings.get("peers", ()):
+        if isinstance(peer, dict) and peer.get("name") in addresses:
+            peer["address"] = str(addresses[peer["name"]])
+    merge(settings, managed, {})
+    return settings
+
+
+def public_key(files: dict[str, bytes], name: str) -> bytes | None:
+    """Prefer the private key's own word, because its .pub file may be that of the key before it."""
+    with suppress(KeyError, LedgerError):
+        return PrivateKey.from_pem(files[name]).public.cose_key
+    return files.get(f"{name}.pub")
+
+
+def check_certificate(gateway: Program, files: dict[str, bytes]) -> None:
+    """Raise ConfigError if a gateway would serve its own certificate at an address that it does not name."""
+    if not gateway.serves_own_certificate or "certificate.pem" not in files:
+        return
+    try:
+        extensions = x509.load_pem_x509_certificate(files["certificate.pem"]).extensions
+        names = extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+    except (ValueError, x509.ExtensionNotFound) as error:
+        raise ConfigError(f"{gateway.folder}/certificate.pem: is not a node's certificate") from error
+    host = gateway.address.host
+    if host.lower() not in [str(name.value).lower() for name in names]:
+        raise ConfigError(
+            f"{gateway.folder}/certificate.pem: is not valid for {host}: "
+            f"renew it with comity certificate node --address {host}"
+        )
 
 
 def _gateway_settings(site: Installation, gateway: Program) -> dict[str, Any]:

@@ -19,6 +19,8 @@ from comity._ledger.parsing.toml_text import TomlText
 from comity._nodes.config import ConfigError
 from comity._nodes.setup.provisioning.node_folders import write_files
 
+FlatSettings = dict[tuple[str, ...], Any]
+
 # Imported on demand, so that an installation without lanes needs none of their libraries.
 _READERS = {
     "validator.toml": "validator:load_validator_config",
@@ -87,3 +89,34 @@ def with_defaults(values: Mapping[str, Any], defaults: Mapping[str, Any]) -> dic
     result = deepcopy(dict(defaults))
     merge(result, values, {})
     return result
+
+
+def flatten(values: Mapping[str, Any], prefix: tuple[str, ...] = ()) -> FlatSettings:
+    """Return each value by its path. A table is listed too, because even an empty one can switch something on."""
+    flat: FlatSettings = {}
+    for key, value in values.items():
+        path = (*prefix, key)
+        if isinstance(value, Mapping):
+            flat |= {path: {}} | flatten(value, path)
+        else:
+            flat[path] = value
+    return flat
+
+
+def unflatten(flat: FlatSettings) -> dict[str, Any]:
+    """Reverse `flatten`, and leave out the values that are None."""
+    values: dict[str, Any] = {}
+    for path, value in flat.items():
+        if value is not None:
+            nested = value
+            for key in reversed(path):
+                nested = {key: nested}
+            merge(values, nested, {})
+    return values
+
+
+def changed_settings(before: Mapping[str, Any], after: Mapping[str, Any]) -> str:
+    """Name the settings that differ. Their values may be secret."""
+    old = flatten(before)
+    new = flatten(after)
+    return ", ".join(".".join(key) for key in old | new if old.get(key) != new.get(key))
