@@ -65,6 +65,7 @@ nav:
           - guides/operator.md
           - guides/install.md
           - guides/going-live.md
+          - guides/change.md
           - guides/gateways.md
           - guides/governance.md
           - guides/members.md

@@ -8,7 +8,7 @@ import pytest
 from comity._nodes.validator.lifecycle import EXIT_REMOVED
 from tests.docs.documented_commands_support import processes as processes
 from tests.docs.operator_guides_support import border, section
-from tests.docs.tutorial_support import DOCS, is_shown, practice_network
+from tests.docs.tutorial_support import DOCS, practice_network
 from tests.waiting import PATIENCE_S, wait_until
 
 ARCHIVE = """\
@@ -23,6 +23,19 @@ comity state export archive $AUDITOR
 comity mirror archive --once $AUDITOR
 comity dwell archive --policy $TRUST
 """
+NEW_VALIDATOR = """\
+comity validator init border/validators/kz-kgd-3 --name kz-kgd-3 --changes $TRUST \
+  --like border/validators/kz-kgd-1/validator.toml --ca $KEYS/kz-kgd
+comity restore archive --config border/validators/kz-kgd-3/validator.toml --policy $TRUST
+comity validator run --config border/validators/kz-kgd-3/validator.toml 2>> kz-kgd-3.log &
+MEMBERSHIP="--genesis $TRUST --gateway $GATEWAY"
+"""
+CHANGE = """\
+comity membership propose $MEMBERSHIP {steps} --out {file}
+comity membership sign {file} $MEMBERSHIP -c kz-registrar
+comity membership sign {file} $MEMBERSHIP -c cn-registrar
+comity membership submit {file} --wait 60
+"""
 
 
 @pytest.mark.processes
@@ -36,7 +49,6 @@ def test_an_operator_stops_a_validator_and_verifies_a_backup(tmp_path):
 def test_the_operators_pages_can_be_followed_command_by_command(tmp_path, processes):
     operator = border(tmp_path, processes)
     operator.follow(section("guides/going-live.md") + section("guides/upgrade.md"))
-    operator.follow(section("guides/gateways.md", "Copying attachments", "A second gateway"))
     _decide_together(operator)
     _repair_a_disk(operator)
     _replace_a_validator(operator)
@@ -64,17 +76,16 @@ def _repair_a_disk(operator):
 
 
 def _replace_a_validator(operator):
-    """The new validator starts from an archive, which the guide leaves to `comity restore --help`."""
+    """The new validator starts from an archive, unlike the guide's, which test_second_year.py follows."""
     operator.run(ARCHIVE)
-    create, *join, status = section("guides/members.md", "Add a validator", "Replace a validator")
-    restore = "comity restore archive --config border/validators/kz-kgd-3/validator.toml --policy $TRUST\n"
-    operator.run(create.commands.replace("comity validator run", restore + "comity validator run"))
-    operator.follow(join)
-    wait_until(lambda: is_shown(operator.run(status.commands), status.shown), "the new voters to be connected")
+    operator.run(NEW_VALIDATOR)
+    operator.run(CHANGE.format(steps="--add border/validators/kz-kgd-3/member", file="join.change"))
+    operator.run(CHANGE.format(steps="--promote kz-kgd-3 --remove kz-kgd-2", file="replace.change"))
+    wait_until(lambda: len(re.findall("voter +reachable", operator.run("comity membership status"))) == 4)
     assert operator.nodes["kz-kgd-2"][1].wait(PATIENCE_S) == EXIT_REMOVED
-    later = ("Update a trust file", "Renew a certificate", "Suspend a participant's key")
-    operator.follow(section("guides/members.md", *later))
-    latest = json.loads(operator.run("comity participant history kz/truck/t-001 --json"))["history"][-1]
+    operator.follow(section("guides/members.md", "Update a trust file"))
+    operator.run("comity participant suspend kz-kgd/auditor --reason stolen -c kz-registrar")
+    latest = json.loads(operator.run("comity participant history kz-kgd/auditor --json"))["history"][-1]
     operator.run(f"comity proof {latest['id']} -c kz-registrar --wait 10 --out suspend.tlog-proof")
     operator.run("comity membership policy $MEMBERSHIP --policy border/policy/kz-kgd.policy --out new.policy")
     for policy in ("$TRUST", "new.policy"):

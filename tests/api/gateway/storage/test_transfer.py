@@ -90,10 +90,10 @@ def _network(tmp_path, monkeypatch, shared):
     assert run_command("network", "init", "border", "--validators", "1").exit_code == 0
     CONFIG.with_name("database-password.key").write_text("unused")
     CONFIG.with_name("bucket-secret.key").write_text(shared.bucket.secret_key)
-    tables = re.search(r"(?s)```toml\n(.*?)```", PAGE.read_text())[1]
+    tables = re.search(r"(?s)```toml\n(.*?)```", PAGE.read_text())[1].replace("gateways.ru-fts-gateway-1.", "")
     tables = re.sub('"postgresql://.*"', f'"{shared.database}"\nschema = "{shared.schema}"', tables)
     tables = tables.replace("https://s3.example", shared.bucket.endpoint)
-    tables = tables.replace('"comity-kz-kgd"', f'"{shared.bucket.name}"\nprefix = "{shared.schema}"')
+    tables = tables.replace('"comity-ru-fts"', f'"{shared.bucket.name}"\nprefix = "{shared.schema}"')
     assert ".example" not in tables
     CONFIG.write_text(f"{CONFIG.read_text()}\n{tables}")
 
@@ -126,7 +126,8 @@ def test_the_commands_of_the_manual():
     findings = json.loads(operator.attempt("comity doctor --config $CONFIG --json").stdout)["findings"]
     verdicts = {each["check"]: each["verdict"] for each in findings}
     assert (verdicts["bucket"], verdicts["erased files"], "move-in" in verdicts) == ("ok", "ok", False)
-    operator.run(section("guides/gateways.md", "A second gateway")[0].commands.replace("gateway-2", "gateway-3"))
+    name = "kz-kgd-gateway-3"
+    operator.run(f"comity gateway init border/gateways/{name} --name {name} --like $CONFIG --ca border/*/kz-kgd")
     operator.run("comity backup attachments backup --config $CONFIG")
     operator.run("comity backup restore backup --drill --config $CONFIG")
     lose("schema")

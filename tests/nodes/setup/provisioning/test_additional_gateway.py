@@ -1,4 +1,4 @@
-"""An additional gateway of a running network, created as docs/guides/gateways.md describes."""
+"""An additional gateway of a running network, created with `comity gateway init`."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from comity._nodes.config import load_gateway_config
 from comity._nodes.exit_status import EXIT_OK, EXIT_USAGE
 from comity._nodes.validator.transport.certificates import PeerDirectory
 from tests.commands import run_command
-from tests.docs.operator_guides_support import Operator, section
+from tests.docs.operator_guides_support import Operator
 
 
 @pytest.fixture
@@ -24,10 +24,13 @@ def border(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path / "border"
 
 
-def test_the_documented_command_creates_a_gateway_that_validators_accept(border: Path) -> None:
+def test_the_command_creates_a_gateway_that_validators_accept(border: Path) -> None:
     operator = Operator(border.parent, [])
-    (step,) = section("guides/gateways.md", "A second gateway")
-    made = operator.run(step.commands)
+    line = (
+        "comity gateway init border/gateways/kz-kgd-gateway-2 --name kz-kgd-gateway-2 "
+        "--like border/gateways/kz-kgd-gateway-1/gateway.toml --ca border/authorities/kz-kgd"
+    )
+    made = operator.run(line)
     assert 'add "kz-kgd-gateway-2" to `gateways` in validator.toml of kz-kgd-1' in made
     first, second = (load_gateway_config(border / f"gateways/kz-kgd-gateway-{each}/gateway.toml") for each in (1, 2))
     assert (second.name, second.authority, second.origin) == ("kz-kgd-gateway-2", first.authority, first.origin)
@@ -48,7 +51,7 @@ def test_the_documented_command_creates_a_gateway_that_validators_accept(border:
     (asked,) = EnrolmentQueue(notices=NoticeStore(second.attachments.directory, "kz-kgd")).waiting()
     assert asked.key == person
     # Once more, nothing is written over it.
-    assert operator.attempt(step.commands).exit_code == EXIT_USAGE
+    assert operator.attempt(line).exit_code == EXIT_USAGE
 
 
 def test_it_gets_the_limits_and_reference_tables_of_the_existing_gateway(border: Path) -> None:
