@@ -28,7 +28,7 @@ def run_isolated(function, *arguments):
         *arguments,
     ]
     variables = {"PATH": f"{Path(sys.executable).parent}:/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8"}
-    subprocess.run(command, cwd=ROOT, env=variables, check=True, timeout=scaled(1200))
+    subprocess.run(command, cwd=ROOT, env=variables, check=True, timeout=scaled(2400))
 
 
 def shell(script, *prefix, **options):

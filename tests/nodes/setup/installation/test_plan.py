@@ -1,7 +1,9 @@
 """Planning at the desk and on a machine, with no network and no services."""
 
 import contextlib
+import inspect
 import json
+import os
 import shutil
 import tomllib
 from pathlib import Path
@@ -11,8 +13,9 @@ import pytest
 from comity._nodes.setup.installation import machine
 from comity._nodes.setup.installation.changes import files_in
 from tests.commands import run_command
+from tests.nodes.setup.installation.post_support import restore_listed_files
 from tests.once import prepared
-from tests.releases import ROOT
+from tests.releases import RELEASES, ROOT, Checkout
 
 FILE, MACHINES, HOME = Path("ru-fts.toml"), Path("ru-fts/machines"), Path("root/var/lib/comity")
 
@@ -29,6 +32,9 @@ class RecordingHost(machine.Host):
 
     def unit_is(self, state, unit):
         return state != "failed" and unit in self.running
+
+    def sleep(self, seconds):
+        pass
 
     def has_user(self):
         return True
@@ -54,7 +60,7 @@ def found_network(folder):
 @pytest.fixture(autouse=True)
 def host(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("comity._nodes.cli.servers.install._why_not_ready", lambda _: "down")
+    monkeypatch.setattr("comity._nodes.cli.servers.install._status", lambda *_, **__: {"ready": False, "state": "down"})
     host = RecordingHost()
     monkeypatch.setattr(machine, "Host", lambda: host)
     with prepared("founded-installation", found_network) as folder:
@@ -72,8 +78,8 @@ def apply(old="", new="", status=0):
     return run_command("install", "apply", FILE, status=status).output
 
 
-def install(name="post", status=0):
-    return run_command("install", "machine", MACHINES / name, status=status).output
+def install(name="post", *options, status=0):
+    return run_command("install", "machine", MACHINES / name, *options, status=status).output
 
 
 def test_a_plan_writes_nothing_and_a_second_run_changes_nothing():
@@ -189,3 +195,146 @@ def test_the_permission_to_start_without_data_is_given_once():
     apply()
     assert not [*Path("ru-fts").rglob("ru-fts-1/data/first-start")]
     assert "may have started on capital" in apply('3.machine = "capital"', '3 = {machine = "region", port = 7100}', 2)
+
+
+def edit(path, old, new):
+    assert old in path.read_text()
+    path.write_text(path.read_text().replace(old, new, 1))
+
+
+def rotate():
+    run_command("keys", "new", "new.key", status=0)
+    Path("new.key.pub").unlink()
+    key = Path("new.key").replace("ru-fts/lanes/exit/participant.key").read_bytes()
+    apply()
+    return key
+
+
+def test_a_new_key_is_installed_and_every_earlier_one_is_kept(host):
+    apply()
+    install()
+    installed = HOME / "lanes/exit/participant.key"
+    earlier = set()
+    for _ in range(2):
+        earlier.add(installed.read_bytes())
+        key = rotate()
+        install()
+        assert installed.read_bytes() == key
+    assert host.stopped == ["comity-lane@exit.service"] * 2
+    assert earlier == set(contents("ru-fts/replaced").values()) <= set(contents(installed.parent).values())
+    installed.unlink()
+    assert "was deleted here" in install()
+    install("post", "--replace", installed)
+    assert installed.read_bytes() == key
+
+
+@pytest.mark.parametrize("choice", ["--keep", "--replace"])
+def test_a_conflict_changes_nothing_until_the_operator_chooses(host, choice):
+    apply()
+    install()
+    config = HOME / "lanes/exit/lane.toml"
+    options = Path("root/etc/comity/lane-exit.conf")
+    edit(config, "9000/exit", "9000/mine")
+    edit(options, "OPTIONS", "WHOSE=mine\nOPTIONS")
+    edit(FILE, "9471", "9475")
+    assert "lanes/exit: barrier.url" in apply("9000/exit", "9000/theirs")
+    before = contents("root")
+    assert "lane.toml: barrier.url" in install("post", choice, options, status=2)
+    assert (host.stopped, contents("root")) == ([], before)
+    install("post", choice, options, choice, config)
+    assert ["mine" in path.read_text() for path in (config, options)] == [choice == "--keep"] * 2
+    assert "No changes." in install()
+
+
+def test_a_folder_from_an_older_copy_is_refused_however_often_it_has_changed_since():
+    apply()
+    shutil.copytree("ru-fts", "older")
+    apply("9000/exit", "9000/new")
+    install()
+    shutil.rmtree("ru-fts")
+    Path("older").rename("ru-fts")
+    assert "--go-back" in install(status=2)
+    apply("9000/new", "9000/a")
+    apply("9000/a", "9000/b")
+    assert "--go-back" in install(status=2)
+    install("post", "--go-back")
+    assert "9000/b" in (HOME / "lanes/exit/lane.toml").read_text()
+
+
+def test_the_file_decides_where_validators_dial_each_other():
+    apply()
+    install()
+    edit(FILE, "[machines]", 'peers.cn-gacc-2 = "127.0.20.7:7000"\n[machines]')
+    assert "ru-fts-3 from 127.0.10.3:7000 to 127.0.10.4:7000" in apply("127.0.10.3", "127.0.10.4")
+    install()
+    peers = tomllib.loads((HOME / "validators/ru-fts-1/validator.toml").read_text())["peers"]
+    assert {"127.0.20.7:7000", "127.0.10.4:7000"} < {peer["address"] for peer in peers}
+    assert "peers.cn-gac-2" in apply("cn-gacc-2", "cn-gac-2", status=2)
+
+
+def test_a_service_that_does_not_stay_up_fails_the_installation(host):
+    apply()
+    host.sleep = lambda _: host.running.discard("comity-lane@exit.service")
+    assert "comity-lane@exit.service did not stay up" in install(status=3)
+
+
+def test_a_gateway_on_a_new_machine_waits_for_a_restore_or_a_confirmation(host):
+    apply()
+    apply('gateway-1]\nmachine = "post"', 'gateway-1]\nmachine = "capital"')
+    for _ in range(2):
+        assert "has run before" in install("capital", status=3)
+    assert host.running == {"comity-validator@ru-fts-3.service"}
+    config = HOME / "gateways/ru-fts-gateway-1/gateway.toml"
+    owner = os.geteuid() or 999
+    os.chown(config, owner, -1)
+    run_command("backup", "confirm", "--accept-store", "--config", config, status=0)
+    assert {path.stat().st_uid for path in config.parent.glob("*/*")} == {owner}
+    install("capital")
+    assert "comity-gateway@ru-fts-gateway-1.service" in host.running
+
+
+def test_a_lost_desk_is_restored_from_the_guides_list_and_never_founded_again(monkeypatch, tmp_path):
+    apply()
+    Path("new").mkdir()
+    shutil.copy(FILE, "new")
+    monkeypatch.chdir("new")
+    answer = {"authority": "ru-fts", "ready": False, "state": "starting"}
+    monkeypatch.setattr("comity._nodes.cli.servers.install._status", lambda *_, **__: answer)
+    assert "is already founded" in apply(status=2)
+    assert not Path("ru-fts").exists()
+    restore_listed_files(tmp_path, ".")
+    apply()
+    assert contents(MACHINES) == contents(tmp_path / MACHINES)
+
+
+EARLIER_INSTALLATION = """
+import os
+from pathlib import Path
+from comity._nodes.cli import comity
+from comity._nodes.cli.servers import install
+from comity._nodes.setup.installation import machine
+{host}
+machine.Host = RecordingHost
+install._why_not_ready = lambda _: "down"
+os.chdir("..")
+comity(["install", "apply", "ru-fts.toml"], standalone_mode=False)
+comity(["install", "machine", "ru-fts/machines/post"])
+"""
+
+
+def test_an_installation_of_0_7_0_keeps_what_was_changed_on_its_machine(tmp_path):
+    script = EARLIER_INSTALLATION.format(host=inspect.getsource(RecordingHost))
+    Checkout(RELEASES["0.7.0"], tmp_path / "earlier").python("-c", script)
+    validator = HOME / "validators/ru-fts-1"
+    run_command("certificate", "node", "renewed", "--name", "ru-fts-1", "--ca", "ru-fts/authorities/ru-fts", status=0)
+    shutil.copytree("renewed", validator, dirs_exist_ok=True)
+    edit(validator / "validator.toml", "127.0.20.1:7000", "127.0.20.8:7000")
+    edit(validator / "validator.toml", "gateways = [", 'gateways = ["by-hand", ')
+    edit(HOME / "gateways/ru-fts-gateway-1/gateway.toml", "[attachments]\n", "[attachments]\nquota_bytes = 99\n")
+    edit(HOME / "lanes/exit/lane.toml", "9000/exit", "9000/mine")
+    before = contents(HOME)
+    for _ in range(2):
+        apply()
+        assert install().count("is kept") == 6
+        assert contents(HOME) == before
+    assert "BindPaths" in Path("root/etc/systemd/system/comity-lane@.service").read_text()

@@ -1,0 +1,207 @@
+"""An installed post is changed by the guides' commands, and a truck crosses after each change."""
+
+import os
+import re
+import shutil
+from concurrent.futures import ThreadPoolExecutor
+
+import httpx
+import pytest
+
+from tests.docs.operator_guides_support import DOCS, Operator, section
+from tests.nodes.setup.installation.namespaces_support import Machine, run_isolated, shell
+from tests.nodes.setup.installation.post_support import bundle as bundle
+from tests.nodes.setup.installation.post_support import found_post, restore_listed_files
+from tests.waiting import wait_until
+
+GATEWAY = "ru-fts-gateway-1"
+
+
+def blocks(page, heading, language="toml"):
+    text = (DOCS / f"guides/{page}.md").read_text().split(f"\n## {heading}\n")[1].partition("\n## ")[0]
+    return re.findall(rf"(?s)```{language}\n(.*?)```", text.replace("127.0.", "10.0."))
+
+
+class Post:
+    def __init__(self, russia, china, road):
+        self.russia = russia
+        self.china = china
+        self.road = road
+        self.desk = self._operator(russia)
+        self.other_desk = self._operator(china)
+
+    @staticmethod
+    def _operator(side):
+        operator = Operator(side.desk, [])
+        operator.variables["COMITY_CONTEXTS"] = str(side.site.folder / "contexts")
+        return operator
+
+    def follow(self, commands):
+        if commands.startswith("# China"):
+            shell(f"mv {self.russia.desk}/*.change {self.china.desk}")
+            self.other_desk.run(commands)
+        else:
+            self.desk.run(commands)
+
+    def plan(self):
+        return self.desk.attempt("comity install plan --check ru-fts.toml")
+
+    def roll_out(self, side=None):
+        side = side or self.russia
+        applied = side.comity(f"install apply {side.file.name}")
+        names = re.search(r"one at a time: (.*?)\.", applied)[1].split(", ")
+        # All at once saves time, and is harder on the network than the guide's order.
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(side.install, names))
+        wait_until(lambda: side.get("/v1/status")["ready"], retry_on=httpx.HTTPError)
+
+    def troubles(self, gateway=0):
+        return {
+            (condition["code"], condition["subject"])
+            for condition in self.russia.get("/v1/status", gateway)["conditions"]
+            if condition["severity"] == "error" or condition["code"] == "peer_unreachable"
+        }
+
+    def new_machine(self, name, address):
+        self.russia.machines[name] = Machine(self.russia.desk.parent / address, address)
+        return self.russia.machines[name]
+
+    def check(self):
+        self.russia.wait_until_ready()
+        self.road.cross()
+        wait_until(lambda: all(program["reachable"] for program in self.russia.get("/v1/status")["programs"]))
+        wait_until(lambda: not self.troubles(), self.troubles)
+        self.desk.follow(section("guides/change.md", "Roll out a change")[1:])
+
+
+def add_a_lane(post):
+    post.russia.append(*blocks("change", "Add a lane"))
+    assert post.plan().exit_code == 1
+    post.roll_out()
+    post.road.lanes[1] = post.russia.site.of_kind("lanes")[-1].settings
+
+
+def rotate_its_key(post):
+    post.follow(*blocks("change", "Replace a lane's key", "sh"))
+    wait_until(lambda: ("cannot_sign", "exit-2") in post.troubles())
+    assert "exit-2 cannot sign" in post.plan().output
+    post.roll_out()
+
+
+def renew_certificates(post):
+    installed = post.russia.machines["post"].disk / "var/lib/comity/validators/ru-fts-1/certificate.pem"
+    before = installed.read_bytes()
+    post.follow(*blocks("members", "Renew a certificate", "sh"))
+    assert post.plan().exit_code == 1
+    post.roll_out()
+    assert installed.read_bytes() != before
+
+
+def turn_on_https_at_two_gateways(post):
+    post.russia.append(*blocks("gateways", "A second gateway"))
+    own, other = blocks("gateways", "HTTPS")
+    for table in (f"[gateways.{GATEWAY}]\n", "[gateways.ru-fts-gateway-2]\n"):
+        post.russia.edit(table, table + own)
+    post.roll_out()
+    post.follow(*blocks("gateways", "HTTPS", "sh"))
+    shutil.copy(post.russia.site.gateway_ca, post.china.site.folder / "gateways/cn-gacc-gateway-1/ru-ca.pem")
+    post.china.append(other)
+    post.roll_out(post.china)
+    post.russia.comity("install apply ru-fts.toml")
+
+
+def move_a_machine(post):
+    old = post.russia.machines["capital"]
+    old.run("systemctl disable --now comity-validator@ru-fts-3.service")
+    new = post.new_machine("capital", "10.0.10.4")
+    new.run(f"useradd --system -U comity; mv {old.disk}/var/lib/comity /var/lib; mv {old.disk}/etc/comity /etc")
+    post.russia.edit("10.0.10.3", "10.0.10.4")
+    assert "ru-fts-3 from 10.0.10.3:7000 to 10.0.10.4:7000" in post.plan().output
+    post.roll_out()
+    post.china.append(*blocks("change", "Move a machine"))
+    post.roll_out(post.china)
+
+
+def lose_the_first_gateway_and_the_desk(post):
+    russia = post.russia
+    old = russia.machines["post"]
+    post.follow("comity hold ru-fts/officer --reason 'order 7'")
+    old.run(f"systemctl start comity-backup-attachments@{GATEWAY}.service")
+    old.run(f"systemctl disable --now comity-gateway@{GATEWAY}.service")
+    post.road.cross()
+    old.run(f"systemctl start comity-backup-archive@{GATEWAY}.service")
+    wait_until(lambda: ("program_unreachable", GATEWAY) in post.troubles(gateway=1))
+
+    lost = russia.desk.rename(russia.desk.with_name("lost-desk"))
+    russia.desk.mkdir()
+    shutil.copy(lost / russia.file.name, russia.desk)
+    assert "is already founded" in post.plan().output
+    restore_listed_files(lost, russia.desk)
+    shutil.copy(lost / "firm.key", russia.desk)  # the carrier's own
+
+    new = post.new_machine("spare", "10.0.10.5")
+    new.run(f"mv {old.disk}/var/backups /var")
+    russia.edit("[machines]\n", '[machines]\nspare = "10.0.10.5"\n')
+    russia.edit('machine = "post"\n\n[lanes.yard]', 'machine = "spare"\n\n[lanes.yard]')
+    assert "is not valid for 10.0.10.5" in post.plan().output
+    post.follow(f"comity certificate node renewed --name {GATEWAY} --ca {russia.site.keys} --address 10.0.10.5")
+    post.follow(f"mv renewed/* ru-fts/gateways/{GATEWAY}")
+    with pytest.raises(AssertionError, match="has run before"):
+        post.roll_out()
+    new.run("PATH=/opt/comity/bin:$PATH\n" + blocks("repair", "When a gateway is lost", "text")[0])
+    russia.install("spare")
+    russia.wait_until_ready()
+    assert "order 7" in post.desk.run("comity hold --list")
+    new.run("PATH=/opt/comity/bin:$PATH\n" + blocks("repair", "When a gateway is lost", "text")[1])
+
+
+def replace_a_validator(post):
+    create, *join = blocks("members", "Add a validator", "sh")
+    post.follow(create)
+    post.russia.edit("[validators]\n", '[validators]\nru-fts-4.machine = "spare"\n')
+    post.roll_out()
+    for commands in join:
+        post.follow(commands)
+    post.russia.edit('ru-fts-2.machine = "region"\n', "")
+    assert "--remove ru-fts-2" in post.plan().output
+    for commands in blocks("members", "Replace a validator", "sh"):
+        post.follow(commands)
+    post.follow(*blocks("members", "Update a trust file", "sh"))
+    post.roll_out()
+    installed = post.russia.machines["post"].disk / "var/lib/comity/lanes/exit/network.trust"
+    assert installed.read_bytes() == post.russia.site.trust.read_bytes()
+
+
+def remove_an_officer(post):
+    post.russia.edit('"ru-fts/officer"', '# "ru-fts/officer"')
+    post.russia.comity("install apply ru-fts.toml")
+    (revoke,) = blocks("change", "Remove a person", "sh")
+    planned = post.plan()
+    assert planned.exit_code == 1
+    assert revoke in planned.output
+    post.follow(revoke)
+
+
+CHANGES = (
+    add_a_lane,
+    rotate_its_key,
+    renew_certificates,
+    turn_on_https_at_two_gateways,
+    move_a_machine,
+    lose_the_first_gateway_and_the_desk,
+    replace_a_validator,
+    remove_an_officer,
+)
+
+
+def live_through_a_year(folder, bundle):
+    post = Post(*found_post(folder, bundle))
+    for change in CHANGES:
+        change(post)
+        post.check()
+
+
+@pytest.mark.on_disk
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can install services")
+def test_trucks_cross_after_every_change_of_a_posts_second_year(tmp_path, bundle):
+    run_isolated(live_through_a_year, tmp_path, bundle)
