@@ -47,7 +47,7 @@ class GatewayHealth:
         metrics: GatewayMetrics,
         endings: Sequence[ExpiryTime],
         record: StoreRecord | None,
-        signers: SignerMonitor,
+        signers: SignerMonitor | None = None,
     ) -> None:
         self._signers = signers
         self._record = record
@@ -89,7 +89,8 @@ class GatewayHealth:
 
     async def _probe(self) -> None:
         await asyncio.to_thread(self._probe_store)
-        await self._signers.poll(self.post.signers())
+        if self._signers is not None:
+            await self._signers.poll(self.post.signers())
 
     def _probe_store(self) -> None:
         """Notice a folder that has gone since the start. The cause is shown to anybody, so it has no path."""
@@ -137,7 +138,8 @@ class GatewayHealth:
         name = self._config.name
         yield from _expiry_observations(self._endings, time.time_ns() // 1_000_000)
         yield from self.post.observations
-        yield from self._signers.observations
+        if self._signers is not None:
+            yield from self._signers.observations
         if self._config.unbound_tokens:
             yield Observation(
                 "unbound_tokens", name, "it accepts read tokens that the other side's gateway could reuse"
