@@ -12,8 +12,8 @@ from typing import Any
 import httpx
 import pytest
 
-from comity._api.bridge import failover
 from comity._api.bridge.config import LaneConfig
+from comity._api.client import failover
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.cli.bridges.lane import run_lane
 from comity._nodes.config.lane import load_lane_config

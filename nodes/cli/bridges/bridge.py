@@ -411,7 +411,7 @@ async def _run(
     except sqlite3.Error as error:
         stop(f"{config.data / INBOX}: {error}", EXIT_UNAVAILABLE)
     with closing(inbox):
-        async with client_of(ledger._gateways, ledger._gateway_ca) as client:
+        async with client_of(ledger._gateways, ca=ledger._gateway_ca) as client:
             for device in list(devices.values())[:1]:  # the devices share a folder, so one request serves all
                 await learn_ledger(device, client)
             links = {

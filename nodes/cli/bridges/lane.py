@@ -214,7 +214,7 @@ def _client(config: LaneConfig, device: Signer) -> AsyncClient:
         authority=ledger.authority,
         genesis_sha256=device.genesis_sha256 if isinstance(device, OnboardDevice) else configured_ledger(ledger),
     )
-    return client_of(ledger._gateways, ledger._gateway_ca, signer=signer, retry=Retry(attempts=1))
+    return client_of(ledger._gateways, ca=ledger._gateway_ca, signer=signer, retry=Retry(attempts=1))
 
 
 def _listener(

@@ -17,9 +17,9 @@ import pytest
 from paho.mqtt.client import Client
 from paho.mqtt.enums import CallbackAPIVersion
 
-from comity._api.bridge import failover
 from comity._api.bridge.drivers.barrier import BarrierFailed, MqttBarrier
 from comity._api.bridge.lane.core.readings import LaneReadings
+from comity._api.client import failover
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.cli.bridges.lane import run_lane
 from comity._nodes.config.lane import load_lane_config
