@@ -52,13 +52,14 @@ class Failover(httpx.AsyncBaseTransport):
         failure: httpx.Response | httpx.HTTPError | None = None
         for client in (*links[first:], *links[:first]):
             try:
-                response = await client.send(_redirected(client, request), stream=True)
+                response: httpx.Response = await client.send(_redirected(client, request), stream=True)
                 if _is_success(response):
                     return response
                 async with aclosing(response):
-                    failure, works = _judge(response, await operations._read(response))
+                    refusal, works = _judge(response, await operations._read(response))
                 if works:
-                    return failure
+                    return refusal
+                failure = refusal
             except httpx.HTTPError as error:
                 failure = failure or error  # an answer tells more than its absence
             except asyncio.CancelledError:  # a lane gives up on a silent gateway before httpx does
@@ -84,13 +85,14 @@ class BlockingFailover(httpx.BaseTransport):
         failure: httpx.Response | httpx.HTTPError | None = None
         for client in (*links[first:], *links[:first]):
             try:
-                response = client.send(_redirected(client, request), stream=True)
+                response: httpx.Response = client.send(_redirected(client, request), stream=True)
                 if _is_success(response):
                     return response
                 with closing(response):
-                    failure, works = _judge(response, blocking_operations._read(response))
+                    refusal, works = _judge(response, blocking_operations._read(response))
                 if works:
-                    return failure
+                    return refusal
+                failure = refusal
             except httpx.HTTPError as error:
                 failure = failure or error
             self._gateways.leave(client)
