@@ -175,6 +175,9 @@ class VisitTracker:
                 self._resume()
             if visit.outcome is None:
                 self.end_gap(is_same_vehicle=True)
+            elif visit.outcome == "diverted" and self.sensors.shows_vehicle:  # the sign may send it out again
+                visit.gap_ms = 0
+                self.has_moved = False
 
     def end_gap(self, *, is_same_vehicle: bool, is_by_officer: bool = False) -> None:
         self._trusted_s = CLEARANCE_S if is_by_officer else _BLIND_S  # an officer cannot repeat it like a camera
