@@ -193,7 +193,7 @@ async def test_a_late_no_takes_back_a_yes(lane):
     assert not await drives_in(lane, empty(lane.ledger, PLATE), 15)
 
 
-@pytest.mark.parametrize("named", ["CN/新G14??6", "?G14796", "新G14790"])
+@pytest.mark.parametrize("named", ["CN/新G14??6", "?G14796", "新G14790", "新G147"])
 async def test_an_alarm_that_nearly_names_a_truck_stops_it_at_every_lane(lane, tmp_path, named):
     mrn = empty(lane.ledger, "CN/新G14796")
     lane.hear("portal", answer="alarm", plate=named)

@@ -27,7 +27,7 @@ from typing import Final
 
 from comity._api.bridge.alerts import Halt
 from comity._api.bridge.lane.core.context import LaneContext
-from comity._api.bridge.lane.core.plates import Relation, fitting, plates_are_alike
+from comity._api.bridge.lane.core.plates import Relation, fitting, is_part_of, plates_are_alike
 from comity._api.bridge.lane.core.readings import ALARM, NO, YES, DeviceReading, LaneReadings
 from comity._api.bridge.lane.core.state import Notice
 from comity._api.bridge.lane.core.visit import READING, Visit
@@ -113,7 +113,9 @@ def plates_of_alarm(lane: LaneContext, alarm: Notice) -> list[str]:
     """Return the plates of the open movements that an alarm names, or else those that it nearly names."""
     text = alarm.subject.removeprefix(READING)
     in_use = lane.in_use.plates
-    return sorted(fitting(text, in_use) or (plate for plate in in_use if plates_are_alike(text, plate)))
+    return sorted(
+        fitting(text, in_use) or (plate for plate in in_use if plates_are_alike(text, plate) or is_part_of(text, plate))
+    )
 
 
 def claim(lane: LaneContext, alarm: Notice, mrn: str) -> None:
@@ -131,7 +133,8 @@ def claim_for(lane: LaneContext, visit: Visit) -> None:
             notice.kind = "visit"
             notice.subject = visit.name
         relation = lane.concerns(notice.subject, visit) if notice.kind in ("plate", "visit") else Relation.OTHER
-        if relation and notice.what == ALARM:
+        is_named = notice.kind == "plate" and notice.what == ALARM and visit.vehicle in plates_of_alarm(lane, notice)
+        if is_named or (relation and notice.what == ALARM):
             claim(lane, notice, visit.movement)
         elif is_present and notice.heard_during == visit.name and not plates_of_alarm(lane, notice):
             notice.heard_during = ""

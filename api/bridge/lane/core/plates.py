@@ -18,6 +18,7 @@ from typing import Final, cast
 
 from comity._contracts.escort.lane_steps import is_near
 
+SHORTEST_READING: Final = 4
 _LOOK_ALIKES: Final = str.maketrans("OQDILZSGB", "000112568")
 _PLATE: Final = re.compile("([^/]*/|)([\u4e00-\u9fff]?)(.*?)([\u4e00-\u9fff]?)", re.DOTALL)
 
@@ -73,6 +74,12 @@ def compare(one: str, other: str) -> Relation:
 def _fills_placeholders(reading: str, plate: str) -> bool:
     pattern = "".join(character for character in reading.rpartition("/")[2] if character.isascii())
     return "?" in pattern[1:] and fnmatchcase(_parts(plate)[2], pattern.replace("?", "*"))
+
+
+def is_part_of(reading: str, plate: str) -> bool:
+    """Return whether a reading may be this plate with an end cut off."""
+    number = _parts(reading)[2]
+    return len(number) >= SHORTEST_READING and number in _parts(plate)[2]
 
 
 def plates_are_similar(one: str, other: str) -> bool:

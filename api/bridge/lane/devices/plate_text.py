@@ -6,6 +6,8 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
+from comity._api.bridge.lane.core.plates import SHORTEST_READING
+
 # The usual plates of lorries and trailers. Older and special plates fall back to the first configured country.
 _SHAPES: Final = {
     "KZ": re.compile(r"\d{2,3}[A-Z]{2,3}\d{2}|[A-Z]\d{3}[A-Z]{2,3}"),
@@ -22,7 +24,6 @@ _colour = re.compile(f"^(?:黄绿|渐变绿|[蓝黄白黑绿])(?={_PROVINCE}[A-Z
 _separators = re.compile(r"[\s.·•-]")
 # What a camera writes for a character that it cannot read or encode.
 _placeholders = re.compile("[?*\ufffd□]+")
-_SHORTEST_PLATE: Final = 4
 
 
 def bare_plate(text: str) -> str:
@@ -32,7 +33,7 @@ def bare_plate(text: str) -> str:
 def without_placeholders(text: str) -> str:
     """Drop the unread characters, unless too little would be left to call it a plate."""
     rest = _placeholders.sub("", text)
-    return rest if len(bare_plate(rest.rpartition("/")[2])) >= _SHORTEST_PLATE else text
+    return rest if len(bare_plate(rest.rpartition("/")[2])) >= SHORTEST_READING else text
 
 
 def with_country(plate: str, countries: Sequence[str]) -> str:
