@@ -155,7 +155,7 @@ class MachinePlanner:
         host, changes, due = self._host, self._additions, []
         for unit in units:
             if unit.startswith("comity-validator@") and unit not in restarted and host.unit_is("failed", unit):
-                changes.warnings.append(f"{unit} has failed, and is not started: read journalctl -u {unit}")
+                changes.failures.append(f"{unit} has failed, and is not started: read journalctl -u {unit}")
             elif unit in restarted or not (host.unit_is("enabled", unit) and host.unit_is("active", unit)):
                 due.append(unit)
         if due:

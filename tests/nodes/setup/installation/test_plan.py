@@ -338,3 +338,13 @@ def test_an_installation_of_0_7_0_keeps_what_was_changed_on_its_machine(tmp_path
         assert install().count("is kept") == 6
         assert contents(HOME) == before
     assert "BindPaths" in Path("root/etc/systemd/system/comity-lane@.service").read_text()
+
+
+def test_a_failed_validator_is_not_started_and_fails_every_further_installation(host):
+    apply()
+    install()
+    validator = "comity-validator@ru-fts-1.service"
+    host.running.remove(validator)
+    host.unit_is = lambda state, unit: unit == validator if state == "failed" else unit in host.running
+    assert f"{validator} has failed" in install(status=3)
+    assert validator not in host.running
