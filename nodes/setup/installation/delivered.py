@@ -39,9 +39,13 @@ def first_starts(site: Installation, program: Program) -> dict[str, bool]:
 
 
 def is_last_copy(site: Installation, name: str, path: Path) -> bool:
-    """Return whether a file, which has this name in a machine's folder, is a key that its program's folder lacks."""
-    original = site.folder / name.removeprefix(f"{HOME}/")
-    return path.suffix == ".key" and not (original.exists() and original.read_bytes() == path.read_bytes())
+    """Return whether a file, which has this name in a machine's folder, is a key that is kept nowhere else."""
+    if path.suffix != ".key":
+        return False
+    key = path.read_bytes()
+    relative = name.removeprefix(f"{HOME}/")
+    places = (site.folder / relative, backup_path(site.folder / "replaced" / relative, key))
+    return not any(place.exists() and place.read_bytes() == key for place in places)
 
 
 def has_used_first_start(site: Installation, validator: Program) -> bool:

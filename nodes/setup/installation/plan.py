@@ -209,7 +209,7 @@ class Planner:
         for path in sorted(present.keys() - files.keys()):
             if delivered.is_last_copy(site, path, present[path]):
                 changes.warnings.append(f"{present[path]} is a key that this machine does not need: move it away")
-            elif path.endswith(FIRST_START) or path in earlier.get("sha256", ()) or path == BUNDLE:
+            elif path.endswith((FIRST_START, ".key")) or path in earlier.get("sha256", ()) or path == BUNDLE:
                 changes.add("remove", present[path], present[path].unlink)
         return any(written)
 

@@ -348,3 +348,13 @@ def test_a_failed_validator_is_not_started_and_fails_every_further_installation(
     host.unit_is = lambda state, unit: unit == validator if state == "failed" else unit in host.running
     assert f"{validator} has failed" in install(status=3)
     assert validator not in host.running
+
+
+def test_a_program_that_moves_with_a_new_key_leaves_nothing_behind():
+    apply()
+    run_command("keys", "new", "new.key", status=0)
+    Path("new.key").replace("ru-fts/connectors/system/participant.key")
+    apply('machine = "region"\nroutine', 'machine = "capital"\nroutine')
+    apply()
+    assert not contents(MACHINES / "region/var/lib/comity/connectors")
+    assert len(contents("ru-fts/replaced")) == 1
