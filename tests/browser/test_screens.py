@@ -1,10 +1,11 @@
-"""Every screen has all its words, fits a desktop and a phone, and passes axe in both themes."""
+"""Every screen has all its words in each language, fits a desktop and a phone, and passes axe in both themes."""
 
+import itertools
 import re
 
 import pytest
 
-from tests.browser.console_support import DESKTOP, LANGUAGES, PHONE, accessibility_faults, overflows, speak
+from tests.browser.console_support import LANGUAGES, accessibility_faults, overflows, speak
 from tests.browser.corridor import KZ
 from tests.browser.screens import (
     SIZES,
@@ -47,13 +48,15 @@ def faults_of(page):
 
 def check(screens):
     found = {}
-    for name, page in screens:
-        # Kazakh has the longest words. The order alternates, so axe sees every second screen at each size.
-        sizes = [("kk", PHONE), ("ru", DESKTOP)]
-        for language, viewport in sizes if page.viewport_size == PHONE else reversed(sizes):
-            page.set_viewport_size(viewport)
+    combinations = [*itertools.product(LANGUAGES, SIZES)]
+    for number, (name, page) in enumerate(screens):
+        # axe takes most of the time, so it sees each screen in the last combination, which varies by screen.
+        first = number % len(combinations)
+        for language, sizes in itertools.groupby(combinations[first:] + combinations[:first], lambda pair: pair[0]):
             speak(page, language)
-            found[name, language] = faults_of(page)
+            for _, size in sizes:
+                page.set_viewport_size(SIZES[size])
+                found[name, language, size] = faults_of(page)
         found[name, "axe"] = accessibility_faults(page)
     assert found
     assert {place: faults for place, faults in found.items() if faults} == {}
@@ -89,37 +92,10 @@ def test_dialogs_and_imported_files_are_finished_and_accessible(computers, corri
 
 
 def test_every_hand_made_form_is_finished(computers, corridor):
-    # There are about fifty, made of the same fields as those above. Only the long test shows them in every way.
-    forms = designed_forms(computers, corridor, language="ru", viewport=PHONE)
-    found = {name: faults_of(page) for name, page in forms}
-    assert found
-    assert {name: faults for name, faults in found.items() if faults} == {}
+    check(designed_forms(computers, corridor))
 
 
 def test_no_route_of_the_console_is_left_out(computers, corridor, by_role):
     routes = computers.open(corridor.running.console(KZ)).evaluate(ROUTES)
     visited = {re.split("[/?]", each)[1] for _, addresses in by_role.values() for each in addresses.values()}
     assert visited == set(routes)
-
-
-def check_in_every_size(screens, language):
-    found = {}
-    for name, page in screens:
-        speak(page, language)
-        for size, viewport in SIZES.items():
-            page.set_viewport_size(viewport)
-            found[name, size] = faults_of(page) + accessibility_faults(page)
-    assert found
-    assert {place: faults for place, faults in found.items() if faults} == {}
-
-
-# Together these take longer than one test may.
-@pytest.mark.parametrize("language", LANGUAGES)
-class TestInEveryLanguageAndSize:
-    @pytest.mark.parametrize("role", dict.fromkeys(role for role, _ in PARTS))
-    def test_the_screens_of_a_role(self, computers, corridor, by_role, role, language):
-        check_in_every_size(screens_of(computers, corridor, role, *by_role[role]), language)
-
-    @pytest.mark.parametrize("steps", [steps_without_an_address, predictions, dialogs_and_files, designed_forms])
-    def test_steps_dialogs_and_forms(self, computers, corridor, steps, language):
-        check_in_every_size(steps(computers, corridor), language)
