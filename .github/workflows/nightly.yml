@@ -26,11 +26,13 @@ jobs:
           - gateway
           - api
           - console
+          - traders
           - screens
           - validator
           - processes
           - nodes
           - installation
+          - second-year
           - guides
           - languages
           - repository
