@@ -124,7 +124,8 @@ def test_every_text_of_the_page_is_in_the_catalogue():
     names |= {f"coverage.{name}" for name in re.findall(r"""say\(["'](\w+)""", words)}
     names |= {f"attention.count.{category}" for category in Category}
     names |= {f"attention.what.{name}" for name in (*RESULTS, *NOTICED_KINDS, *AUTHORITY_KEYS, "confirmed", "vehicle")}
-    names |= {"attention.what.misread", "attention.what.weather"}
+    others = ("misread", "weather", "second_answer", "appointed", "key_added", "equipment.attest", "equipment.adopt")
+    names |= {f"attention.what.{name}" for name in others}
     assert {f"audit_report.{name}" for name in names} == set(catalogue("audit"))
     for check in AuditCheck:
         assert catalogue()[f"audit_report.check.{check.name.lower()}"][0] == check.sentence.replace("`", "")
