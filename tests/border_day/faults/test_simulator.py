@@ -17,7 +17,8 @@ def failures(seeds):
 
 
 def test_a_few_seeds_hold():
-    assert failures(range(8)) == {}
+    # Seed 8 is the first in which only an officer's hold keeps the barrier shut.
+    assert failures(range(9)) == {}
 
 
 def test_the_seeds_that_find_the_planted_bugs_hold_without_them():
