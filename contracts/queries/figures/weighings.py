@@ -1,0 +1,139 @@
+"""The weighings of one trip, in both countries.
+
+## A trip's weighings
+
+A trip has up to six: `weigh_in` and `weigh_out` of the empty truck, and between them `load`, `exit`, `entry` and
+`arrival`. Each is what the scale last showed there, whatever an officer answered. Only a lane counts as a scale.
+
+Scales and carriers are compared on the trips that have all six, unless goods were taken off on record, the load or its
+vehicle was amended, or the empty weighings differ by over 1.5 t. A trip counts when it is weighed out.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import NamedTuple
+
+from comity._contracts.declaration.record import Declaration
+from comity._contracts.declaration.v3.net_mass import net_masses
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import Movement
+from comity._contracts.escort.rules.order import started_ms
+from comity._contracts.escort.timeline import PLANNED, Reading
+from comity._contracts.queries.figures.trade import SEVERAL
+
+PLACES = ("weigh_in", "load", "exit", "entry", "arrival", "weigh_out")
+MILLION = 1_000_000
+# More than fuel and snow explain, and less than a container weighs.
+_MAX_TARE_CHANGE_G = 1_500_000
+_CHAPTER_DIGITS = 2
+_PLACE_OF_EVENT = {"load": "load", "offer": "exit", "accept": "entry", "unload": "arrival"}
+_PLACE_OF_STEP = {"reach_border": "exit", "offer": "exit", "accept": "entry", "arrive": "arrival"}
+_AMENDMENTS_OF_MASS = frozenset(("vehicle", "trailer", "containers", "declarations", "goods_g", "removed_g"))
+
+
+class Weighing(NamedTuple):
+    scale: str  # the lane, or empty if somebody else stated the mass
+    mass_g: int
+    happened_ms: int
+
+
+class WeighedTrip(NamedTuple):
+    """A trip on which the same vehicle and load were weighed at every place."""
+
+    mrn: str
+    carrier: str
+    goods: str  # the chapters of the tariff
+    weigh_in: Weighing
+    load: Weighing
+    exit: Weighing
+    entry: Weighing
+    arrival: Weighing
+    weigh_out: Weighing
+
+    @property
+    def ended_ms(self) -> int:
+        return self.weigh_out.happened_ms
+
+    @property
+    def loaded_g(self) -> int:
+        return self.load.mass_g - self.weigh_in.mass_g
+
+    @property
+    def loss_g(self) -> int:
+        """The net mass at loading, less that at unloading. Neither includes fuel."""
+        return self.loaded_g - (self.arrival.mass_g - self.weigh_out.mass_g)
+
+
+def lanes_of(record: Movement) -> set[str]:
+    """Return the lanes at which the truck has stood."""
+    additions = timeline_of(record).supplement.additions
+    return {
+        *(clearance.lane for clearance in additions.clearances),
+        *(call.lane for call in additions.calls),
+        *(blockage.lane for blockage in additions.blockages),
+        *(reading.by for reading in additions.poor_readings),
+    }
+
+
+def weighings_of(record: Movement) -> dict[str, Weighing]:
+    """Return the last weighing at each of the `PLACES` that has one. A lane's takes precedence over a stated mass."""
+    lanes = lanes_of(record)
+    found: dict[str, Weighing] = {}
+    for reading in sorted(timeline_of(record).readings, key=lambda reading: reading.by in lanes):
+        scale = reading.by if reading.by in lanes else ""
+        for place, mass_g in _masses_by_place(record, reading).items():
+            # An empty weighing comes with the loaded mass, or the reverse, which another scale may have shown.
+            is_repeated = place in found and found[place].scale and found[place].mass_g == mass_g
+            if mass_g and not is_repeated:
+                found[place] = Weighing(scale, mass_g, reading.happened_ms)
+    return {place: found[place] for place in PLACES if place in found}
+
+
+def _masses_by_place(record: Movement, reading: Reading) -> dict[str, int | None]:
+    place = _place_of_read(record, reading) if reading.event == "read" else _PLACE_OF_EVENT.get(reading.event)
+    if place == "load":
+        return {"weigh_in": reading.tare_g, place: reading.mass_g}
+    if place == "arrival":
+        return {place: reading.mass_g, "weigh_out": reading.tare_g}
+    return {} if place is None else {place: reading.mass_g}
+
+
+def _place_of_read(record: Movement, reading: Reading) -> str | None:
+    """A `read` does not name its step, so the place follows from what else its lane did."""
+    timeline = timeline_of(record)
+    steps = [clearance.step for clearance in timeline.supplement.additions.clearances if clearance.lane == reading.by]
+    if reading.authority == record.plan.departure:
+        start_ms = started_ms(record.plan, timeline)
+        if timeline.phase == PLANNED or reading.happened_ms <= start_ms:
+            return "load"
+    elif "weigh_out" in steps:
+        return "arrival"
+    return next((_PLACE_OF_STEP[step] for step in reversed(steps) if step in _PLACE_OF_STEP), None)
+
+
+def weighed_trip(record: Movement) -> WeighedTrip | None:
+    """Return the trip, without its `goods`, or None if its weighings cannot be compared."""
+    timeline = timeline_of(record)
+    if record.extension.empty or record.extension.parted or timeline.supplement.named_removals():
+        return None
+    weighings = weighings_of(record)
+    if len(weighings) < len(PLACES):
+        return None
+    trip = WeighedTrip(record.plan.mrn, record.plan.carrier, "", **weighings)
+    amendments = [amendment for amendment in timeline.amendments if amendment.happened_ms > trip.load.happened_ms]
+    if any(field in _AMENDMENTS_OF_MASS for amendment in amendments for field, _, _ in amendment.changes):
+        return None
+    is_same_vehicle = abs(trip.weigh_in.mass_g - trip.weigh_out.mass_g) <= _MAX_TARE_CHANGE_G
+    return trip if is_same_vehicle and trip.loaded_g > 0 else None
+
+
+def weighed_trips(movements: Iterable[Movement], declarations: Mapping[str, Declaration]) -> list[WeighedTrip]:
+    """Return the trips that can be compared, with their goods. `declarations` are by UCR."""
+    trips = []
+    for record in movements:
+        if (trip := weighed_trip(record)) is not None:
+            contents = [declarations[ucr].content for ucr, _ in record.plan.declarations]
+            chapters = {chapter for content in contents for chapter in net_masses(content, _CHAPTER_DIGITS, SEVERAL)}
+            trips.append(trip._replace(goods=" ".join(sorted(chapters))))
+    return trips
