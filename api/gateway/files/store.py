@@ -73,6 +73,8 @@ DIRECTORY_MODE = 0o700
 _SETTLE_AFTER_S = 600
 # How long a request may spend on completing the index. A larger store is left to the background task.
 _RECONCILE_IN_REQUEST_S = 5
+# The rest stays free for holds and deletions, and for a validator or a lane on the same disk.
+_DISK_SHARE_PERCENT = 90
 
 # Entered around the transaction that records a deletion. It raises to prevent the deletion.
 _Guard = Callable[[], AbstractContextManager[object]]
@@ -152,12 +154,17 @@ class AttachmentStore:
     @property
     def free_bytes(self) -> int:
         """The space that both the quota and the disk leave."""
-        of_quota, of_disk = max(0, self._limits.quota_bytes - self.used_bytes), self._blobs.free_bytes()
-        return of_quota if of_disk is None else min(of_quota, of_disk)
+        return max(0, self._capacity_bytes() - self.used_bytes)
+
+    def _capacity_bytes(self) -> int:
+        disk_free_bytes = self._blobs.free_bytes()
+        if disk_free_bytes is None:
+            return self._limits.quota_bytes
+        return min(self._limits.quota_bytes, (self.used_bytes + disk_free_bytes) * _DISK_SHARE_PERCENT // 100)
 
     def _terminal_quota_bytes(self) -> int:
         """It is a share of the real space, so that one yard cannot fill a small disk either."""
-        share_bytes = (self.used_bytes + self.free_bytes) * self._limits.terminal_share_percent // 100
+        share_bytes = self._capacity_bytes() * self._limits.terminal_share_percent // 100
         return max(share_bytes, self._limits.participant_quota_bytes)
 
     def _senders_near_terminal_quota(self, percent: int) -> list[str]:
@@ -283,12 +290,13 @@ class AttachmentStore:
         until it is settled, because its file may have arrived.
         """
         index = self._index
-        of_all = self._limits.quota_bytes
+        of_all = self._capacity_bytes()
         with index.quota_locked():
             if not is_copy and index.claimed_bytes(entry.sha256, entry.by) + entry.taken_bytes > of_sender:
                 raise QuotaExceeded(f"{entry.by} has used its quota of {of_sender} bytes at this gateway")
             if index.claimed_bytes(entry.sha256) + entry.taken_bytes > of_all:
-                raise QuotaExceeded(f"this gateway has used its quota of {of_all} bytes of attachments")
+                limit = "quota" if of_all == self._limits.quota_bytes else "disk space"
+                raise QuotaExceeded(f"this gateway has used its {limit} of {of_all} bytes of attachments")
             return index.mark_unsettled(entry.sha256, entry.stored_s, entry.by, entry.taken_bytes)
 
     def get(self, sha256: bytes) -> bytes | None:

@@ -26,7 +26,7 @@ async def test_a_program_needs_one_key_that_the_ledger_accepts(running):
 
 async def test_a_lane_is_named_before_it_has_used_its_share_of_a_small_disk(running, monkeypatch):
     store = running.gateway.attaching.store
-    monkeypatch.setattr(FolderBlobStore, "free_bytes", lambda _: 4_400_000 - store.used_bytes)
+    monkeypatch.setattr(FolderBlobStore, "free_bytes", lambda _: 4_900_000 - store.used_bytes)
     photos = [b"\xff\xd8\xff\xe0" + bytes([number]) * 100_000 + b"\xff\xd9" for number in range(11)]
     for count, photo in enumerate(photos[:10], start=1):
         assert (await put(running, LANE, photo, "image/jpeg")).status_code == 201
@@ -39,3 +39,12 @@ def test_the_default_quotas_hold_a_busy_posts_photos_for_as_long_as_they_are_kep
     limits = AttachmentLimits(Path())
     assert 9 * 330_000 * 300_000 * limits.envelope_days / 365 < limits.quota_bytes
     assert 1800 * 300_000 * limits.envelope_days < 0.75 * limits.quota_bytes * limits.terminal_share_percent / 100
+
+
+async def test_uploads_never_fill_a_disk_that_is_smaller_than_the_quota(running, monkeypatch):
+    store = running.gateway.attaching.store
+    monkeypatch.setattr(FolderBlobStore, "free_bytes", lambda _: 100_000 - store.used_bytes)
+    photos = [b"\xff\xd8\xff\xe0" + bytes([number]) * 30_000 + b"\xff\xd9" for number in range(3)]
+    responses = [await put(running, LANE, photo, "image/jpeg") for photo in photos]
+    assert [response.status_code for response in responses] == [201, 201, 507]
+    assert "disk space" in responses[-1].text
