@@ -114,6 +114,8 @@ class MachinePlanner:
             if hashlib.sha256(content).hexdigest() != self._manifest["sha256"][name]:
                 raise ConfigError(f"{folder / name}: has changed since comity install apply: copy the folder again")
         for path in (*reconciler.replace, *reconciler.keep):
+            if path.resolve().is_relative_to(folder.resolve()):  # install.sh runs in there
+                raise ConfigError(f"{path}: is in the carried folder: give the full path of the installed file")
             if not path.exists() and path not in [host.root / name for name in self._files]:
                 raise ConfigError(f"{path}: is neither on this machine nor in the folder")
         self._awaiting_restore: list[str] = []

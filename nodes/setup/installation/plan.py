@@ -30,7 +30,8 @@ the first start.
 Describe what runs, with its names and ports, and point `folder` at the folder from the founding. The nodes' folders
 need not be there. Give each lane and connector its `participant`. On its machine, stop it, and move its folder to
 `/var/lib/comity/lanes/NAME` with `lane.toml`, or to `connectors/NAME` with `connect.toml`. Apply while a gateway
-answers, so that no key is made for anybody who is enrolled.
+answers, so that no key is made for anybody who is enrolled. When you first replace such a key, `install.sh` asks for
+`--replace`. If the program's machine is lost, also delete `.adopted` from its folder here.
 """
 
 from __future__ import annotations
@@ -70,6 +71,7 @@ from comity._nodes.setup.provisioning.rehearsal_network import check_authority, 
 from comity._nodes.shell_commands import command
 
 _ROLES = {"gateways": "auditor", "lanes": "terminal", "connectors": "customs.system"}
+_ADOPTED = ".adopted"
 _NOT_CARRIED = ("data", "attachments", RECORDS)
 
 
@@ -237,6 +239,10 @@ class Planner:
                 self._changes.warnings.append(
                     f"{home / key} is missing: {program.name} starts only where it has that key"
                 )
+            elif is_used and (home / _ADOPTED).exists():
+                # The machine's own file may name another key, which would leave the new one unused.
+                is_adopted = True
+                merge(managed, programs.key_setting(program), {})
         if is_new_gateway and config not in files and not is_adopted:
             new |= programs.new_gateway_files(site, program, self._network.origin)
         for name in sorted(new.keys() - files.keys()):
@@ -265,7 +271,7 @@ class Planner:
 
     def _is_adopted(self, participant: str, home: Path) -> bool:
         """Whether a program has its key elsewhere. The answer is kept, for plans during an outage."""
-        marker = home / ".adopted"
+        marker = home / _ADOPTED
         if self._ledger is None:
             return marker.exists()
         if is_enrolled := self._ledger.record(participant) is not None:

@@ -119,6 +119,11 @@ def signer_of(program: Program, settings: dict[str, Any]) -> tuple[str, str, boo
         raise ConfigError(f"gateways.{program.name}: attachments and attachments.copy must be tables") from None
 
 
+def key_setting(program: Program) -> dict[str, Any]:
+    """Return the setting by which a program signs with the key from its folder."""
+    return {"attachments": {"copy": {"key": COPIER_KEY}}} if program.kind == "gateways" else {"key": _PARTICIPANT_KEY}
+
+
 def new_key_files(name: str) -> dict[str, bytes]:
     key = PrivateKey.generate(EDDSA)
     return {name: key.to_pem(), f"{name}.pub": key.public.cose_key}

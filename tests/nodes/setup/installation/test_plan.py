@@ -358,3 +358,27 @@ def test_a_program_that_moves_with_a_new_key_leaves_nothing_behind():
     apply()
     assert not contents(MACHINES / "region/var/lib/comity/connectors")
     assert len(contents("ru-fts/replaced")) == 1
+
+
+@pytest.mark.parametrize("own_key", ["own.key", "participant.key"])
+def test_an_adopted_lane_uses_a_new_key_and_keeps_its_other_settings(own_key):
+    apply()
+    lane = HOME / "lanes/exit"
+    lane.parent.mkdir(parents=True)
+    (MACHINES / "post/var/lib/comity/lanes/exit").rename(lane)
+    (lane / "participant.key").rename(lane / own_key)
+    edit(lane / "lane.toml", "participant.key", own_key)
+    edit(lane / "lane.toml", 'data = "data"', 'data = "own-data"')
+    for path in Path("ru-fts/lanes/exit").iterdir():
+        path.unlink()
+    Path("ru-fts/lanes/exit/.adopted").touch()
+    apply()
+    install()
+
+    key = rotate()
+    assert "--replace" in install(status=2)
+    assert "full path" in install("post", "--replace", MACHINES / "post/var/lib/comity/lanes/exit", status=2)
+    install("post", "--replace", lane)
+    settings = tomllib.loads((lane / "lane.toml").read_text())
+    assert (lane / settings["key"]).read_bytes() == key
+    assert settings["data"] == "own-data"
