@@ -47,7 +47,6 @@ nav:
           - guides/carrier.md
           - guides/declarant.md
           - guides/officer.md
-          - guides/lanes.md
           - guides/exceptions.md
           - guides/cheating.md
           - guides/outage.md
@@ -68,7 +67,6 @@ nav:
           - guides/change.md
           - guides/gateways.md
           - guides/governance.md
-          - guides/members.md
           - guides/repair.md
           - guides/upgrade.md
   - Explanations:

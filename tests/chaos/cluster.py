@@ -230,7 +230,7 @@ class Cluster:
         """Replace `lost` with the new validator `name`, which is then targeted, exported and checked like the
         others.
 
-        Its authority's gateways are reconfigured to use it and restarted, as docs/guides/members.md describes.
+        Its authority's gateways are reconfigured to use it and restarted, as docs/guides/change.md describes.
         """
         made = self._newcomers[name]
         item = next(item for item in self.network.validators if item.name == lost)

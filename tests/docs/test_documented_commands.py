@@ -83,7 +83,7 @@ def _replace_a_validator(operator):
     operator.run(CHANGE.format(steps="--promote kz-kgd-3 --remove kz-kgd-2", file="replace.change"))
     wait_until(lambda: len(re.findall("voter +reachable", operator.run("comity membership status"))) == 4)
     assert operator.nodes["kz-kgd-2"][1].wait(PATIENCE_S) == EXIT_REMOVED
-    operator.follow(section("guides/members.md", "Update a trust file"))
+    operator.follow(section("guides/change.md", "Update a trust file"))
     operator.run("comity participant suspend kz-kgd/auditor --reason stolen -c kz-registrar")
     latest = json.loads(operator.run("comity participant history kz-kgd/auditor --json"))["history"][-1]
     operator.run(f"comity proof {latest['id']} -c kz-registrar --wait 10 --out suspend.tlog-proof")

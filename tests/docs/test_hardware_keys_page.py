@@ -43,7 +43,7 @@ def test_the_page_can_be_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
         pytest.skip("SoftHSM is not installed (Debian: softhsm2): the page is not followed")
     text = PAGE.read_text().partition("\n## Hardware keys\n")[2].partition("\n## ")[0]
     make_network(tmp_path / "border")
-    token, key = section("guides/members.md", "Keys in hardware")
+    token, key = section("guides/change.md", "Keys in hardware")
     (importing,) = section("reference/keys.md", "Hardware keys")
     commands = f"{token.commands}{{ {key.commands}}} > key.out\n{importing.commands}{FURTHER}"
     program = f'comity() {{ "{sys.executable}" -m comity.nodes.cli "$@"; }}\n'

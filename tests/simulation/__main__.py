@@ -50,11 +50,10 @@ def _hunt(name: str) -> tuple[str, Found | None]:
 def hunt_all(processes: int, page: Path | None = None) -> bool:
     """The table: bug, how many seeds until one found it, by which invariant. One that is not found is a hole.
 
-    In Markdown, as it stands in docs/contribute/test-results.md; `page` is one to put it into.
+    The outcome is also written into `page`.
     """
     missed = []
-    lines = ["| planted bug | seeds until found | of at most | invariant that failed |", "| --- | --: | --: | --- |"]
-    click.echo("\n".join(lines))
+    click.echo("| planted bug | seeds until found | of at most | invariant that failed |\n| --- | --: | --: | --- |")
     started_s = time.monotonic()
     with ProcessPoolExecutor(processes) as pool:
         for name, found in pool.map(_hunt, BUGS):
@@ -62,14 +61,13 @@ def hunt_all(processes: int, page: Path | None = None) -> bool:
             if found is None or found.invariant not in bug.invariants:
                 missed.append(name)
             seeds = "not found" if found is None else str(found.seed + 1)
-            lines.append(f"| {bug.words} | {seeds} | {bug.seeds} | {found.invariant if found else ''} |")
-            click.echo(lines[-1])
+            click.echo(f"| {bug.words} | {seeds} | {bug.seeds} | {found.invariant if found else ''} |")
     took_s = time.monotonic() - started_s
     outcome = f"not found, or by the wrong invariant: {', '.join(missed)}" if missed else f"all {len(BUGS)} were found"
     click.echo(f"{outcome}; {took_s:.0f} s")
     if page is not None:
         day = datetime.now(UTC).date()
-        write_into(page, f"One run at commit {commit()}, {day}, {took_s:.0f} s: {outcome}.\n\n" + "\n".join(lines))
+        write_into(page, f"One run at commit {commit()}, {day}, {took_s:.0f} s: {outcome}.")
     return not missed
 
 

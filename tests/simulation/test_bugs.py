@@ -59,9 +59,9 @@ def test_a_bug_found_in_another_process_is_shown_with_its_reproduction_command(
     page = tmp_path / "page.md"
     page.write_text(f"before\n{program.BEGIN}\nold\n{program.END}\nafter\n")
     assert program.hunt_all(1, page)
-    assert "all 1 were found" in capsys.readouterr().out
     written = page.read_text()
-    assert f"| {bug.words} | 1 | {bug.seeds} | persist, then answer |" in written
+    assert "all 1 were found" in written
+    assert f"| {bug.words} | 1 | {bug.seeds} | persist, then answer |" in capsys.readouterr().out
     assert written.startswith("before\n")
     assert written.endswith("after\n")
     assert "old" not in written

@@ -8,7 +8,7 @@ the gateway's unverified view.
 
 ## The membership
 
-The membership lists the validators, and [both registrars sign each change](docs/guides/members.md)
+The membership lists the validators, and [both registrars sign each change](docs/guides/change.md)
 ([reasons](docs/contribute/design.md#signed-membership-changes)). Every member keeps the Raft log and executes it.
 
 - A *voter* also votes, cosigns and serves its gateways. Each authority must keep one.

@@ -16,7 +16,7 @@ ledger. Neither command sees the machines, so carry a folder over whenever it ha
 a key that you have replaced is kept in `replaced`. `applied.toml` records what the file has said before.
 
 The founding validators are `AUTHORITY-1`, `AUTHORITY-2` and so on. For hardware keys, run `comity network part`
-yourself before the first `apply`. A later validator [needs both sides](docs/guides/members.md#add-a-validator): create
+yourself before the first `apply`. A later validator [needs both sides](docs/guides/change.md#add-a-validator): create
 its folder in `FOLDER/validators`, and then add it to the file. Older validators dial it at the address in the
 membership, so if it moves, it must be able to dial them.
 

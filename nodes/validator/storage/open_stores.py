@@ -105,7 +105,7 @@ def open_stores(config: ValidatorConfig, identity: ValidatorIdentity, environmen
                 raise UnknownDurableState(
                     f"{config.data} is empty, and this is not the first start: is its disk mounted? If all "
                     "data is lost, this validator must not run again under its name, because it could vote "
-                    "and sign twice: both authorities must remove it and add a new one (docs/guides/members.md, "
+                    "and sign twice: both authorities must remove it and add a new one (docs/guides/change.md, "
                     "`comity membership`)"
                 )
             raise _missing_store_error(config, "order")

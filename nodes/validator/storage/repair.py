@@ -50,7 +50,7 @@ _CHECK_ADVICE = "; stop the validator and run `comity storage check`"
 REPLACE = (
     "this validator must not run again under its name: it has lost a part of what it voted for or "
     "acknowledged. Keep the folder. Both authorities must remove it from the membership and add a new "
-    "validator with new keys (docs/guides/members.md, `comity membership`)"
+    "validator with new keys (docs/guides/change.md, `comity membership`)"
 )
 
 

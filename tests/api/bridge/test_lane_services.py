@@ -21,7 +21,7 @@ MQTT = '[mqtt]\nbroker = "127.0.0.1:{}"\nclient_id = "lane"\n[barrier]\ntopic = 
 
 
 def test_the_guides_tables_give_a_sign_that_names_the_place():
-    guide = (Path(__file__).parents[3] / "docs/guides/lanes.md").read_text()
+    guide = (Path(__file__).parents[3] / "docs/guides/equipment.md").read_text()
     found = devices(MQTT.format(1) + re.search(r"```toml(.*?)```", guide, re.DOTALL)[1])
     assert (found.sign.aside.body, found.rules.side_exit.after_s) == ("TO Bay A", 30)
 

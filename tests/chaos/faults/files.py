@@ -229,7 +229,7 @@ def order_ruined(hands: Hands, victim: str, rng: random.Random) -> Held:
     """Damage every Raft log file of a stopped validator, which must then be replaced permanently.
 
     Its votes and acknowledgements may be lost, so it must exit with status 4 and `comity storage repair` must
-    refuse. A membership change replaces it, as docs/guides/members.md describes.
+    refuse. A membership change replaces it, as docs/guides/change.md describes.
     """
     cluster = hands.cluster
     victim, notes = _look_after(hands, victim)

@@ -10,7 +10,8 @@ The barrier opens once, when a proof that both authorities have cosigned shows
   and stays shut until the goods are recognised again or the declaration is taken off the movement.
 - **A second lane** can settle a wrong mass or a poor reading without an officer. Give each lane its own `participant`,
   and send the truck to another lane of the same side.
-- **A stopped vehicle** is on [the lanes' screen](docs/guides/lanes.md) at once, and in the queue after `patience_s`. So
+- **A stopped vehicle** is on [the lanes' screen](docs/guides/officer.md#settle-a-stopped-truck) at once,
+  and in the queue after `patience_s`. So
   is one that has not passed `patience_s` after the opening, or ten seconds after an uncertain one.
 - **After a rejection**, the lane tries again on a new reading, or after a minute.
 - **[A hold](#holds) or `comity bridge stop`** keeps the barrier shut until it is lifted, also [offline](#offline).

@@ -91,7 +91,7 @@ def rotate_its_key(post):
 def renew_certificates(post):
     installed = post.russia.machines["post"].disk / "var/lib/comity/validators/ru-fts-1/certificate.pem"
     before = installed.read_bytes()
-    post.follow(*blocks("members", "Renew a certificate", "sh"))
+    post.follow(*blocks("change", "Renew a certificate", "sh"))
     assert post.plan().exit_code == 1
     post.roll_out()
     assert installed.read_bytes() != before
@@ -156,7 +156,7 @@ def lose_the_first_gateway_and_the_desk(post):
 
 
 def replace_a_validator(post):
-    create, *join = blocks("members", "Add a validator", "sh")
+    create, *join = blocks("change", "Add a validator", "sh")
     post.follow(create)
     post.russia.edit("[validators]\n", '[validators]\nru-fts-4.machine = "spare"\n')
     post.roll_out()
@@ -164,9 +164,9 @@ def replace_a_validator(post):
         post.follow(commands)
     post.russia.edit('ru-fts-2.machine = "region"\n', "")
     assert "--remove ru-fts-2" in post.plan().output
-    for commands in blocks("members", "Replace a validator", "sh"):
+    for commands in blocks("change", "Replace a validator", "sh"):
         post.follow(commands)
-    post.follow(*blocks("members", "Update a trust file", "sh"))
+    post.follow(*blocks("change", "Update a trust file", "sh"))
     post.roll_out()
     installed = post.russia.machines["post"].disk / "var/lib/comity/lanes/exit/network.trust"
     assert installed.read_bytes() == post.russia.site.trust.read_bytes()
