@@ -82,7 +82,7 @@ class RoundTrips(Day):
         devices = ("vehicle",) * (1 + ("second_readers" in self.options)) + ("containers", "seals", "weighbridge")
         rules = {"settle_s": LaneRules("", ()).settle_s, "devices": (*devices, *self.options & {"tags"}), **self._rules}
         # No lane restarts here, so none needs its visit on disk.
-        with mock.patch("os.fsync", id), mock.patch.object(state_file.StateFile, "save", _note_change):
+        with mock.patch("os.fsync", id), mock.patch.object(state_file.StateFile, "save", note_change):
             for place, signs in LANES.items():
                 gate = Gate(self.ledger, self._folder, signs, place.replace(" ", "-"), side=place[:2], **rules)
                 skip_proofs_and_uploads(gate)
@@ -289,7 +289,7 @@ class RoundTrips(Day):
             ledger.say("read", officer, truck.mrn, truck.as_an_officer_reads_it() | lane)
 
 
-def _note_change(file, state):
+def note_change(file, state):
     before = file._saved
     file._saved = state.position, state.waiting and (state.waiting.seen, state.waiting.plates, state.waiting.gap_ms)
     return file._saved != before
