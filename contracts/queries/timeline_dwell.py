@@ -33,7 +33,7 @@ from comity._contracts.audit.state_from_archive import ArchivedState
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import AT_BORDER, Movement, decode_movement, movement_key
 from comity._contracts.escort.timeline import MAX_STEPS_KEPT, Step, Timeline
-from comity._contracts.kernel.working_set import cached_record
+from comity._contracts.kernel.working_set import RecordCache, cached_record
 from comity._contracts.queries.dwell import (
     BORDER_NOT_WAIVED,
     BORDER_WAIVED,
@@ -60,6 +60,8 @@ _NOT_COUNTED = frozenset(f"escort.{event}" for event in ("position", "plan", "lo
 _OFFER_VOIDED = ("offer_lapsed", "offer_withdrawn", RULED_DEPARTING)
 _OFFER_ENDS = (*_OFFER_VOIDED, "rerouted")
 _ACCEPTED = ("handed_over", HANDOVER_ANNULLED)
+# A rebuild reads the same final record for each statement of a movement. It must not evict those of execution.
+_DECODED = RecordCache(generation_records=512, generation_bytes=2 * 1024 * 1024)
 
 
 class _Span(NamedTuple):
@@ -224,6 +226,14 @@ def _movements_of(statement: Statement) -> list[str]:
     return [statement.sub, *(each["mrn"] for each in payload.get("also", ()))]
 
 
+def _movement(raw: bytes) -> Movement:
+    record = cached_record(raw) or _DECODED.get(raw)
+    if record is None:
+        record = decode_movement(raw)
+        _DECODED.put(raw, record)
+    return cast(Movement, record)
+
+
 def recount(
     state: Callable[[str], bytes | None],
     tally_of: Callable[[str], IntervalTally | None],
@@ -236,7 +246,7 @@ def recount(
         raw = state(movement_key(mrn))
         if raw is None:
             continue
-        record = cast(Movement, cached_record(raw) or decode_movement(raw))
+        record = _movement(raw)
         steps = timeline_of(record).steps[:_STEPS_READ]
         statement_id = statement.id
         own = [count for count, step in enumerate(steps, 1) if step.statement == statement_id]
