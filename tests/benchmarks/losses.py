@@ -5,7 +5,8 @@ validators:
 
 - `audit`: both authorities have lost everything, and read the old ledger from an archive.
 - `restore`: an authority has lost all its validators, and restores a new one from an archive.
-- `new_validator`: a validator is lost with its disk; an empty one fetches the ledger from the others.
+- `new_validator`: a validator is lost with its disk; an empty one fetches the ledger from the others. From the
+  same start, `lanes`, `queues` and `search` count until it answers a lane, an officer, and a search of the history.
 - `check`, `repair`: a validator's damaged ledger is checked, moved aside and fetched again.
 
 `prepare` is the time to build the ledger; ``--keep FOLDER`` caches it. `processor_s` is the CPU time of the command or
@@ -29,8 +30,10 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple
 
+import grpc
 import psutil
 
+from comity._api.proto.validator_pb2 import Facet, FindQuery, ListedQuery
 from comity._ledger.archive.export import CHECKPOINT
 from comity._ledger.tlog.checkpoint import parse_checkpoint
 from comity._ledger.tlog.note import parse_note
@@ -104,14 +107,41 @@ async def _takes_part(processes: Processes, name: str, size: int, limit_s: float
         await until(back, timeout_s=limit_s, what=f"{name} with {size} entries")
 
 
+def _since(began: float, processes: Processes, name: str) -> Took:
+    """The other validators' processor time is not counted."""
+    times = psutil.Process(processes.running[name].pid).cpu_times()
+    return Took(time.perf_counter() - began, times.user + times.system + times.children_user + times.children_system)
+
+
 async def _back(processes: Processes, name: str, size: int, limit_s: float) -> Took:
-    """From the start of a validator until it has everything and takes part. The others' work is not counted."""
+    """From the start of a validator until it takes part."""
     began = time.perf_counter()
     processes.start(name)
     await _takes_part(processes, name, size, limit_s)
-    seconds = time.perf_counter() - began
-    times = psutil.Process(processes.running[name].pid).cpu_times()
-    return Took(seconds, times.user + times.system + times.children_user + times.children_system)
+    return _since(began, processes, name)
+
+
+async def _join(processes: Processes, name: str, size: int, limit_s: float) -> dict[str, Took]:
+    """Start an empty validator, and time its first complete reply to each kind of reader."""
+    began = time.perf_counter()
+    took = {"new_validator": await _back(processes, name, size, limit_s)}
+
+    async def time_reader(reader, call, query):
+        async def is_complete():
+            return (await call(query)).complete
+
+        await until(is_complete, reader, timeout_s=limit_s, retry_on=grpc.RpcError)
+        took[reader] = _since(began, processes, name)
+
+    truck = {"kind": "vehicle", "identifier": "fleet/BKT-00000"}
+    queue = ListedQuery(list="work", facets=[Facet(values=["kz-kgd"]), Facet(values=["customs.officer"]), Facet()])
+    async with Client(processes.network, name) as client:
+        await asyncio.gather(
+            time_reader("lanes", client.stub.Find, FindQuery(**truck, recent=True)),
+            time_reader("queues", client.stub.List, queue),
+            time_reader("search", client.stub.Find, FindQuery(**truck)),
+        )
+    return took
 
 
 async def _on_the_network(network: Network, size: int, limit_s: float) -> dict[str, Took]:
@@ -124,7 +154,7 @@ async def _on_the_network(network: Network, size: int, limit_s: float) -> dict[s
         for each in others:
             await _takes_part(processes, each, size, limit_s)
         progress("a validator with nothing")
-        took["new_validator"] = await _back(processes, LOST, size, limit_s)
+        took |= await _join(processes, LOST, size, limit_s)
         processes.stop(LOST)
         progress("a damaged ledger")
         took["check"] = comity("storage", "check", data)

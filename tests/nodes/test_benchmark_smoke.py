@@ -86,7 +86,8 @@ def test_every_recovery_procedure_is_run_and_timed(tmp_path: Path) -> None:
     first, again = report_of("losses", *kept), report_of("losses", *kept)
     for report in (first, again):
         assert report["entries"] >= 1000
-        assert set(report["seconds"]) == {"prepare", "audit", "restore", "new_validator", "check", "repair"}
+        procedures = {"prepare", "audit", "restore", "new_validator", "check", "repair"}
+        assert set(report["seconds"]) == procedures | {"lanes", "queues", "search"}
         assert min(*report["seconds"].values(), *report["processor_s"].values()) > 0
     assert again["seconds"]["prepare"] == first["seconds"]["prepare"], "the ledger was not made again"
 
