@@ -30,6 +30,15 @@ def chosen_run(config):
     return RUNS["quick"]
 
 
+def pytest_ignore_collect(collection_path, config):
+    """Skip the files of other parts, which every worker would otherwise import."""
+    if not config.option.part or not collection_path.match("test_*.py"):
+        return None
+    wanted = {name.partition("::")[0] for name in PARTS[config.option.part]["tests"]}
+    file = collection_path.relative_to(config.rootpath).as_posix()
+    return wanted.isdisjoint(enclosing_names(file)) or None
+
+
 def pytest_collection_modifyitems(config, items):
     run = chosen_run(config)
     costs = read_costs()
