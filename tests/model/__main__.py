@@ -203,7 +203,8 @@ def write_into(page: Path, rows: list[Row]) -> None:
         f"{len(rows)} checks of the specification {specification()}, {cpu_s:,.0f} seconds of one core in all; "
         f"{len(rows) - cut} came to their end, {cut} were cut at their limit of time."
     )
-    page.write_text(f"{before}{BEGIN}\n\n{note}\n\n{table(rows)}\n{END}{after}")
+    shown = [row for row in rows if row.section == "holds" or not row.good]
+    page.write_text(f"{before}{BEGIN}\n\n{note}\n\n{table(shown)}\n{END}{after}")
 
 
 @click.command()
