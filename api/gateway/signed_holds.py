@@ -72,6 +72,8 @@ class SignedHolds:
                 self._holds.place(statement.id_hex, names_of(record), statement.iss, answer.index)
             return
         holds = holds_naming(self._holds.all(), names_of(record))
+        # The vehicle's other trip may be held for a reason of its own.
+        holds = [hold for hold in holds if hold.movement in ("", statement.sub)]
         signed = [hold for hold in holds if 0 < hold.entry < answer.index]
         if statement.kind == _UNDO:
             signed = [hold for hold in signed if bytes.fromhex(hold.id) == statement.payload.get("statement")]

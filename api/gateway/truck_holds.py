@@ -5,6 +5,7 @@
 A hold lasts until an officer of this side lifts it, and also stops that vehicle's next trip. It needs no link to the
 other side. Gateways that share their storage have the same holds, and one without an attachments folder forgets them
 when it stops. They are not in Comity's backups, but a lane keeps its copy until it is told that the hold was lifted.
+A signed `resume` leaves a hold that was placed on another trip of the vehicle.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from comity._api.gateway.files.storage.threads import in_storage_thread
 from comity._api.protocol.lanes import MAX_HOLDS
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.record import Movement
+from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 
 _HELD_KIND, _LIFTED_KIND = LASTING_KINDS
 _HELD: Final = NoticeRules(_HELD_KIND, math.inf, MAX_HOLDS, MAX_HOLDS, "too many trucks are held: lift some holds")
@@ -34,6 +36,15 @@ class TruckHold(NamedTuple):
     at_s: float
     names: Sequence[str]
     entry: int
+
+    @property
+    def movement(self) -> str:
+        """The MRN on which it was placed, or an empty text if the truck was not identified."""
+        for name in self.names:
+            with suppress(IdentifierError):
+                parse_mrn(name)
+                return name
+        return ""
 
 
 def names_of(record: Movement) -> list[str]:

@@ -7,14 +7,17 @@ from typing import Any
 
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
+from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.truck_holds import TruckHold, holds_naming, names_of
 from comity._api.protocol.lanes import CUSTOMS_HOLD
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.changeover import timeline_of
-from comity._contracts.escort.record import Movement, decode_movement, movement_key
+from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.escort.rules.answers import answerable
 from comity._contracts.escort.timeline import CLOSED, HELD
 from comity._contracts.kernel.machine import OFFICER, TERMINAL
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.registry.terminal_steps import Standing, standing_of
 
 HELD_HERE = "an officer of this side holds the truck"
 
@@ -42,10 +45,17 @@ def hold_fields(gateway: Gateway, caller: Principal, hold: TruckHold | None, rec
 
 
 async def refuse_pass_if_held(gateway: Gateway, caller: Principal, mrn: str) -> None:
-    """This side's lanes know the hold, and need the pass in case it is lifted during an outage."""
-    if TERMINAL in caller.roles and caller.authority == gateway.config.authority:
+    """This side's customs lanes know the hold, and need the pass in case it is lifted during an outage."""
+    holds = await gateway.lane_board.holds.known()
+    if not holds:
         return
-    if holds := await gateway.lane_board.holds.known():
-        raws = await gateway.pool.records([movement_key(mrn)])
-        if any(hold_on(holds, decode_movement(raw)) for raw in raws.values()):
-            raise Problem("may_not_pass", HELD_HERE)
+    is_own_terminal = TERMINAL in caller.roles and caller.authority == gateway.config.authority
+
+    def is_refused(working: WorkingSet, _: object) -> bool:
+        record = load_movement(working, mrn)
+        if record is None or not hold_on(holds, record):
+            return False
+        return not is_own_terminal or standing_of(working, caller.id) is Standing.YARD
+
+    if await evaluate(gateway, is_refused):
+        raise Problem("may_not_pass", HELD_HERE)

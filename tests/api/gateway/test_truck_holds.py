@@ -17,7 +17,7 @@ from comity._nodes.cli.statements.truck_holds import settle_without_ledger
 from tests.api.gateway.local_post_support import local_post
 from tests.api.lane_status_support import status_of
 from tests.api.people import MRNS
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, KZ_SYSTEM, STEPPE
+from tests.contracts.escort.v4.post_support import CN, GATE, KZ, KZ_REGISTRAR, KZ_SYSTEM, STEPPE
 
 HOLD = {"code": "customs_hold"}
 
@@ -86,6 +86,29 @@ def test_a_resume_that_waited_out_an_outage_leaves_a_later_hold(post):
     post.set_hold(mrn, True)
     post.submit(waiting)
     assert post.is_held(mrn)
+
+
+@from_departure
+def test_resuming_one_trip_leaves_the_hold_on_the_vehicles_next_one(post):
+    earlier = trip(post, "at_border")
+    following = post.border.trip(post.border.declare(), "planned", vehicle=post.border.movement(earlier).vehicle)
+    post.set_hold(following, True)
+    post.submit(post.sign("incident", earlier, **HOLD))
+    post.submit(post.sign("resume", earlier))
+    assert [hold.names[0] for hold in post.gateway.lane_board.holds.all()] == [following]
+    assert command(post, "resume", earlier)
+    assert not post.is_held(following)
+
+
+@from_departure
+@pytest.mark.parametrize(("step", "gets_pass"), [("load", False), ("offer", True)])
+def test_a_yard_gets_no_pass_for_a_held_truck(post, monkeypatch, step, gets_pass):
+    mrn = trip(post, "started")
+    post.border.do("registry.assign_steps", KZ_REGISTRAR, GATE, {"steps": [step], "reason": "commissioned"})
+    monkeypatch.setattr(post.gateway, "crossing_pass", mock.AsyncMock(return_value=b"pass"))
+    assert post.request("GET", f"movements/{mrn}/pass", GATE).is_success
+    post.set_hold(mrn, True)
+    assert post.request("GET", f"movements/{mrn}/pass", GATE).is_success == gets_pass
 
 
 def command(post, event, mrn, **payload):
