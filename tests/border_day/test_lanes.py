@@ -2,6 +2,7 @@
 
 import pytest
 
+from comity._api.bridge.lane.shell.stops import Stops
 from comity._contracts.queries.figures.crossings import traffic_of, traffic_report
 from tests.border_day.post import ENTRY, EXIT, YARD, Gate, Ledger
 from tests.border_day.single_trucks import PLATE, TRAILER, drives_in, opens, trip
@@ -236,6 +237,29 @@ async def test_the_entry_accepts_no_equipment_that_no_customs_has_read(p, gate, 
         assert (entry.alert.why, p.view(mrn)["state"]) == ("unread_equipment", "offered")
         p.do("read", CN, mrn, {part: value})
         assert await opens(entry)
+
+
+@pytest.mark.parametrize(("part", "value"), [("trailer", TRAILER), ("containers", [box(1)])])
+async def test_a_second_yard_cannot_vouch_for_equipment_but_an_officer_with_any_id_can(p, gate, part, value):
+    mrn = trip(p, "started", containers=[box(1)])
+    entry = gate(ENTRY)
+    p.do("read", gate(YARD, "second-yard").who, mrn, {part: value})
+    assert await drives_in(gate(EXIT), mrn, **{part: []})
+    assert not await drives_in(entry, mrn, **{part: []})
+    assert entry.alert.why == "unread_equipment"
+    p.do("read", p.enrol("cn/night-officer", "customs.officer"), mrn, {part: value})
+    assert await opens(entry)
+
+
+@pytest.mark.parametrize(
+    ("stopped", "passes"),
+    [("CN/G12345", False), ("CN/G5678", False), ("CN/甘G12345", True), ("KZ/G12345", True), ("CN/G12346", True)],
+)
+async def test_a_stop_that_is_typed_without_chinese_characters_stops_its_truck(p, gate, stopped, passes):
+    mrn = trip(p, "started", vehicle="CN/新G12345", trailer="CN/新G5678挂")
+    lane = gate(EXIT)
+    Stops(lane.folder).add(stopped, "by telephone")
+    assert await drives_in(lane, mrn) == passes
 
 
 def test_a_seal_that_the_unloading_does_not_list_is_missing(p):

@@ -7,7 +7,7 @@ mass, the vehicle, the trailer, and each container and seal.
 
 | `witness` | who weighed the load, or read exactly this number |
 | --- | --- |
-| `both`, `departure`, `destination` | a customs lane or an officer of these sides |
+| `both`, `departure`, `destination` | a customs lane, an officer or a customs system of these sides |
 | `trade` | only a yard: a terminal that loaded, sealed or received the truck, and took no step at the border |
 | `nobody` | nobody, or only a scale whose weighing was dismissed |
 | `not_shown` | somebody whose role the record does not show, such as a check scale, or a gate before `escort` 8 |

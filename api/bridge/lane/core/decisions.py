@@ -21,7 +21,7 @@ as soon as [the mass counts](#a-visit). Otherwise it first reads again for `rere
 and for the truck's own report of the border.
 
 An entry lane calls an officer for a trailer or container that it has a reader for, and that neither side's customs has
-read. Its own reading of a registered tag counts, and an officer's reading settles it. In an outage it does not ask.
+read. Its own reading of a registered tag counts, and any reading by its side settles it. Offline, it does not ask.
 
 A sealing lane expects the plan's `seal_count`, or else `seals_per_container` (1) on each container or load compartment,
 unchanged for 3 seconds. It reports too few seals, or a scale that shows nothing, after `patience_s`. With a side exit,
@@ -65,7 +65,7 @@ from comity._contracts.escort.lane_steps import (
     could_be_empty,
     expected_seals,
 )
-from comity._contracts.escort.summary.witnesses import NOBODY, TRADE
+from comity._contracts.escort.summary.witnesses import BY_CUSTOMS, NOT_SHOWN
 
 # A reader may report new seals one by one. Sign them together once no new one has arrived for this long.
 SEALS_SETTLE_S: Final = 3.0
@@ -163,8 +163,13 @@ class Case:
         readable = {*(self.view["containers"] if rules.has_container_camera else ())}
         readable |= {self.view["trailer"]} if rules.reads_trailers and self.view["trailer"] else set()
         readable -= {text for _, text in identifiers_read(self.visit)}
+        for reading in self.view["readings"]:
+            if reading["authority"] == self.view["destination"]:  # the record may not show that it is an officer's
+                readable -= {reading["trailer"], *(reading["containers"] or ())}
+        # Before `escort` 8, which sets the basis, the record does not show the exit lane's role either.
+        trusted = BY_CUSTOMS if self.view.get("tare_basis") else (*BY_CUSTOMS, NOT_SHOWN)
         facts = self.view.get("summary", {}).get("witnessed", ())  # an earlier gateway does not say
-        return [fact["subject"] for fact in facts if fact["subject"] in readable and fact["witness"] in (TRADE, NOBODY)]
+        return [fact["subject"] for fact in facts if fact["subject"] in readable and fact["witness"] not in trusted]
 
     def _is_due(self, step: str) -> bool:
         return self.view["milestone"] in LANE_STEPS[step].due and not (

@@ -12,7 +12,8 @@ from comity._api.protocol.lanes import MAX_PHOTOS_PER_VISIT
 
 _T = TypeVar("_T")
 MAX_IDENTIFIERS: Final = 64  # of each kind, in one visit
-# Marks a name as a camera's reading of a plate, which may be partial or wrong. All other names are compared exactly.
+# Marks a name as a camera's reading of a plate, which may be partial or wrong. All other names are compared exactly,
+# except that a Chinese plate may be typed without its Chinese characters.
 READING: Final = "read:"
 # `uncertain`: the barrier's answer was lost. `interrupted`: the lane stopped during its command.
 Outcome = Literal["opened", "uncertain", "interrupted", "diverted"]
@@ -136,7 +137,8 @@ class Visit:
         own = (seen.vehicle, seen.trailer)  # any other plate that was read may be that of the truck behind
         if not name.startswith(READING):
             names = (self.name, self.movement, *self.identity.names, *own, *seen.containers)
-            return Relation.SAME if name and name in names else Relation.OTHER
+            is_own_plate = name.startswith("CN/") and fitting(name, self.identity.plates)
+            return Relation.SAME if is_own_plate or (name and name in names) else Relation.OTHER
         text = name.removeprefix(READING)
         reported = (reading.reported for reading in self.plates if self.plate_of(reading) in own)
         plates = (*self.identity.plates, *(own if self.movement else reported))
