@@ -144,7 +144,11 @@ def _is_tare_split(row: ListRow) -> bool:
     """Between commas, an unquoted `8,4` becomes two cells, and pushes the row past its headings."""
     cells = row.sheet.rows[row.number]
     following = cells.get(row.columns["tare_g"] + 1)
-    return following is not None and following.text[:1].isdigit() and max(cells) > max(row.headings)
+    widths = row.sheet.widths  # these also count empty cells
+    is_wider = widths.get(row.number, 0) > widths.get(row.headings[row.columns["tare_g"]].row, 0)
+    is_whole_tonnes = "tare_g" in row.cells and len(row.cells["tare_g"].text) <= 2
+    is_shifted = (is_wider and is_whole_tonnes) or max(cells) > max(row.headings)
+    return following is not None and following.text[:1].isdigit() and is_shifted
 
 
 def _tare_g(text: str, heading: str) -> int | None:

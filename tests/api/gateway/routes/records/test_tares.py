@@ -65,6 +65,12 @@ def test_a_tare_in_tonnes_is_not_cut_at_its_comma():
     assert "tare (t)" in in_kilograms.problem
 
 
+def test_half_of_a_tare_does_not_pass_for_a_cell_that_was_left_empty():
+    split, whole = read_tare_list("plate,tare (t),axles\n新G70240,8,4,\n新G70241,8,4\n".encode())
+    assert split.problem.code == "tare_list.split_number"
+    assert whole.particulars == {"tare_g": 8_000_000}
+
+
 def test_a_tractor_and_its_trailer_cannot_share_a_row():
     with pytest.raises(FormatError, match="row of its own"):
         read_tare_list("plate,trailer,tare\n新G12345,新G1234挂,15000\n".encode())
