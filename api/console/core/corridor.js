@@ -46,12 +46,6 @@ export async function refreshCorridor() {
 /** @param {string} place a post's code, or its spelling in a statement */
 export const postOf = (place) => corridor.value.posts.find(({ code }) => code === place.split("@")[0]);
 
-/**
- * The posts by which a movement may enter after it leaves by this one.
- * @param {string} place
- */
-export const facingPosts = (place) => corridor.value.posts.filter(({ code }) => postOf(place)?.faces.includes(code));
-
 /** @param {string} country */
 const entryOf = (country) => corridor.value.countries.find(({ code }) => code === country);
 

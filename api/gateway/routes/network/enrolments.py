@@ -24,6 +24,7 @@ from comity._api.gateway.routes.common import (
     json_response,
     problems,
     read_body,
+    require_own_role,
 )
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
@@ -116,8 +117,7 @@ async def request_enrolment(request: Request, gateway: GatewayDep) -> Response:
     },
 )
 async def list_enrolment_requests(gateway: GatewayDep, caller: CallerDep) -> Response:
-    if REGISTRAR not in caller.roles or caller.authority != gateway.config.authority:
-        raise Problem("not_found")
+    require_own_role(gateway, caller, REGISTRAR)
     waiting = await in_storage_thread(gateway.asking.waiting)
     enrolled = await gateway.pool.records([f"registry/{each.participant}" for each in waiting])
     requested: list[dict[str, Any]] = []

@@ -26,6 +26,7 @@ from comity._api.gateway.routes.common import (
     json_response,
     problems,
     read_model,
+    require_own_role,
 )
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
@@ -108,8 +109,7 @@ _NEED = {
 
 def _is_truck(gateway: Gateway, caller: Principal) -> bool:
     """Return whether the caller reports as a truck. Refuse all but this authority's terminals and trucks."""
-    if {TERMINAL, TRUCK}.isdisjoint(caller.roles) or caller.authority != gateway.config.authority:
-        raise Problem("not_found")
+    require_own_role(gateway, caller, TERMINAL, TRUCK)
     return TERMINAL not in caller.roles
 
 
@@ -184,8 +184,7 @@ async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: CallerDep) -
     },
 )
 async def list_gates(gateway: GatewayDep, caller: CallerDep, post: PostDep = "") -> Response:
-    if {OFFICER, SYSTEM}.isdisjoint(caller.roles) or caller.authority != gateway.config.authority:
-        raise Problem("not_found")
+    require_own_role(gateway, caller, OFFICER, SYSTEM)
     gates = await in_storage_thread(gateway.attended.rows)
     gates += await in_storage_thread(gateway.lane_board.silence_alerts)
     gates.sort(key=lambda gate: gate["since_ms"])

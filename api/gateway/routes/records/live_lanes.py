@@ -26,6 +26,7 @@ from comity._api.gateway.routes.common import (
     problems,
     read_body,
     read_model,
+    require_own_role,
 )
 from comity._api.gateway.routes.records.gates import Told, at_post
 from comity._api.gateway.routes.remote_state import evaluate
@@ -75,11 +76,6 @@ def _body(model: type[BaseModel], value: dict[str, Any]) -> dict[str, Any]:
     return {"requestBody": {"required": True, "content": content}}
 
 
-def _require(role: str, gateway: Gateway, caller: Principal) -> None:
-    if role not in caller.roles or caller.authority != gateway.config.authority:
-        raise Problem("not_found")
-
-
 @router.put(
     "/v1/lanes/status",
     operation_id="reportLaneStatus",
@@ -93,7 +89,7 @@ def _require(role: str, gateway: Gateway, caller: Principal) -> None:
     },
 )
 async def report_lane_status(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
-    _require(TERMINAL, gateway, caller)
+    require_own_role(gateway, caller, TERMINAL)
     status = await read_model(request, models.LaneStatus, MAX_STATUS_BYTES)
     return json_response(
         await in_storage_thread(gateway.lane_board.report, caller.id, status.model_dump()), 200, NO_STORE
@@ -112,7 +108,7 @@ async def report_lane_status(request: Request, gateway: GatewayDep, caller: Call
     },
 )
 async def list_live_lanes(gateway: GatewayDep, caller: CallerDep, post: PostDep = "") -> Response:
-    _require(OFFICER, gateway, caller)
+    require_own_role(gateway, caller, OFFICER)
     lanes = await in_storage_thread(gateway.lane_board.lanes)
     return json_response({"lanes": await at_post(gateway, lanes, post) if post else lanes}, 200, NO_STORE)
 
@@ -127,7 +123,7 @@ async def list_live_lanes(gateway: GatewayDep, caller: CallerDep, post: PostDep 
     responses={200: example({"id": "5c1d" * 4}), **problems(*_WRITING)},
 )
 async def order_lane(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
-    _require(OFFICER, gateway, caller)
+    require_own_role(gateway, caller, OFFICER)
     given = await read_model(request, models.OrderRequest, MAX_ORDER_BYTES)
     order = given.model_dump(exclude={"terminal", "lane"}) | {"by": caller.id}
     return json_response(
@@ -136,7 +132,7 @@ async def order_lane(request: Request, gateway: GatewayDep, caller: CallerDep) -
 
 
 async def _names_to_hold(gateway: Gateway, caller: Principal, mrn: str) -> list[str]:
-    _require(OFFICER, gateway, caller)
+    require_own_role(gateway, caller, OFFICER)
     await check_sees_movement(gateway, caller, mrn)
     record = await evaluate(gateway, lambda working, _: load_movement(working, mrn))
     if record is None:
@@ -178,7 +174,7 @@ async def set_truck_hold(mrn: MrnInPath, request: Request, gateway: GatewayDep, 
     responses={200: example({"told": True}), **problems(*_WRITING, "bad_attachment", "attachment_differs")},
 )
 async def put_lane_photo(sha256: PhotoInPath, request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
-    _require(TERMINAL, gateway, caller)
+    require_own_role(gateway, caller, TERMINAL)
     photo = await read_body(request, MAX_LIVE_PHOTO_BYTES)
     try:
         check_photo(photo)
@@ -197,7 +193,7 @@ async def put_lane_photo(sha256: PhotoInPath, request: Request, gateway: Gateway
     responses={200: {"description": "OK", "content": _JPEG}, **problems(*_READING)},
 )
 async def get_lane_photo(sha256: PhotoInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
-    _require(OFFICER, gateway, caller)
+    require_own_role(gateway, caller, OFFICER)
     photo = await in_storage_thread(gateway.lane_board.photo, sha256)
     return Response(photo, 200, {**NO_STORE, "X-Content-Type-Options": "nosniff"}, media_type=PHOTO.media_type)
 
@@ -225,7 +221,7 @@ async def list_instructions(mrn: MrnInPath, gateway: GatewayDep, caller: CallerD
         if record is None:
             raise Problem("not_found")
         if caller.id not in (record.plan.carrier, record.plan.receiver, record.truck):
-            _require(OFFICER, gateway, caller)
+            require_own_role(gateway, caller, OFFICER)
         return [
             {name: lane[name] for name in ("terminal", "lane", "age_ms")}
             | {"action": truck["action"], "place": truck["place"] if truck["action"] == "aside" else ""}

@@ -40,6 +40,7 @@ from comity._api.gateway.routes.common import (
     json_response,
     problems,
     read_model,
+    require_own_role,
 )
 from comity._api.gateway.routes.records.gates import Told
 from comity._api.gateway.routes.remote_state import evaluate
@@ -96,8 +97,7 @@ _BODY = {
     },
 )
 async def report_routine(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
-    if SYSTEM not in caller.roles or caller.authority != gateway.config.authority:
-        raise Problem("not_found")
+    require_own_role(gateway, caller, SYSTEM)
     report = await read_model(request, RoutineReport, MAX_ROUTINE_REPORT_BYTES)
     notice = Notice(caller.id, caller.id, gateway.access.now_s, report.model_dump())
     await in_storage_thread(gateway.notices.put, _REPORTS, notice)
