@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from contextlib import closing
 from typing import Any
 
-from comity._api.tables import contents, movement_rows
+from comity._api.tables import contents, movement_rows, verdicts
 from comity._api.tables import rows as _rows
 from comity._api.tables.database import TablesDatabase
 from comity._api.tables.schema import ADDED_TABLES, LAYOUT, PREVIOUS_LAYOUTS, TABLES, Row
@@ -236,4 +236,7 @@ class _Batch:
                 self._write_trade(record, source)
         for table, rows in self._rows.items():
             self._database.write(TABLES[table], rows)
+        affected = verdicts.affected_movements(self._database, self._changes)
         self._database.write_state(self._changes)
+        for mrn in affected:
+            verdicts.update_verdict(self._database, mrn)

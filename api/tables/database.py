@@ -144,6 +144,8 @@ class TablesDatabase:
         columns = ", ".join(f'"{column.name}" {_SQL_TYPES[column.kind]}' for column in table.columns)
         keys = f"_change INTEGER PRIMARY KEY AUTOINCREMENT, UNIQUE ({quoted(table.key)})"
         self.sql.execute(f'CREATE TABLE IF NOT EXISTS "{table.name}" ({columns}, {keys})')
+        if table.name == "loads":
+            self.sql.execute("CREATE INDEX IF NOT EXISTS _loads_ucr ON loads (ucr)")
 
     def invalidate(self) -> None:
         """Ask the process that updates the tables to build them again."""
@@ -211,6 +213,13 @@ class TablesDatabase:
         names = table.names
         statement = f'INSERT OR REPLACE INTO "{table.name}" ({quoted(names)}) VALUES ({", ".join("?" * len(names))})'
         self.sql.executemany(statement, (tuple(map(row.get, names)) for row in rows))
+
+    def amend(self, table: Table, column: str, value: str | None, **key: int | str) -> None:
+        """Set one column of the rows with this key. A row that changes is written anew, so that it reaches a copy."""
+        condition = " AND ".join(f'"{name}" = ?' for name in key)
+        query = f'SELECT {quoted(table.names)} FROM "{table.name}" WHERE {condition} AND "{column}" IS NOT ?'
+        found = self.sql.execute(query, (*key.values(), value)).fetchall()
+        self.write(table, (dict(zip(table.names, row, strict=True)) | {column: value} for row in found))
 
     def delete(self, table: Table, **key: int | str) -> None:
         """Delete the rows that have these values in some columns of their key, here and later in a copy."""

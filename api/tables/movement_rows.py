@@ -13,7 +13,9 @@
 - Goods that were seized, destroyed or lost abroad stay in `crossed_g` of `movements` and `loads`, but leave that of
   `balances`. Goods on their way back are in all three until they are taken back.
 - `causes` has [the causes by lane](docs/reference/figures.md#crossings-that-needed-no-person), with `none` for no lane.
-- In `findings`, `authority` is the side that must answer.
+- In `findings`, `authority` is the side that must answer. `second_source` is `awaited`, or who bore the record out.
+- `movements.in_order` is the certificate's verdict. It and `second_source` may be newer than their row's `entry`.
+- `weighings` has `loss_g` for [trips that can be compared](docs/reference/figures.md#scales-and-carriers).
 - In `rulings`, `happened_at` and `goods_g` are what the ruling states. `breach_kinds` are the movement's breaches just
   after it.
 """
@@ -33,6 +35,7 @@ from comity._contracts.escort.timeline import BREACH, Finding, Reading, Ruling, 
 from comity._contracts.queries.figures.crossings import crossing_of, route_of
 from comity._contracts.queries.figures.interventions import causes_of
 from comity._contracts.queries.figures.loads import returned_g
+from comity._contracts.queries.figures.weighings import weighed_trip, weighings_of
 from comity._contracts.queries.timeline_dwell import border_wait
 from comity._ledger.statement import Statement
 
@@ -72,6 +75,7 @@ def of_movement(record: Movement, source: Source) -> Rows:
         },
     )
     yield "balances", {"mrn": plan.mrn, **balance_of(record)._asdict(), "planned_at": planned_at, **source.columns()}
+    yield "weighings", {"mrn": plan.mrn, **_weighings(record), "planned_at": planned_at, **source.columns()}
     for (lane, cause), is_needed in causes_of(record).items():
         row: Row = {"mrn": plan.mrn, "lane": lane or "none", "cause": cause, "needed_person": int(is_needed)}
         yield "causes", {**row, "planned_at": planned_at, **source.columns()}
@@ -81,6 +85,14 @@ def of_movement(record: Movement, source: Source) -> Rows:
         load |= {f"{place}_g": goods.masses_g.get(place, 0) for place in ("under_way", "destroyed", "missing")}
         load |= {"crossed_g": goods.handed_over_g, "breach_g": goods.breach_g, "returned_g": returned[lot.ucr]}
         yield "loads", {**load, "planned_at": planned_at, **source.columns()}
+
+
+def _weighings(record: Movement) -> Row:
+    trip = weighed_trip(record)
+    row: Row = {"loss_g": None if trip is None else trip.loss_g}
+    for place, weighing in weighings_of(record).items():
+        row |= {f"{place}_g": weighing.mass_g, f"{place}_scale": weighing.scale or None}
+    return row
 
 
 def _crossing(record: Movement, timeline: Timeline) -> Row:

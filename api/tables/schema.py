@@ -16,10 +16,10 @@ from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 # Raise this when a table or its meaning changes: a file of a layout that is not migrated is rebuilt from the log.
-LAYOUT = 5
+LAYOUT = 6
 # A file of these layouts lacks at most some columns and `ADDED_TABLES`, which the next update takes from the log.
-PREVIOUS_LAYOUTS = (3, 4)
-ADDED_TABLES = ("rulings", "controls", "balances", "causes")
+PREVIOUS_LAYOUTS = (3, 4, 5)
+ADDED_TABLES = ("rulings", "controls", "balances", "causes", "weighings")
 # The columns of `loads` that have the account of the goods.
 ACCOUNT_COLUMNS = ("under_way_g", "crossed_g", "breach_g", "returned_g", "destroyed_g", "missing_g")
 
@@ -140,7 +140,7 @@ TABLES = {
             "planned_at",
             "state phase flags departure destination custody liable carrier receiver vehicle trailer containers "
             "exit_post entry_post planned_at at_border_at handed_over_at handover_recorded_at border_wait_s incidents "
-            "open_findings breaches exit_code entry_code crossed_g",
+            "open_findings breaches exit_code entry_code crossed_g in_order",
         ),
         _table(
             "loads",
@@ -155,6 +155,14 @@ TABLES = {
             "mrn",
             "planned_at",
             "loaded_g gained_g on_board_g crossed_g returned_g destroyed_g seized_g lost_g basis planned_at",
+        ),
+        _table(
+            "weighings",
+            "a movement's weighings in both countries",
+            "mrn",
+            "planned_at",
+            "weigh_in_g load_g exit_g entry_g arrival_g weigh_out_g loss_g weigh_in_scale load_scale exit_scale "
+            "entry_scale arrival_scale weigh_out_scale planned_at",
         ),
         _table(
             "causes",
@@ -175,7 +183,7 @@ TABLES = {
             "a difference, and the officer's answer",
             "mrn found_at finding",
             "found_at",
-            "kind about expected seen line authority verdict reason_code reason answered_by answered_at",
+            "kind about expected seen line authority verdict reason_code reason answered_by answered_at second_source",
         ),
         _table(
             "rulings",

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
+from typing import Protocol
 
 from comity._contracts.declaration.record import declaration_key, decode_declaration
 from comity._contracts.escort.record import movement_key
@@ -16,6 +17,11 @@ from comity._ledger.audit.state import AuditState
 from comity._ledger.cbor import encode
 
 _DECLARATION, _DOCUMENT = SUPPORTING_PREFIXES = (declaration_key(""), OfficialDocument.key(""))
+
+
+class SearchableState(Protocol):
+    def get(self, key: str) -> bytes | None: ...
+    def records(self) -> Iterable[tuple[bytes, bytes]]: ...
 
 
 def faults_of(state: AuditState, key: str) -> frozenset[Remark]:
@@ -34,7 +40,7 @@ def faults_of(state: AuditState, key: str) -> frozenset[Remark]:
     return frozenset(each for each in found if each.stands and each.value != "replaced")
 
 
-def dependent_movements(state: AuditState, keys: Iterable[str]) -> Iterator[str]:
+def dependent_movements(state: SearchableState, keys: Iterable[str]) -> Iterator[str]:
     """Yield the MRNs of the movements that rest on these declarations and documents.
 
     Those records name only their latest trucks, so the state is searched once, by bytes and without decoding.

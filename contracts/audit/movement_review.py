@@ -19,17 +19,14 @@ from __future__ import annotations
 import heapq
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
-from typing import cast
 
 from comity._contracts.audit.dependent_movements import SUPPORTING_PREFIXES, dependent_movements, faults_of
-from comity._contracts.declaration.record import load_declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import OVERDUE, RECOVERY, decode_movement, movement_key
-from comity._contracts.escort.summary.movement import PLACES, MovementSummary, summarise
+from comity._contracts.escort.summary.movement import PLACES, MovementSummary, summarise, summarise_in_state
 from comity._contracts.escort.summary.remark import Remark, Severity
 from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.escort.timeline import JOURNEY, LATE, PLANNED
-from comity._contracts.kernel.working_set import WorkingSet
 from comity._ledger.audit.attention import MAX_NOTICES_PER_CATEGORY
 from comity._ledger.audit.review import Review, TroubledMovement
 from comity._ledger.audit.state import AuditState
@@ -84,25 +81,13 @@ def review_all(state: AuditState) -> Review:
     return _review(state, (raw for key, raw in state.records() if key.startswith(prefix)), Counter())
 
 
-class _WholeState:
-    """Offers a state in place of a certificate's records. It withholds none."""
-
-    def __init__(self, state: AuditState) -> None:
-        self.get = state.get
-
-    def __contains__(self, key: str) -> bool:
-        return True
-
-
 def _review(state: AuditState, records: Iterable[bytes], opening_g: Counter[str]) -> Review:
     closing_g, count = Counter[str](), 0
-    documents = cast(Mapping[str, bytes | None], _WholeState(state))
 
     def troubled() -> Iterator[TroubledMovement]:
         nonlocal count
         for record in map(decode_movement, records):
-            declarations = (load_declaration(WorkingSet(state), lot.ucr) for lot in timeline_of(record).lots)
-            summary = summarise(record, filter(None, declarations), documents)
+            summary = summarise_in_state(record, state)
             closing_g.update(_loaded_g(summary))
             if adverse := summary.adverse:
                 count += 1

@@ -19,9 +19,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
-from comity._contracts.declaration.record import Declaration
+from comity._contracts.declaration.record import Declaration, load_declaration
 from comity._contracts.escort import record as states
 from comity._contracts.escort.account import CROSSED, STATUSES, Entry, account_of
 from comity._contracts.escort.changeover import timeline_of
@@ -39,6 +39,7 @@ from comity._contracts.escort.timeline import (
     UNDER_WAY,
     Timeline,
 )
+from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.view_types.common import PendingView
 
 PLACES = (*STATUSES, states.SENT_BACK)
@@ -108,6 +109,22 @@ def summarise(
         stopped_by=_stopped_by(record, timeline),
         next_steps=next_steps(record),
     )
+
+
+class _WholeState:
+    """Offers a state in place of a certificate's records. It withholds none."""
+
+    def __init__(self, state: StateView) -> None:
+        self.get = state.get
+
+    def __contains__(self, key: str) -> bool:
+        return True
+
+
+def summarise_in_state(record: Movement, state: StateView) -> MovementSummary:
+    """Return the summary as a certificate with all the movement's declarations and documents has it."""
+    declarations = (load_declaration(WorkingSet(state), lot.ucr) for lot in timeline_of(record).lots)
+    return summarise(record, filter(None, declarations), cast(Mapping[str, bytes | None], _WholeState(state)))
 
 
 def delivered_early_g(timeline: Timeline, ucr: str) -> int:

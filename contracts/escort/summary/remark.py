@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from enum import StrEnum
 
@@ -60,3 +60,13 @@ class Remark:
 def worst_first(remarks: Iterable[Remark]) -> tuple[Remark, ...]:
     """Sort remarks and drop repeated ones. Those of one severity keep their order."""
     return tuple(sorted(dict.fromkeys(remarks), key=lambda each: (each.resolved, _RANKS[each.severity])))
+
+
+def verdict_of(remarks: Collection[Remark]) -> str:
+    """Return the answer to "is it in order?": `no`, `not_yet`, `not_shown` or `yes`, whichever is the worst."""
+    if any(remark.stands for remark in remarks):
+        return "no"
+    severities = {remark.severity for remark in remarks}
+    if Severity.PENDING in severities:
+        return "not_yet"
+    return "not_shown" if Severity.NOT_SHOWN in severities else "yes"

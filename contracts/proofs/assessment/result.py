@@ -8,6 +8,7 @@ from enum import StrEnum
 
 from comity._contracts.escort.summary.remark import Remark as Remark
 from comity._contracts.escort.summary.remark import Severity as Severity
+from comity._contracts.escort.summary.remark import verdict_of
 from comity._contracts.escort.summary.remark import worst_first as worst_first
 
 
@@ -121,12 +122,7 @@ class Assessment:
         """The worst that the remarks say."""
         if not self.authentic:
             return InOrder.UNKNOWN
-        if any(each.stands for each in self.remarks):
-            return InOrder.NO
-        severities = {each.severity for each in self.remarks}
-        if Severity.PENDING in severities:
-            return InOrder.NOT_YET
-        return InOrder.NOT_SHOWN if Severity.NOT_SHOWN in severities else InOrder.YES
+        return InOrder(verdict_of(self.remarks))
 
     @property
     def current(self) -> Current:

@@ -302,8 +302,8 @@ def test_somebody_elses_file_is_left_alone(tmp_path):
 def test_the_example_queries_agree_with_the_rows(database, tables):
     results = {path.stem: database.sql.execute(path.read_text()).fetchall() for path in QUERIES}
     assert len(results) == 13
-    assert len(results["misreadings"]) == sum(row["verdict"] == "misread" for row in tables["findings"])
-    assert len(results["findings"]) == sum(row["verdict"] != "misread" for row in tables["findings"])
+    assert len(results["misreadings"]) == sum(row["verdict"] in ("misread", "vehicle") for row in tables["findings"])
+    assert len(results["findings"]) == sum(row["verdict"] not in ("misread", "vehicle") for row in tables["findings"])
     lost_t = sum(row["lost_g"] for row in tables["balances"]) / 1e6
     assert sum(row[2] for row in results["losses"]) == pytest.approx(lost_t)
     in_trade = [row for row in tables["declarations"] if row["status"] in ("accepted", "released", "cleared")]

@@ -1,0 +1,76 @@
+"""Keeps each movement's verdict and second sources current. They can change without a statement about their row."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from comity._api.tables.database import TablesDatabase
+from comity._api.tables.rows import joined
+from comity._api.tables.schema import TABLES
+from comity._contracts.audit.dependent_movements import dependent_movements
+from comity._contracts.declaration.record import declaration_key
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import Movement, load_movement, movement_key
+from comity._contracts.escort.summary import remarks
+from comity._contracts.escort.summary.movement import summarise_in_state
+from comity._contracts.escort.summary.remark import verdict_of
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.official_documents.record import OfficialDocument
+
+_DOCUMENT_ROWS = remarks.document_row_keys("")
+
+
+class _StoredState:
+    def __init__(self, database: TablesDatabase) -> None:
+        self._sql = database.sql
+        self.get = database.state
+
+    def records(self) -> Iterator[tuple[bytes, bytes]]:
+        """Yield only the rows that list the documents of movements."""
+        for prefix in _DOCUMENT_ROWS:
+            yield from self._sql.execute("SELECT CAST(key AS BLOB), value FROM _state WHERE key GLOB ?", [f"{prefix}*"])
+
+
+def affected_movements(database: TablesDatabase, changes: Mapping[str, bytes | None]) -> list[str]:
+    """Return the MRNs whose verdict these changes may alter. Call it before they are stored."""
+    mrns = set()
+    documents = []
+    for key, raw in changes.items():
+        subject = key.rpartition("/")[2]
+        if key.startswith((movement_key(""), *_DOCUMENT_ROWS)):
+            mrns.add(subject)
+        elif key.startswith(declaration_key("")):
+            ucr = key.removeprefix(declaration_key(""))
+            mrns.update(mrn for (mrn,) in database.sql.execute("SELECT mrn FROM loads WHERE ucr = ?", [ucr]))
+        elif key.startswith(OfficialDocument.key("")) and _changes_standing(database.state(key), raw):
+            documents.append(key)
+    return sorted(mrns.union(dependent_movements(_StoredState(database), documents)))
+
+
+def _changes_standing(before: bytes | None, after: bytes | None) -> bool:
+    """Every truck changes its permit's record, but that seldom matters to the other trucks."""
+
+    def standing(raw: bytes) -> tuple[str, str, str]:
+        document = OfficialDocument.decode(raw)
+        return document.state, document.replaced_by, verdict_of([*remarks.of_used_document(document)])
+
+    return before is not None and after is not None and standing(before) != standing(after)
+
+
+def update_verdict(database: TablesDatabase, mrn: str) -> None:
+    state = _StoredState(database)
+    record = load_movement(WorkingSet(state), mrn)
+    if record is None:
+        return
+    database.amend(TABLES["movements"], "in_order", verdict_of(summarise_in_state(record, state).remarks), mrn=mrn)
+    for (number,) in database.sql.execute("SELECT finding FROM findings WHERE mrn = ?", [mrn]).fetchall():
+        database.amend(TABLES["findings"], "second_source", _second_source(record, number), mrn=mrn, finding=number)
+
+
+def _second_source(record: Movement, number: int) -> str | None:
+    timeline = timeline_of(record)
+    additions = timeline.supplement.additions
+    if number in additions.awaiting_second:
+        return "awaited"
+    answered_by = {finding.answered_by for finding in timeline.findings if finding.number == number}
+    return joined(by for finding, by in additions.witnesses if finding == number and by not in answered_by)
