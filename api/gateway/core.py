@@ -132,6 +132,7 @@ class Gateway:
         self.given_tiles = TileCache()
         self.counts = StateCountCache(pool)
         self.reports = ReportCache()
+        self.listed_scales: dict[str, int] = {}  # as `records.scales` last found them
         # The store comes first: it creates the folder and locks other gateways out.
         store = _open_store(config, _store_record)
         self._barrier = None if store is None or store.shared is None else ReadBarrier(pool)

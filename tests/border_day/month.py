@@ -40,6 +40,7 @@ LANES = {"yard": ("weigh_in", *YARD), "exit": EXIT, "exit-2": EXIT, "entry": ENT
 CARRIERS = {side: [f"{side}/carrier/c{number}" for number in range(1, 7)] for side in AUTHORITIES}
 EXPORTS = {"kz": ("grain", "grain", "grain", "meat"), "cn": ("vegetables", "machinery")}
 CENTS_PER_KG = {"grain": 25, "meat": 500, "vegetables": 90, "machinery": 700}
+LEAST_TONNES = 12  # so that the scales' steps never make a load exceed its declaration
 THIEF = "kz/carrier/c3"
 TAKEN_KG = 300
 WRONG_SCALE = "kz/lane/kz-entry"
@@ -116,7 +117,7 @@ class Month(Day):
         truck.is_diesel = truck.has_driver
         truck.carrier = truck.dice.choice(CARRIERS[truck.home])
         truck.kind = "grain" if truck.carrier == THIEF else truck.dice.choice(EXPORTS[truck.home])
-        truck.goods_kg = round(truck.dice.uniform(*GOODS[truck.kind][2:]) * 100) * 10
+        truck.goods_kg = round(max(LEAST_TONNES, truck.dice.uniform(*GOODS[truck.kind][2:])) * 100) * 10
         self.trucks.append(truck)
         return truck
 
@@ -214,7 +215,6 @@ class Month(Day):
             first, last = self.drift_days
             day = (self.ledger.now_ms - START_MS) / DAY_MS
             error += SCALE_ERROR * max(0, min(1, (day - first) / (last - first)))
-        kg += DRIVER_KG * (truck.has_driver and truck.dice.random() >= STEPS_OUT_RATE)
         return round((kg * (1 + error) + truck.dice.gauss(0, 8)) / 20) * 20_000
 
     async def _visit(self, truck, place, gate):
@@ -224,7 +224,9 @@ class Month(Day):
         if place == "exit" and truck.dice.random() < (0.25 if gate.who == DIRTY_LANE else 0.03):
             marks["trailer"] = [misread(truck.dice, marks["trailer"][0])]
             self.poorly_read[gate.who] += 1
-        mass_g = self._weigh(truck, gate, truck.tare_kg + truck.goods_kg * is_loaded)
+        steps_out = place in ("exit", "entry") and truck.dice.random() < STEPS_OUT_RATE
+        driver_kg = DRIVER_KG * (truck.has_driver and not steps_out)
+        mass_g = self._weigh(truck, gate, truck.tare_kg + driver_kg + truck.goods_kg * is_loaded)
         self.trips[truck.mrn]["weighings"][place] = gate.who, mass_g
         gate.enter(mass_g, **marks)
         entered_ms = ledger.now_ms
@@ -267,10 +269,19 @@ class Month(Day):
         (folder / "truth.json").write_text(json.dumps(self.truth(), indent=1))
 
 
+def with_wrong_scale(folder):
+    """Return just enough traffic to list the wrong scale, and the MRN of one more truck that it has stopped."""
+    month = Month(folder, drift_days=(-2, -1), homes=("cn",)).play(2, 32)
+    ledger = month.ledger
+    mrn = ledger.trip(ledger.declare(), "started")
+    ledger.do("read", WRONG_SCALE, mrn, ledger.weighed(mrn, 44.7))
+    return month, mrn
+
+
 def _number(truck, side):
     """Return the national number of the truck's declaration on one side."""
     if side == "kz":
-        return c.make_kz_number(truck.number + 1)
+        return c.make_kz_number(1_000_000 + truck.number)
     return f"94302026{int(truck.home != side)}{truck.number + 1:09}"
 
 

@@ -87,3 +87,26 @@ def test_a_card_leads_to_a_reading_to_the_signed_hold_and_to_the_findings_before
     offline.click("[data-order=release]")
     expect(offline.locator("dialog[open]")).to_contain_text("Answer the findings before")
     assert post.is_held(mrn)
+
+
+def test_a_listed_scale_shows_on_the_card_in_the_queue_and_in_the_overview(offline, post):
+    mrn = post.border.trip(post.border.declare(), "at_border")
+    post.border.do("read", GATE, mrn, post.border.weighed(mrn, 44.7))
+    post.list_scales({GATE: -6100})
+    post.report(status_of(mrn))
+    enter(offline, post, KZ, "#/lanes")
+    expect(offline.locator(".lane-case .notice")).to_contain_text("reads 0.61 % less than others")
+    go(offline, "#/decide")
+    expect(offline.locator("#work tr", has_text="This scale differs")).to_have_count(1)
+
+    scales = {"a": (0, False, ""), "b": (None, False, "too_few_trips"), "c": (-6100, True, "")}
+    traffic = post.ask("statistics/traffic")
+    for lane, (offset_ppm, listed, reason) in scales.items():
+        scale = {"offset_ppm": offset_ppm, "listed": listed, "reason": reason}
+        traffic["lanes"].append({"lane": f"kz/lane/{lane}", "trucks": 120, "poorly_read": 19, "scale": scale})
+    offline.route("**/v1/statistics/traffic?*", lambda route: route.fulfill(json=traffic))
+    go(offline, "#/overview")
+    first_row = offline.locator("#lane-devices tbody tr").first
+    expect(first_row.locator("td")).to_have_text(
+        ["kz/lane/c", "120", "15.8 %", "\N{MINUS SIGN}0.61 %: have it checked"]
+    )

@@ -32,6 +32,9 @@ const unbroken = (text) => text.replaceAll(" ", "\u00a0");
 /** @param {number | null | undefined} grams */
 export const mass = (grams) => (typeof grams === "number" ? unbroken(t("unit.kg", { n: number(grams / 1000) })) : "");
 
+/** @param {number} share from 0 to 1 */
+export const percent = (share, digits = 1) => unbroken(t("unit.percent", { n: number(100 * share, digits) }));
+
 /** @param {number} metres */
 export const distance = (metres) => t("unit.km", { n: number(metres / 1000, metres < 10_000 ? 1 : 0) });
 

@@ -594,6 +594,9 @@ class RecordView(DescribedRecord):
 
     size: int
     expected_gross_g: int | None = Field(None, description="For customs: what a movement's truck should weigh.")
+    listed_scales: dict[str, int] = Field(
+        {}, description="For customs, while a mass is in doubt: the `offset_ppm` of each listed scale that weighed it."
+    )
     contract_title: str
     state_meaning: str | None
     history: list[PastStatement]

@@ -4,13 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict
+from functools import partial
 from typing import Any, TypeVar
 
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.records.lookup import RecordSource, viewers_by_key
+from comity._api.gateway.records.scales import listed_scales, scale_task
+from comity._contracts.catalogue import read_record
+from comity._contracts.kernel.machine import OFFICER
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.work import LISTINGS, Work, work_of
+from comity._contracts.registry.record import participant_key
 
 T = TypeVar("T")
 # A record as lists return it: key, decoded record and view.
@@ -72,7 +77,26 @@ async def describe(
         return lambda working: work_of(key.partition("/")[0], record, working)
 
     works = await evaluate_on_state(gateway.pool, [work(key, record) for key, record, _ in found], known)
+    for number, (_, record, _) in enumerate(found):
+        # A scale that is also outvoted has this task already.
+        if caller.sees_all and not works[number].tasks and (task := await scale_task(gateway, record)):
+            works[number] = Work((task,), "")
     return [_list_row(each, work, caller) for each, work in zip(found, works, strict=True)]
+
+
+async def scales_to_check(gateway: Gateway, caller: Principal) -> list[Found]:
+    """Return the lanes that are in the caller's queue only for a listed scale. The validators' work list lacks them."""
+    lanes = await listed_scales(gateway) if OFFICER in caller.roles else {}
+    raws = await gateway.pool.records([participant_key(lane) for lane in lanes]) if lanes else {}
+    found: list[Found] = []
+    for key, raw in sorted(raws.items()):
+        record_type, record = read_record("registry", raw)
+        task = await scale_task(gateway, record)
+        if task is not None and task.by == caller.authority:
+            (work,) = await evaluate_on_state(gateway.pool, [partial(work_of, "registry", record)])
+            if not work.tasks:
+                found.append((key, record, record_type.view(record)))
+    return found
 
 
 def _list_row(found: Found, work: Work, caller: Principal) -> dict[str, Any]:

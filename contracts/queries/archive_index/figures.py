@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import islice
 from typing import Any
 
 from comity._contracts.catalogue import read_record
@@ -19,6 +20,8 @@ from comity._contracts.queries.dwell import MINUTE_MS, TRACKED_KINDS, Measuremen
 from comity._contracts.queries.figures.crossings import Route, Traffic, traffic_of, traffic_row
 from comity._contracts.queries.figures.loads import arrived_trucks
 from comity._contracts.queries.figures.posts import carried_through, posts_of
+from comity._contracts.queries.figures.scales import SCALE_TRIPS, ScaleComparison, compare_scale
+from comity._contracts.queries.figures.totals import SCALES, descending_time_key, scale_sample_of, scale_totals
 from comity._contracts.queries.figures.trade import BILATERAL, TRANSIT
 from comity._contracts.queries.timeline_dwell import IntervalTally, recount
 from comity._contracts.queries.timelines import keeps_timelines
@@ -49,6 +52,12 @@ class Figures:
         for key, sums in table.rows(self._store, table.CROSSINGS, number(from_ms), number(until_ms)):
             names = split_texts(key[NUMBER_BYTES:])
             yield traffic_row(Route(*names[:-2]), int.from_bytes(key[:NUMBER_BYTES], "big"), sums, names[-2:])
+
+    def scale(self, lane: str, until_ms: int) -> ScaleComparison:
+        """Compare a lane's scale on its last trips before a time."""
+        found = table.rows(self._store, table.SCALES + texts(lane), descending_time_key(until_ms - 1).encode())
+        latest = islice(found, SCALE_TRIPS)
+        return compare_scale([scale_sample_of((SCALES, lane, *split_texts(key)), sums) for key, sums in latest])
 
     def trade(self, first_month: str, last_month: str, flow: str, post: str) -> list[TradeTotal]:
         return [TradeTotal(*row) for row in self._by_month(table.TRADE, first_month, last_month, flow, post)]
@@ -153,6 +162,7 @@ def _movement_share(record: Movement) -> _Share:
     loads = Counter(carried_through(record)) + Counter({(ucr, ""): n for ucr, n in arrived_trucks([record]).items()})
     share: _Share = {table.LOADS + texts(*load): (trucks,) for load, trucks in loads.items()}
     share |= {table.POSTS + post.encode(): (1,) for post in posts_of(record)}
+    share |= {table.SCALES + texts(*total.group[1:]): total.amounts for total in scale_totals(record)}
     for each in traffic_of([record]):
         minute_ms = each.time_ms // MINUTE_MS * MINUTE_MS
         key = table.CROSSINGS + number(minute_ms) + texts(*each.route, each.lane, each.cause)

@@ -13,6 +13,7 @@ STATE = b"s"
 TRUSTED_KEYS = b"k"
 # What `figures` keeps.
 CROSSINGS, DURATIONS, TRADE, GOODS, VALUES, LOADS, POSTS, MEASURED_POSTS = (bytes((each,)) for each in b"cdtgvlpq")
+SCALES = b"w"
 SHARE, PASSAGE, TALLY = b"o", b"a", b"y"
 # What `terms` keeps.
 FIRST_ENTRY, TERMS, MENTIONS, FRAGMENTS, BLOCKS = (bytes((each,)) for each in b"fnmrb")

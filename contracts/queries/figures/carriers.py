@@ -1,6 +1,6 @@
 """Adds up the small losses of each carrier, beside those of the others.
 
-## Carriers
+### Carriers
 
 A trip's **loss** is its net mass at loading, less that at unloading. Its **excess** is the part beyond what at least
 three carriers usually lost on that UTC day, at those yards and with that chapter of the tariff. A carrier is **listed**

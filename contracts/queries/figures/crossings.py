@@ -29,6 +29,7 @@ from comity._contracts.kernel.plates import parse_any_vehicle
 from comity._contracts.queries.dwell import date_text, day_of, post_code
 from comity._contracts.queries.figures.blockages import BLOCKED_FOR, blockage_report, blockages_of
 from comity._contracts.queries.figures.interventions import causes_of
+from comity._contracts.queries.figures.lanes import LANE_COUNTS, lane_counts, lane_report
 
 # The days of every time zone in use begin at a multiple of this.
 TRAFFIC_STEP_MS = 15 * 60_000
@@ -107,6 +108,7 @@ def traffic_of(records: Iterable[Movement]) -> Iterator[Traffic]:
             causes, when = causes_of(record), (crossing.route, crossing.crossed_ms)
             yield Traffic(*when, 1, crossing.mass_g, int(any(causes.values())))
             yield from (Traffic(*when, 1, 0, int(needed), *cause) for cause, needed in causes.items())
+            yield from (Traffic(*when, 1, 0, 0, lane, name) for lane, name in lane_counts(record))
 
 
 def traffic_row(route: Route, time_ms: int, sums: Sequence[int], cause: Sequence[str]) -> Traffic:
@@ -121,6 +123,7 @@ def traffic_report(
     trucks, mass_g = Counter[tuple[int, Route]](), Counter[tuple[int, Route]]()
     affected, needed = Counter[tuple[str, str]](), Counter[tuple[str, str]]()
     blocked = Counter[tuple[str, str]]()
+    at_lanes = Counter[tuple[str, str]]()
     for each in traffic:
         day = day_of(each.time_ms, utc_offset_min)
         if not first_day <= day <= last_day or not each.route.passes(post):
@@ -128,6 +131,8 @@ def traffic_report(
         needed[each.lane, each.cause] += each.needed_person
         if each.is_blockage:
             blocked[each.lane, each.cause] += each.trucks
+        elif each.cause in LANE_COUNTS:
+            at_lanes[each.lane, each.cause] += each.trucks
         elif each.cause:
             affected[each.lane, each.cause] += each.trucks
         else:
@@ -148,6 +153,7 @@ def traffic_report(
         "mass_g": mass_g.total(),
         "unaided": trucks.total() - needed["", ""],
         "blocked": blockage_report(blocked),
+        "lanes": lane_report(at_lanes),
         "causes": [
             {"lane": key[0], "cause": key[1], "crossings": affected[key], "needed_person": needed[key]}
             for key in sorted(affected, key=lambda key: (-needed[key], -affected[key], key))

@@ -1,10 +1,11 @@
 """Compares each scale with those that weighed the same loads.
 
-## Scales
+### Scales
 
 A loss stays for the rest of a trip, but a wrong scale differs from both the one before it and the one after it. Its
 **offset** is the lesser of these differences, as a share of the gross mass: the median over its last 60 trips, with one
 vote for each of at least three carriers. It is **listed** while that offset, and 38 of those trips, are beyond 0.15 %.
+Its own side then has a task, which ends by itself some 25 trips after a repair.
 """
 
 from __future__ import annotations
@@ -56,6 +57,7 @@ class ScaleResult(NamedTuple):
 def scale_samples(trip: WeighedTrip) -> Iterator[ScaleSample]:
     """Yield a sample for each lane that weighed the loaded truck. The two yards count as neighbours."""
     weighings = (trip.load, trip.exit, trip.entry, trip.arrival)
+    scales = [weighing.scale for weighing in weighings]
     # Most fuel is burnt or bought before the border, so the later empty weighing fits the gates better.
     goods_g = [trip.loaded_g, *(weighing.mass_g - trip.weigh_out.mass_g for weighing in weighings[1:])]
     for place, weighing in enumerate(weighings):
@@ -65,7 +67,7 @@ def scale_samples(trip: WeighedTrip) -> Iterator[ScaleSample]:
             # Goods that dry out look like a loading scale that reads high. Only the scale overstates the tare too.
             tare_ppm = (trip.weigh_in.mass_g - trip.weigh_out.mass_g) * MILLION // trip.weigh_in.mass_g
             offset_ppm = min(offset_ppm, max(0, tare_ppm))
-        if weighing.scale:
+        if weighing.scale and scales.count(weighing.scale) == 1:  # a scale is no check on itself
             # The bound keeps an absurd mass from overflowing an index.
             offset_ppm = max(-MILLION, min(MILLION, offset_ppm))
             yield ScaleSample(weighing.scale, trip.ended_ms, trip.mrn, trip.carrier, offset_ppm)

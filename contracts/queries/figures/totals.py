@@ -7,6 +7,8 @@ A record adds amounts to groups. A group is a tuple of texts, whose first names 
     routes      exit post, entry post, departure                          movements
     traffic     exit post, entry post, departure, quarter of an hour      trucks, grams
     causes      the same, then lane and cause, or empty for all           the same, and trucks that needed a person
+    lanes       as `causes`, with one of the `LANE_COUNTS` as the cause   as `causes`
+    scales      lane, time (the latest first), MRN, carrier               1, a million plus the offset
     vehicles    the fields of a `VehicleEntry`                            1
     carried     UCR, post                                                 movements
     trade       post (empty for all), flow, month, heading, home, partner `TradeSums`
@@ -20,11 +22,17 @@ from typing import NamedTuple
 from comity._contracts.escort.record import Movement
 from comity._contracts.queries.figures.crossings import TRAFFIC_STEP_MS as TRAFFIC_STEP_MS
 from comity._contracts.queries.figures.crossings import VehicleEntry, route_of, traffic_of, vehicle_entries
+from comity._contracts.queries.figures.lanes import LANE_COUNTS
 from comity._contracts.queries.figures.posts import carried_through
+from comity._contracts.queries.figures.scales import ScaleSample, scale_samples
 from comity._contracts.queries.figures.trade import trade_lines
+from comity._contracts.queries.figures.weighings import MILLION, weighed_trip
 
 ROUTES, TRAFFIC, VEHICLES, CARRIED, TRADE = "routes", "traffic", "vehicles", "carried", "trade"
 CAUSES = "causes"
+LANES = "lanes"
+SCALES = "scales"
+END_OF_TIME_MS = 10**16 - 1
 
 
 class Total(NamedTuple):
@@ -35,6 +43,24 @@ class Total(NamedTuple):
 def time_key(time_ms: int) -> str:
     """Return a time as a text that sorts as the time does."""
     return f"{time_ms:016}"
+
+
+def descending_time_key(time_ms: int) -> str:
+    """Return a text by which later times sort first."""
+    return time_key(END_OF_TIME_MS - max(0, time_ms))
+
+
+def scale_totals(record: Movement) -> Iterator[Total]:
+    if (trip := weighed_trip(record)) is None:
+        return
+    for sample in scale_samples(trip):
+        group = (SCALES, sample.scale, descending_time_key(sample.ended_ms), sample.mrn, sample.carrier)
+        yield Total(group, (1, MILLION + sample.offset_ppm))  # amounts are unsigned
+
+
+def scale_sample_of(group: Sequence[str], amounts: Sequence[int]) -> ScaleSample:
+    _, scale, time, mrn, carrier = group
+    return ScaleSample(scale, END_OF_TIME_MS - int(time), mrn, carrier, amounts[1] - MILLION)
 
 
 def vehicle_entry_of(group: Sequence[str]) -> VehicleEntry:
@@ -59,13 +85,15 @@ def carried_totals(record: object) -> list[Total]:
 def _of_movement(record: Movement) -> Iterator[Total]:
     yield Total((ROUTES, *route_of(record)), (1,))
     yield from carried_totals(record)
+    yield from scale_totals(record)
     if not (traffic := [*traffic_of([record])]):
         return
     for each in traffic:
         step = time_key(each.time_ms - each.time_ms % TRAFFIC_STEP_MS)
         if not each.cause:  # gateways of release 0.5.0 read these
             yield Total((TRAFFIC, *each.route, step), (each.trucks, each.mass_g))
-        yield Total((CAUSES, *each.route, step, each.lane, each.cause), (each.trucks, each.mass_g, each.needed_person))
+        kind = LANES if each.cause in LANE_COUNTS else CAUSES  # earlier gateways would show these as causes
+        yield Total((kind, *each.route, step, each.lane, each.cause), (each.trucks, each.mass_g, each.needed_person))
     if all(each.is_blockage for each in traffic):
         return
     for vehicle, since_ms, *rest in vehicle_entries(record):

@@ -1,12 +1,15 @@
 """The weighings of one trip, in both countries.
 
-## A trip's weighings
+## Scales and carriers
 
-A trip has up to six: `weigh_in` and `weigh_out` of the empty truck, and between them `load`, `exit`, `entry` and
-`arrival`. Each is what the scale last showed there, whatever an officer answered. Only a lane counts as a scale.
+A trip is weighed empty and loaded at both yards, and at both gates. The last weighing at each place counts, whatever an
+officer answered. Trips with all six are compared once weighed out, unless the load or vehicle was amended, or the empty
+weighings differ by over 1.5 t. Only lanes count as scales.
 
-Scales and carriers are compared on the trips that have all six, unless goods were taken off on record, the load or its
-vehicle was amended, or the empty weighings differ by over 1.5 t. A trip counts when it is weighed out.
+**A listing is a reason to look.** It changes no verdict and stops no truck, and only customs and auditors see it. The
+limits were tested on assumed noise, not on real weighings. The method cannot tell theft from spillage. It misses
+occasional theft, a scale rigged for one carrier, and neighbouring scales that err alike. A loss that all carriers share
+lists none of them, but may list a yard's scale.
 """
 
 from __future__ import annotations

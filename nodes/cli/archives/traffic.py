@@ -53,7 +53,7 @@ def traffic_command(
 ) -> None:
     """Show the trucks admitted and the tonnes that crossed, by day and post, from an archive alone.
 
-    It also gives the share of crossings that needed no person, the causes by lane, and how long each lane was blocked.
+    It also gives the share of crossings that needed no person, and each lane's causes, stops, readings and scale.
 
     Every entry that the index lacks is compared with the checkpoint that both authorities cosigned, and re-executed.
     `comity audit` checks the rest. docs/reference/figures.md defines the figures.
@@ -63,6 +63,7 @@ def traffic_command(
     """
     from comity._contracts.queries import dwell
     from comity._contracts.queries.figures.crossings import traffic_report
+    from comity._contracts.queries.figures.lanes import scale_view
     from comity._nodes.cli.archives.index import IndexedArchive
 
     days = days_of(first, last, _LONGEST_PERIOD_DAYS)
@@ -70,8 +71,11 @@ def traffic_command(
     def question(index: ArchiveIndex) -> dict[str, Any]:
         check_indexed_post(post, index)
         first_day, last_day = days or dwell.default_period(index.last_time_ms, utc_offset_min)
-        traffic = index.figures.traffic(*(dwell.day_start_ms(day, utc_offset_min) for day in (first_day, last_day + 1)))
+        until_ms = dwell.day_start_ms(last_day + 1, utc_offset_min)
+        traffic = index.figures.traffic(dwell.day_start_ms(first_day, utc_offset_min), until_ms)
         report = traffic_report(traffic, first_day, last_day, post, utc_offset_min)
+        for lane in report["lanes"]:
+            lane["scale"] = scale_view(index.figures.scale(lane["lane"], until_ms))
         period = {"from": dwell.date_text(first_day), "to": dwell.date_text(last_day), "utc_offset_min": utc_offset_min}
         return {"origin": archive.checkpoint.origin, "size": index.size, **period, "post": post or None, **report}
 
@@ -84,6 +88,7 @@ def traffic_command(
         elif not coverage.is_empty:
             _print(shown)
             _print_blocked(shown["blocked"])
+            _print_lanes(shown["lanes"])
 
 
 def _print(shown: dict[str, Any]) -> None:
@@ -112,3 +117,18 @@ def _print_blocked(lanes: list[dict[str, Any]]) -> None:
         click.echo(f"\n{'lane':<32}{'times blocked':>14}{'median':>10}{'worst':>10}")
     for each in lanes:
         click.echo(f"{each['lane']:<31} {each['stops']:>14}{each['median_s']:>8} s{each['worst_s']:>8} s")
+
+
+def _print_lanes(lanes: list[dict[str, Any]]) -> None:
+    if lanes:
+        click.echo(f"\n{'lane':<32}{'trucks':>7}{'poorly read':>13}  scale against the others")
+    for lane in lanes:
+        rate = 100 * lane["poorly_read"] / lane["trucks"]
+        click.echo(f"{lane['lane']:<31} {lane['trucks']:>7}{rate:>11.1f} %  {_scale_text(lane['scale'])}")
+
+
+def _scale_text(scale: dict[str, Any]) -> str:
+    if scale["reason"]:
+        return f"not compared: {scale['reason'].replace('_', ' ')}"
+    offset = f"{scale['offset_ppm'] / 10_000:+z.2f} %"
+    return f"{offset}: have it checked" if scale["listed"] else offset

@@ -1,7 +1,9 @@
 """One side's gateway over real contracts and a validator's indexes, in one process and on the ledger's clock."""
 
+import math
 import secrets
 from contextlib import contextmanager
+from unittest.mock import AsyncMock
 
 import httpx
 from anyio.from_thread import start_blocking_portal
@@ -67,6 +69,11 @@ class LocalPost:
 
     def set_hold(self, mrn, held):
         self.ask(f"movements/{mrn}/hold", method="PUT", json={"held": held})
+
+    def list_scales(self, offsets_ppm):
+        """Make the gateway take these scales for listed, without the sixty trips that it would need."""
+        self._portal.call(self.gateway.reports.get, "scales", math.inf, AsyncMock())
+        self.gateway.listed_scales = offsets_ppm
 
     def is_held(self, mrn):
         return "hold" in self.ask(f"view/escort/{mrn}")

@@ -1,9 +1,9 @@
 // What a lane has read of a stopped truck, beside its photos, the record, and the last reading of another gate.
 
-import { mass } from "../../core/format.js";
+import { mass, percent } from "../../core/format.js";
 import { t, word } from "../../core/i18n.js";
 import { participantName } from "../../core/names.js";
-import { classes, html } from "../../ui/index.js";
+import { classes, html, Notice } from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
 import { editDistance, MarkedText } from "../movement/characters.js";
 import { MASS_KINDS, openFindings } from "../movement/describe.js";
@@ -78,6 +78,11 @@ function LivePhoto({ photo: { device, part, reading, sha256 } }) {
   return html`<${Photo} path=${`v1/lanes/photos/${sha256}`} retry_ms=${PHOTO_RETRY_MS} caption=${caption} />`;
 }
 
+function scaleNotice([lane, offset_ppm]) {
+  const facts = { lane: participantName(lane), share: percent(Math.abs(offset_ppm) / 1e6, 2) };
+  return html`<${Notice} key=${lane}>${offset_ppm > 0 ? t("scale.reads_high", facts) : t("scale.reads_low", facts)}<//>`;
+}
+
 /** `view` is absent if the truck has no known movement. */
 export function Readings({ truck, view }) {
   const record = view?.record;
@@ -123,5 +128,6 @@ export function Readings({ truck, view }) {
         </table>
       </div>
     </div>
+    ${Object.entries(view?.listed_scales ?? {}).map(scaleNotice)}
   `;
 }

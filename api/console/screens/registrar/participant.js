@@ -42,9 +42,12 @@ const WITH_REASON = ["suspend_all", "revoke_all"];
 // A new key comes with its owner's request; the envelope key is published by command.
 const ELSEWHERE = ["rotate", "publish_envelope_key", "suspend", "resume", "revoke", "assign_kinds"];
 
-/** The ledger asks for a note on a participant only when its scale has been outvoted too often. */
-export const participantHeadline = ({ tasks }) =>
-  tasks.some(({ event }) => event === "note") ? t("scale.outvoted") : "";
+/** A note on a participant is asked for only when its scale differs from the others, or was outvoted too often. */
+export function participantHeadline({ tasks }) {
+  const task = tasks.find(({ event }) => event === "note");
+  if (!task) return "";
+  return task.reason.startsWith("its weighings") ? t("scale.differs") : t("scale.outvoted");
+}
 
 function KeyAction({ record: { id, document_kinds: present }, event, kid, onClose }) {
   const isAboutKinds = event === "assign_kinds";

@@ -54,8 +54,8 @@ function trafficSource(period, post) {
     const [figures, by_post] = ["figures", "by_post"].map((name) => parts.flatMap((part) => part[name]));
     const [trucks, mass_g, days] = ["trucks", "mass_g", "days"].map((name) => sum(parts, (part) => part[name]));
     // Only the overview shows these, and its period fits into one request.
-    const { unaided = null, causes = [], blocked = [] } = parts.length === 1 ? parts[0] : {};
-    return { figures, by_post, trucks, mass_g, days, unaided, causes, blocked };
+    const { unaided = null, causes = [], blocked = [], lanes = [] } = parts.length === 1 ? parts[0] : {};
+    return { figures, by_post, trucks, mass_g, days, unaided, causes, blocked, lanes };
   };
   return { key: query("traffic", { ...period, post }), load };
 }

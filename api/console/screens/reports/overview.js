@@ -23,7 +23,7 @@ import {
   useWait,
   WaitChart,
 } from "./figures.js";
-import { Blocked, Unaided } from "./unaided.js";
+import { Blocked, Devices, Unaided } from "./unaided.js";
 
 const CHART_DAYS = 14;
 const REFRESH_MS = 15_000;
@@ -122,6 +122,9 @@ export function Overview() {
           <${Loaded} result=${traffic}>${(figures) => html`<${Blocked} traffic=${figures} />`}<//>
         <//>
       </div>
+      <${Card} id="lane-devices" title=${t("lane_devices.title")}>
+        <${Loaded} result=${traffic}>${(figures) => html`<${Devices} traffic=${figures} />`}<//>
+      <//>
     <//>
   `;
 }

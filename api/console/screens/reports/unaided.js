@@ -1,6 +1,6 @@
-// The share of crossings that needed no person, the causes by lane, and how long each lane was blocked.
+// The share of crossings that needed no person, and each lane's causes, stops, readings and scale.
 
-import { decimal, number } from "../../core/format.js";
+import { decimal, number, percent } from "../../core/format.js";
 import { hasWord, t, word } from "../../core/i18n.js";
 import { html, Table } from "../../ui/index.js";
 
@@ -32,4 +32,24 @@ export function Blocked({ traffic: { blocked } }) {
     })),
   ];
   return html`<${Table} label=${t("blocked.title")} columns=${columns} rows=${blocked} pageSize=${6} />`;
+}
+
+function scaleText({ scale: { offset_ppm, listed, reason } }) {
+  if (reason) return t(`scale.${reason}`);
+  const offset = `${["−", "", "+"][Math.sign(offset_ppm) + 1]}${percent(Math.abs(offset_ppm) / 1e6, 2)}`;
+  return listed ? t("scale.check", { offset }) : offset;
+}
+
+export function Devices({ traffic: { lanes } }) {
+  if (!lanes.length) return html`<p class="muted">${t("lane_devices.none")}</p>`;
+  const poorShare = ({ poorly_read, trucks }) => poorly_read / trucks;
+  const columns = [
+    { title: t("lanes.lane"), value: ({ lane }) => lane },
+    { title: t("unaided.crossings"), type: "number", value: ({ trucks }) => trucks },
+    { title: t("lane_devices.poor"), type: "number", value: poorShare, cell: (row) => percent(poorShare(row)) },
+    { title: t("lane_devices.scale"), type: "number", value: ({ scale }) => scale.offset_ppm, cell: scaleText },
+  ];
+  const rows = lanes.toSorted((one, other) => other.scale.listed - one.scale.listed);
+  return html`<${Table} label=${t("lane_devices.title")} columns=${columns} rows=${rows} pageSize=${12}
+    rowTone=${({ scale }) => scale.listed && "warning"} />`;
 }

@@ -15,7 +15,8 @@ from comity._api.gateway.counts import COUNT_LIMIT
 from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_MRN
 from comity._api.gateway.models.records import RecordPage, RecordView, StateCounts, WorkCounts
 from comity._api.gateway.records.lists import BATCH_MAX_RECORDS, listed_records, viewers_of
-from comity._api.gateway.records.summaries import Found, describe, visible_to
+from comity._api.gateway.records.scales import scales_behind_stop
+from comity._api.gateway.records.summaries import Found, describe, scales_to_check, visible_to
 from comity._api.gateway.records.trips import count_at_post
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
@@ -156,8 +157,9 @@ async def count_work(gateway: GatewayDep, caller: CallerDep, post: PostDep = "")
         )
         for name in LISTINGS
     )
-    counts = await asyncio.gather(*queries)
-    return json_response({"work": dict(zip(LISTINGS, counts, strict=True)), "counted_to": COUNT_LIMIT}, 200, NO_STORE)
+    counts = dict(zip(LISTINGS, await asyncio.gather(*queries), strict=True))
+    counts["registry"] += len(await scales_to_check(gateway, caller))
+    return json_response({"work": counts, "counted_to": COUNT_LIMIT}, 200, NO_STORE)
 
 
 @router.get(
@@ -226,6 +228,7 @@ async def view_record(
         described["expected_gross_g"] = await evaluate(
             gateway, lambda working, parameters: expected_gross_g(working, parameters, time_ms, record)
         )
+        described["listed_scales"] = await scales_behind_stop(gateway, record)
     possible = (await _AllowedActions.of(gateway, caller)).possible(contract, record)
     document = {
         **described,

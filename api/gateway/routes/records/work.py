@@ -26,8 +26,8 @@ from comity._api.gateway.models.records import (
     PossibleDocument,
     WorkPage,
 )
-from comity._api.gateway.records.lists import listed_records, viewers_of
-from comity._api.gateway.records.summaries import describe, visible_to
+from comity._api.gateway.records.lists import ListedRecords, listed_records, viewers_of
+from comity._api.gateway.records.summaries import describe, scales_to_check, visible_to
 from comity._api.gateway.records.trips import count_at_post, last_movement_ms
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
@@ -84,6 +84,9 @@ _Amount = Literal["declared_g", "recognised_g", "undecided_g", "contested_g", "c
 RecognitionState = Literal["none", "recognised", "refused", "suspended", "withdrawn"]
 
 router = APIRouter(tags=["records"])
+
+# It sorts after every position in the validators' work list, which begins with a small rank.
+_AFTER_WORK_LIST = "\xfe"
 
 _POSSIBLE = {
     "kind": "escort.resume",
@@ -265,6 +268,8 @@ async def get_work(
         listed_records(gateway, WORK, facets, after, limit, partial(concerns_post, post=post)),
         _AllowedActions.of(gateway, caller),
     )
+    if page.next is None and contract in (None, "", "registry"):
+        page = await _with_scales(gateway, caller, page, after, limit)
     found = await visible_to(gateway, caller, page.found)
     work = await describe(gateway, caller, found, page.dependencies)
     await add_obstacles(gateway, caller, work, found)
@@ -277,6 +282,16 @@ async def get_work(
     if needs_me:
         work = await rows_needing(gateway, caller, work, found)
     return list_response("work", work, page.next, filters, gateway.cursors)
+
+
+async def _with_scales(
+    gateway: Gateway, caller: Principal, page: ListedRecords, after: str, limit: int
+) -> ListedRecords:
+    """Continue the last page of the work list with the scales to check."""
+    scales = [found for found in await scales_to_check(gateway, caller) if _AFTER_WORK_LIST + found[0] >= after]
+    room = limit - len(page.found)
+    following = _AFTER_WORK_LIST + scales[room][0] if len(scales) > room else None
+    return ListedRecords([*page.found, *scales[:room]], following, page.dependencies)
 
 
 def _work_facets(caller: Principal, contract: str | None, post: str) -> tuple[tuple[str, ...], ...]:

@@ -14,6 +14,7 @@ from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import Model
 from comity._api.gateway.records.lists import SCAN_MAX_RECORDS
 from comity._api.gateway.records.periods import Period, records_within
+from comity._api.gateway.records.scales import read_scale
 from comity._api.gateway.records.totals import first_crossing_ms, known_routes, read_totals
 from comity._api.gateway.routes.common import AUTHENTICATION, NO_STORE, GatewayDep, example, json_response, problems
 from comity._api.gateway.routes.paging import Limit, list_response, page_size, position_of
@@ -22,6 +23,7 @@ from comity._contracts.escort.record import decode_movement
 from comity._contracts.queries import dwell
 from comity._contracts.queries.figures import crossings, totals
 from comity._contracts.queries.figures.crossings import Route, Traffic, VehicleEntry
+from comity._contracts.queries.figures.lanes import scale_view
 from comity._contracts.queries.lists import CROSSINGS
 from comity._contracts.registry.record import authority_key, decode_authority, decode_participant, participant_key
 
@@ -54,6 +56,20 @@ class LaneBlockage(Model):
     worst_s: int
 
 
+class LaneScale(Model):
+    offset_ppm: int | None = Field(description="By how many millionths it reads higher than other scales.")
+    listed: bool
+    reason: str = Field(description="Why there is no offset: `too_few_trips` or `too_few_carriers`.")
+    mrns: list[str] = Field(description="The trips behind a listing.")
+
+
+class LaneFigures(Model):
+    lane: str
+    trucks: int
+    poorly_read: int
+    scale: LaneScale
+
+
 class TrafficDocument(Model):
     figures: list[TrafficFigure]
     by_post: list[PostTraffic]
@@ -62,6 +78,7 @@ class TrafficDocument(Model):
     unaided: int | None = Field(description="The crossings that needed no person; null if the validator is too old.")
     causes: list[LaneCause]
     blocked: list[LaneBlockage] = Field([], description="How long stopped trucks have blocked each lane.")
+    lanes: list[LaneFigures] = Field([])
     days: int = Field(description="For averages: the days of the period from the first crossing ever until today.")
 
 
@@ -103,6 +120,8 @@ _SUMS = {"trucks": 412, "mass_g": 13_596_000_000}
 _DAY = {"day": "2026-11-22", "departure": "kz-kgd", **_SUMS}
 _CAUSE = {"lane": "cn/baketu/lane-2", "cause": "seal_missing", "crossings": 11, "needed_person": 9}
 _BLOCKED = {"lane": "cn/baketu/lane-2", "stops": 9, "median_s": 38, "worst_s": 52}
+_SCALE = {"offset_ppm": -440, "listed": False, "reason": "", "mrns": []}
+_LANE = {"lane": "cn/baketu/lane-2", "trucks": 205, "poorly_read": 7, "scale": _SCALE}
 _TRUCK = {"mrn": EXAMPLE_MRN, **_POSTS, "vehicle": "KZ/777ABC18"}
 _CROSSING = {**_TRUCK, "departure": "kz-kgd", "crossed_ms": 1_795_312_800_123, "mass_g": 27_800_000}
 _VEHICLE = {**_TRUCK, "since_ms": 1_795_312_800_123, "host": "cn-gacc", "carrier": "kz/zhetysu-trans"}
@@ -140,6 +159,7 @@ async def get_posts(gateway: GatewayDep) -> Response:
                 "unaided": 403,
                 "causes": [_CAUSE],
                 "blocked": [_BLOCKED],
+                "lanes": [_LANE],
                 "days": 1,
             }
         ),
@@ -152,6 +172,8 @@ async def get_traffic(gateway: GatewayDep, days: DaysDep, post: PostDep) -> Resp
     traffic, has_causes = await _traffic(gateway, routes, days)
     report = crossings.traffic_report(traffic, days.first, days.last, post, offset_min)
     report |= {} if has_causes else {"unaided": None, "causes": []}
+    for lane in report["lanes"]:
+        lane["scale"] = scale_view(await read_scale(gateway, lane["lane"], days.until_ms))
     firsts_ms = [await first_crossing_ms(gateway, route) for route in routes]
     began = min((dwell.day_of(each, offset_min) for each in firsts_ms if each is not None), default=None)
     report["days"] = crossings.days_in_service(began, days.first, min(days.last, today(offset_min)))
@@ -165,7 +187,9 @@ async def _traffic(gateway: Gateway, routes: list[Route], days: Days) -> tuple[l
     traffic: list[Traffic] = []
     has_causes = True
     for route in routes:
-        found, _ = await read_totals(gateway, (totals.CAUSES, *route, first), (totals.CAUSES, *route, last))
+        found: list[totals.Total] = []
+        for kind in (totals.CAUSES, totals.LANES):
+            found += (await read_totals(gateway, (kind, *route, first), (kind, *route, last)))[0]
         traffic += (crossings.traffic_row(route, int(each.group[-3]), each.amounts, each.group[-2:]) for each in found)
         if not found:  # a validator of release 0.5.0 counts no causes
             found, _ = await read_totals(gateway, (totals.TRAFFIC, *route, first), (totals.TRAFFIC, *route, last))
