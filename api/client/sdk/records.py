@@ -1382,6 +1382,25 @@ class LaneBlockage(Record):
     worst_s: int
 
 
+class LaneScale(Record):
+    """- `offset_ppm`: By how many millionths it reads higher than other scales.
+    - `reason`: Why there is no offset: `too_few_trips` or `too_few_carriers`.
+    - `mrns`: The trips behind a listing.
+    """
+
+    offset_ppm: int | None
+    listed: bool
+    reason: str
+    mrns: list[str]
+
+
+class LaneFigures(Record):
+    lane: str
+    trucks: int
+    poorly_read: int
+    scale: LaneScale
+
+
 class TrafficDocument(Record):
     """- `unaided`: The crossings that needed no person; null if the validator is too old.
     - `blocked`: How long stopped trucks have blocked each lane.
@@ -1395,6 +1414,7 @@ class TrafficDocument(Record):
     unaided: int | None
     causes: list[LaneCause]
     blocked: list[LaneBlockage] | None
+    lanes: list[LaneFigures] | None
     days: int
 
 

@@ -1217,6 +1217,23 @@ export interface LaneBlockage {
   worst_s: number;
 }
 
+export interface LaneScale {
+  /** By how many millionths it reads higher than other scales. */
+  offset_ppm: number | null;
+  listed: boolean;
+  /** Why there is no offset: `too_few_trips` or `too_few_carriers`. */
+  reason: string;
+  /** The trips behind a listing. */
+  mrns: Array<string>;
+}
+
+export interface LaneFigures {
+  lane: string;
+  trucks: number;
+  poorly_read: number;
+  scale: LaneScale;
+}
+
 export interface TrafficDocument {
   figures: Array<TrafficFigure>;
   by_post: Array<PostTraffic>;
@@ -1227,6 +1244,7 @@ export interface TrafficDocument {
   causes: Array<LaneCause>;
   /** How long stopped trucks have blocked each lane. */
   blocked?: Array<LaneBlockage>;
+  lanes?: Array<LaneFigures>;
   /** For averages: the days of the period from the first crossing ever until today. */
   days: number;
 }
