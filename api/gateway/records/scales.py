@@ -34,17 +34,18 @@ async def read_scale(gateway: Gateway, lane: str, until_ms: int = totals.END_OF_
 
 
 async def listed_scales(gateway: Gateway) -> dict[str, int]:
-    """Return the offset of each listed scale. Queues must not wait for totals, so the last answer may stand in."""
-    with suppress(Problem, TimeoutError):
+    """Return the offset of each listed scale. If the totals are slow or unavailable, the last answer stands in."""
+    with suppress(TimeoutError):
         async with asyncio.timeout(MAX_WAIT_S):
             await gateway.reports.get("scales", CACHE_TTL_S, partial(_refresh, gateway))
     return gateway.listed_scales
 
 
 async def _refresh(gateway: Gateway) -> None:
-    found, _ = await read_totals(gateway, (totals.SCALES,), (totals.SCALES,), only_last=True)
-    comparisons = {total.group[1]: await read_scale(gateway, total.group[1]) for total in found}
-    gateway.listed_scales = {lane: scale.offset_ppm or 0 for lane, scale in comparisons.items() if scale.listed}
+    with suppress(Problem):  # otherwise every poll would try again
+        found, _ = await read_totals(gateway, (totals.SCALES,), (totals.SCALES,), only_last=True)
+        comparisons = {total.group[1]: await read_scale(gateway, total.group[1]) for total in found}
+        gateway.listed_scales = {lane: scale.offset_ppm or 0 for lane, scale in comparisons.items() if scale.listed}
 
 
 async def scale_task(gateway: Gateway, record: object) -> Task | None:

@@ -101,8 +101,10 @@ def test_posts_that_the_work_list_found_reach_the_other_lists(restarted):
 
 async def test_a_queue_shows_a_decision_at_once_and_computes_no_other_list(monkeypatch):
     border = ChainedBorder(NEWEST)
-    monkeypatch.setattr(state_lists, "rows_of", None)
+    monkeypatch.setattr("comity._api.gateway.records.scales.CACHE_TTL_S", 3600)
     async with gateway_of(border) as ask:
+        await ask("work")  # one poll in a minute also compares the scales, which needs the totals
+        monkeypatch.setattr(state_lists, "rows_of", None)
         for step, following in zip(DECLARED, (["register"], ["accept"], ["release"], []), strict=False):
             border.must(*step)
             rows = (await ask("work"))["work"]
