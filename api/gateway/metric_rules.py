@@ -140,6 +140,8 @@ def observe_metrics(programs: Mapping[str, MetricHistory], *, expects_backups: b
     is_shared = any(each.samples("gateway_storage_up") for each in programs.values())
     for name, seen in programs.items():
         yield from (Observation(code, name, rule.cause) for code, rule in RULES.items() if rule.applies(seen))
+        if seen.highest("lane_offline"):
+            yield Observation("lane_offline", name, "it runs, but reaches no gateway")
         if is_shared and seen.samples(_FREE_BYTES, storage="folder"):
             yield Observation("storage_not_shared", name, "it uses its own folder, while others share their storage")
     connected = [each for each in programs.values() if each.highest("gateway_storage_up", part="database")]

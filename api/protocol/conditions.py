@@ -71,6 +71,7 @@ _SEVERITIES_AND_DELAYS = {
     "ledger_time_ahead": (ERROR, 3),
     "program_unreachable": (ERROR, 120),
     "cannot_sign": (ERROR, _RESTART_S),
+    "lane_offline": (ERROR, _RESTART_S),
     "damage_found": (ERROR, 0),
     "storage_not_shared": (ERROR, 120),
     "databases_differ": (ERROR, 120),

@@ -11,6 +11,7 @@ from comity._contracts.release_history import current_release
 
 RELEASE_METRIC = "comity_program_release"
 _SIGNERS = Gauge("comity_program_signer", "1 for each key that it signs with", ["participant", "kid"], registry=None)
+LANE_OFFLINE = Gauge("comity_lane_offline", "1 while the lane reaches no gateway", ["lane"], registry=None)
 
 
 def export_signer(participant: str, kid: bytes) -> None:
@@ -30,6 +31,7 @@ def serving_metrics(host: str, port: int, registry: CollectorRegistry | None = N
     registry = registry or CollectorRegistry()
     export_release(registry)
     registry.register(_SIGNERS)
+    registry.register(LANE_OFFLINE)
     server, _ = start_http_server(port, host, registry)
     try:
         yield

@@ -19,10 +19,11 @@ from comity._api.bridge.lane.core.plates import Relation
 from comity._api.bridge.lane.core.state import Hold
 from comity._api.bridge.lane.core.visit import has_lasted
 from comity._api.bridge.lane.shell.lane import Lane
-from comity._api.client.errors import ProblemError
+from comity._api.client.errors import ProblemError, Unreachable
 from comity._api.client.exchange import ClientError, NotFound
 from comity._api.client.http import AsyncClient
 from comity._api.protocol.lanes import MAX_HOLDS, SILENT_AFTER_S
+from comity._api.runtime.program_metrics import LANE_OFFLINE
 from comity._ledger.keys.token import KeyUnavailable
 
 # The name under which a wrong scale or presence sensor is reported.
@@ -136,6 +137,7 @@ class StatusReporter:
     async def run(self) -> None:
         """Report until cancelled: at once when an officer or a carrier needs to know, and otherwise now and then."""
         reported, due_s, is_failing = None, 0.0, False
+        offline = LANE_OFFLINE.labels(self._lane.rules.name)
         try:
             while True:
                 status, pause_s = self.status(), _POLL_S
@@ -145,9 +147,11 @@ class StatusReporter:
                     is_stopped = any(each["why"] for each in status["trucks"])
                     try:
                         await self.report(status)
+                        offline.set(0)
                         reported, is_failing = news, False
                         due_s = time.monotonic() + (_STOPPED_INTERVAL_S if is_stopped else _INTERVAL_S)
                     except (ClientError, KeyUnavailable, OSError, KeyError, TypeError) as error:
+                        offline.set(isinstance(error, Unreachable | OSError))
                         if not is_failing:
                             self._log(f"the lanes' screen cannot show this lane: {error}")
                         is_failing, pause_s = True, _UNSUPPORTED_PAUSE_S if isinstance(error, NotFound) else _INTERVAL_S

@@ -76,7 +76,12 @@ class Post:
 
 def add_a_lane(post):
     post.russia.append(*blocks("change", "Add a lane"))
+    wrong_gateway = 'gateway = "http://10.0.10.9:8080"\n'
+    post.russia.edit("[lanes.exit-2]\n", f"[lanes.exit-2]\n{wrong_gateway}")
     assert post.plan().exit_code == 1
+    post.roll_out()
+    wait_until(lambda: ("lane_offline", "exit-2") in post.troubles())
+    post.russia.edit(wrong_gateway, "")
     post.roll_out()
     post.road.lanes[1] = post.russia.site.of_kind("lanes")[-1].settings
 
