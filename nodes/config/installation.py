@@ -41,6 +41,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import partial
+from ipaddress import ip_address
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -186,6 +187,11 @@ def _names(table: ConfigTable) -> tuple[str, ...]:
 def _host(table: ConfigTable, key: str) -> str:
     if not _is_host(host := table.text(key)):
         raise table.fault(key, f"expected a host name or an IP address, without a port, got {host!r}")
+    if ":" in host or host.replace(".", "").isdigit():
+        try:
+            ip_address(host)
+        except ValueError:
+            raise table.fault(key, f"{host} is not a valid IP address") from None
     return host
 
 

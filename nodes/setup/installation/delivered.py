@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from pathlib import Path
 
+from comity._api.documents.attachments.envelope import EnvelopePrivateKey, public_key_of_pem
+from comity._ledger.errors import LedgerError
 from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import Installation, Program
 from comity._nodes.setup.installation.changes import Changes, backup_path, files_in
@@ -48,6 +51,17 @@ def is_last_copy(site: Installation, name: str, path: Path) -> bool:
     return not any(place.exists() and place.read_bytes() == key for place in places)
 
 
+def has_envelope_key(site: Installation, public: bytes) -> bool:
+    """Return whether the authority's keys include this one, or its public part as a sign that it is kept elsewhere."""
+    for path in files_in(site.keys).values():
+        content = path.read_bytes()
+        with suppress(LedgerError):
+            found = public_key_of_pem(content) if path.suffix == ".pub" else EnvelopePrivateKey.from_pem(content).public
+            if found == public:
+                return True
+    return False
+
+
 def has_used_first_start(site: Installation, validator: Program) -> bool:
     """Raises ConfigError if another machine has got the permission, because both could then vote with one key."""
     copies = {name: each for name, each in _copies(site, validator).items() if (each / "validator.toml").exists()}
@@ -67,6 +81,11 @@ def leftovers(site: Installation) -> Iterator[str]:
     for kind in ("lanes", "connectors"):
         for folder in sorted({*(site.folder / kind).glob("*")} - known):
             yield f"{folder} is not in the file, and its key may still be enrolled: revoke it, and remove the folder"
+    for folder in sorted({*(site.folder / "gateways").glob("*")} - known):
+        yield (
+            f"{folder} is not in the file. Without shared storage, no other gateway has its files and legal holds: "
+            "restore its backup at its successor (docs/guides/repair.md), and then remove the folder"
+        )
     for program in site.programs:
         for machine, folder in _copies(site, program).items():
             if machine != program.machine and files_in(folder):

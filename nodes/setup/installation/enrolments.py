@@ -76,9 +76,12 @@ class LedgerView:
         except NotFound:
             return None
 
-    def has_envelope_key(self, authority: str) -> bool:
-        published = self.registrar.client.envelope_keys()["authorities"]
-        return any(each["authority"] == authority and each["keys"] for each in published)
+    def envelope_key(self, authority: str) -> bytes | None:
+        """Return the public key for which declarants now encrypt."""
+        for published in self.registrar.client.envelope_keys()["authorities"]:
+            if published["authority"] == authority and published["keys"]:
+                return bytes.fromhex(published["keys"][-1]["public"])
+        return None
 
     def leftovers(self, site: Installation, departed: Iterable[str]) -> Iterator[str]:
         """Yield a warning for each participant and validator that has left the file, but not the ledger."""
@@ -110,5 +113,5 @@ class LedgerView:
             yield f"{wanted.id} has the roles {', '.join(record['roles'])}: comity participant changes them"
         elif self.has_steps and wanted.steps and set(record.get("steps", ())) != set(wanted.steps):
             yield Draft("registry.assign_steps", wanted.id, {"steps": wanted.steps, "reason": REASON})
-        if wanted.post and record["post"] != wanted.post:
+        if (wanted.post or wanted.steps) and (record["post"] or "") != wanted.post:
             yield f"{wanted.id} is bound to {record['post'] or 'no post'}: comity participant changes that"

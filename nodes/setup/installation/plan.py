@@ -50,6 +50,7 @@ from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.runtime.store_record import RECORDS
 from comity._contracts.release_history import current_release
 from comity._ledger.folders import is_vacant
+from comity._ledger.tlog.entry import Genesis, parse_entry
 from comity._nodes.config import ConfigError
 from comity._nodes.config.contexts import Context, ContextFolder
 from comity._nodes.config.installation import Installation, Program
@@ -66,6 +67,7 @@ from comity._nodes.setup.installation.settings import (
     values_of,
     with_defaults,
 )
+from comity._nodes.setup.provisioning.document_exchange import parse_sources
 from comity._nodes.setup.provisioning.founding import make_part
 from comity._nodes.setup.provisioning.rehearsal_network import check_authority, load_network
 from comity._nodes.shell_commands import command
@@ -131,6 +133,7 @@ class Planner:
             self._want(Enrolment(name, roles, key.read_bytes()))
         for name in sorted(site.peers.keys() - self._peers):
             raise ConfigError(f"{site.path}: peers.{name}: no validator.toml in {site.folder} has such a peer")
+        _check_sources(site)
         self._plan_history()
         self._plan_contexts()
         if self._ledger is not None:
@@ -165,7 +168,7 @@ class Planner:
             changes.warnings += [
                 f"{condition.subject} cannot sign: {condition.cause}"
                 for condition in self._ledger.conditions
-                if condition.code == "cannot_sign"
+                if condition.code in ("cannot_sign", "lane_offline")
             ]
 
     def _plan_machine(self, name: str, bundle_sha256: str) -> bool:
@@ -222,6 +225,7 @@ class Planner:
         site, config = self._site, f"{program.stem}.toml"
         home = site.folder / program.folder
         files = _carried_files(home)
+        programs.check_identity(program, home)
         delivered.keep_replaced_keys(site, program, files, self._changes)
         new = programs.new_secrets(program)
         is_new_gateway = program.kind == "gateways" and all(
@@ -335,13 +339,19 @@ class Planner:
         site, changes = self._site, self._changes
         found = [each for wanted in self._enrolments.values() for each in ledger.compare(wanted)]
         founder, marker = f"{site.authority}/registrar", site.folder / NEW_INSTALLATION
-        if not ledger.has_envelope_key(site.authority):
+        published = ledger.envelope_key(site.authority)
+        if published is None:
             path = site.keys / "envelope.key"
             key = EnvelopePrivateKey.from_pem(path.read_bytes()) if path.exists() else EnvelopePrivateKey.generate()
             if not path.exists():
                 changes.write(path, key.to_pem())
             payload = {"authority": site.authority, "key": key.public}
             found.append(Draft("registry.publish_envelope_key", site.registrar, payload))
+        elif not delivered.has_envelope_key(site, published):
+            changes.warnings.append(
+                f"{site.keys} lacks the published envelope key: restore it, or publish a new one. "
+                "If you keep it elsewhere, put only its .pub file there"
+            )
         if marker.exists() and ledger.has_steps:
             found.append(Draft("registry.require_steps", founder, {"reason": REASON}))
         for each in found:
@@ -354,6 +364,16 @@ class Planner:
                 changes.add("sign", what, partial(ledger.registrar.submit, *each))
         if marker.exists():
             changes.add("remove", marker, marker.unlink)
+
+
+def _check_sources(site: Installation) -> None:
+    path = site.folder / "genesis.cbor"
+    genesis = parse_entry(path.read_bytes())
+    if not isinstance(genesis, Genesis):
+        raise ConfigError(f"{path}: is not a genesis record: restore it from the backup")
+    for source in parse_sources(site.copy_from):
+        if source["authority"] not in [authority.name for authority in genesis.authorities]:
+            raise ConfigError(f"{site.path}: copy_from: {source['authority']} is no authority of this network")
 
 
 def _carried_files(home: Path) -> dict[str, bytes]:

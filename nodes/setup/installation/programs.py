@@ -6,10 +6,12 @@ import base64
 import secrets
 from contextlib import suppress
 from copy import deepcopy
+from pathlib import Path
 from typing import Any
 
 from cryptography import x509
 
+from comity._api.runtime.credentials import CredentialError, check_common_name, read_key_pair
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.errors import LedgerError
 from comity._nodes.config import ConfigError
@@ -74,6 +76,19 @@ def public_key(files: dict[str, bytes], name: str) -> bytes | None:
     with suppress(KeyError, LedgerError):
         return PrivateKey.from_pem(files[name]).public.cose_key
     return files.get(f"{name}.pub")
+
+
+def check_identity(node: Program, home: Path) -> None:
+    """Raise ConfigError if a node's certificate is another's, or does not fit its key."""
+    certificate = home / "certificate.pem"
+    key = home / "certificate.key"
+    if node.kind in ("validators", "gateways") and certificate.exists():
+        try:
+            check_common_name(certificate, node.name)
+            if key.exists():
+                read_key_pair(certificate, key)
+        except CredentialError as error:
+            raise ConfigError(str(error)) from error
 
 
 def check_certificate(gateway: Program, files: dict[str, bytes]) -> None:

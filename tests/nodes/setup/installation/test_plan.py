@@ -10,7 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from comity._nodes.setup.installation import machine
+from comity._api.documents.attachments.envelope import EnvelopePrivateKey
+from comity._nodes.config.installation import load_installation
+from comity._nodes.setup.installation import delivered, machine
 from comity._nodes.setup.installation.changes import files_in
 from tests.commands import run_command
 from tests.nodes.setup.installation.post_support import restore_listed_files
@@ -132,6 +134,8 @@ def test_a_machine_gets_only_its_own_secrets_also_after_a_program_has_moved():
         ("lanes.exit", 'lanes."../exit"', "expected a name"),
         ('"firm.key.pub"', '"firm.key"', "cannot be enrolled"),
         ('country = "RU"', 'country = "KZ"', "is not the folder of"),
+        ('"127.0.10.3"', '"127.0.10.256"', "not a valid IP address"),
+        ("cn-gacc=", "cn-gac=", "cn-gac is no authority"),
         ("# bundle =", 'bundle = "terms" #', "not a whole bundle"),
     ],
 )
@@ -382,3 +386,32 @@ def test_an_adopted_lane_uses_a_new_key_and_keeps_its_other_settings(own_key):
     settings = tomllib.loads((lane / "lane.toml").read_text())
     assert (lane / settings["key"]).read_bytes() == key
     assert settings["data"] == "own-data"
+
+
+@pytest.mark.parametrize("node", ["validators/ru-fts-1", "gateways/ru-fts-gateway-1"])
+def test_a_certificate_with_the_wrong_name_or_key_reaches_no_machine(node):
+    apply()
+    before = contents(MACHINES)
+    shutil.copy("ru-fts/validators/ru-fts-2/certificate.key", f"ru-fts/{node}")
+    assert "is not the key of the certificate" in apply(status=2)
+    shutil.copy("ru-fts/validators/ru-fts-2/certificate.pem", f"ru-fts/{node}")
+    assert "is the certificate of ru-fts-2" in apply(status=2)
+    assert contents(MACHINES) == before
+
+
+def test_a_renamed_gateway_is_reported_with_its_legal_holds():
+    assert "legal holds" not in apply()
+    FILE.write_text(FILE.read_text().replace("gateway-1", "gateway-2"))
+    assert "legal holds" in apply()
+
+
+def test_only_the_published_envelope_key_or_its_public_part_counts():
+    site = load_installation(FILE)
+    run_command("envelope", "new-key", site.keys / "earlier.key", status=0)
+    run_command("envelope", "new-key", "new.key", status=0)
+    published = EnvelopePrivateKey.from_pem(Path("new.key").read_bytes()).public
+    for name in ("new.key", "new.key.pub"):
+        assert not delivered.has_envelope_key(site, published)
+        shutil.copy(name, site.keys)
+        assert delivered.has_envelope_key(site, published)
+        (site.keys / name).unlink()
