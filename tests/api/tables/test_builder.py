@@ -151,7 +151,7 @@ def test_tables_of_the_first_layout_keep_their_rows_and_get_the_account(entries,
     with built(tmp_path, entries) as earlier:
         for name in ACCOUNT_COLUMNS:
             earlier.sql.execute(f"ALTER TABLE loads DROP COLUMN {name}")
-        for name in ("exit_code", "entry_code", "crossed_g"):
+        for name in ("exit_code", "entry_code", "crossed_g", "in_order"):
             earlier.sql.execute(f"ALTER TABLE movements DROP COLUMN {name}")
         as_of_release_0_4_0(earlier)
         earlier.sql.execute("DROP TABLE trade")
