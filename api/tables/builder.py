@@ -105,6 +105,7 @@ def _continue_upgrade(
                     database.write(table, (dict(zip(table.names, row, strict=True)) for row in again.rows(table)))
                 if database.unfilled_columns.keys() & {"versions", "goods"}:
                     contents.read_files_again(database)
+                contents.copy_imports(database, again)
                 database.fill_columns(again)
                 database.set(layout=LAYOUT)
     except Untrue:
@@ -191,12 +192,11 @@ class _Batch:
         written = {number for (number,) in database.sql.execute(query, (record.ucr,))}
         for number in sorted(written - {each.number for each in record.imports}):
             database.delete(table, ucr=record.ucr, number=number)
-        changed = (
-            each
-            for each in record.imports
-            if each.number not in written or source.statement in (each.since_statement, each.figures_statement)
-        )
-        database.write(table, [_rows.of_import(record, each, source) for each in changed])
+            contents.forget_import(database, record.ucr, number)
+        for declared in record.imports:
+            is_changed = source.statement in (declared.since_statement, declared.figures_statement)
+            if is_changed or declared.number not in written:
+                contents.write_import(database, _rows.of_import(record, declared, source), declared.figures)
 
     def _write_trade(self, record: Declaration, source: _rows.Source) -> None:
         rows = list(_rows.of_trade(record, source))

@@ -6,12 +6,14 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from comity._api.tables.contents import IMPORT_PREFIX
 from comity._api.tables.database import TablesDatabase, quoted
 from comity._api.tables.schema import TABLES, Table
 
 # The rows of a version that names a file depend on whether the file is at hand, which the log does not say.
 _WITHOUT_FILES = "(ucr, version) NOT IN (SELECT ucr, version FROM _contents)"
-_CONDITIONS = {"versions": _WITHOUT_FILES, "goods": _WITHOUT_FILES}
+_UNSEALED_IMPORTS = f"(ucr, '{IMPORT_PREFIX}' || number) NOT IN (SELECT ucr, version FROM _contents)"
+_CONDITIONS = {"versions": _WITHOUT_FILES, "goods": _WITHOUT_FILES, "imports": _UNSEALED_IMPORTS}
 
 
 def compare_rows(
@@ -56,6 +58,7 @@ def compare_files(expected: TablesDatabase, actual: TablesDatabase) -> Iterator[
         condition = _CONDITIONS.get(table.name, "true")
         rows = actual.sql.execute(f'SELECT {quoted(table.names)} FROM "{table.name}" WHERE {condition}')
         yield from compare_rows(expected, table, rows, expected.last_change(table.name), condition=condition)
-    query = "SELECT count(*) FROM versions WHERE (ucr, version) IN (SELECT ucr, version FROM _contents)"
-    if missing := expected.sql.execute(query).fetchone()[0] - actual.sql.execute(query).fetchone()[0]:
-        yield f"versions lacks {missing} rows of contents with files"
+    for name in ("versions", "imports"):
+        query = f"SELECT count(*) FROM {name} WHERE NOT ({_CONDITIONS[name]})"
+        if missing := expected.sql.execute(query).fetchone()[0] - actual.sql.execute(query).fetchone()[0]:
+            yield f"{name} lacks {missing} rows of contents with files"

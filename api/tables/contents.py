@@ -1,4 +1,4 @@
-"""The tables `versions` and `goods`, and the values in them that are not on the ledger: goods lists and sealed fields.
+"""The values in `versions`, `goods` and `imports` that are not on the ledger: goods lists and sealed fields.
 
 The rows of a version are a function of its signed content and of the files that are available now. When a file arrives
 or is erased, they are simply written again.
@@ -12,7 +12,7 @@ are in a goods list. An archive has neither, so those cells are empty and those 
 - `export` takes the files from `--attachment` or `--gateway`. It opens sealed fields only with `--envelope-key`, and
   forgets them when you run it without.
 - `connect` fetches goods lists itself. It opens sealed fields only with `sealed_values = true` and an envelope key.
-- The sealed values of import declarations are never opened.
+- The same key opens `imports.value_minor`. `value-gaps.sql` sets it against the export's.
 
 **When the gateway erases a file or lets it expire, its values leave the tables** at the next update. SQLite overwrites
 them. PostgreSQL keeps no statistics of these columns, and vacuums them once no older transaction, standby or
@@ -46,6 +46,8 @@ if TYPE_CHECKING:
 
 # A value of `pending`: the rows must be written again even if they come from the same files.
 _OUTDATED = 2
+# In `_contents`, the sealed figures of an import have this prefix and the import's number in place of a version.
+IMPORT_PREFIX = "import "
 
 
 class FileErased(Exception):
@@ -133,6 +135,48 @@ def add_version(database: TablesDatabase, record: Declaration, source: rows.Sour
         )
 
 
+def write_import(database: TablesDatabase, row: Row, figures: bytes | None) -> None:
+    """Write an import's row. An opened value stays as long as its figures do. Call it in a transaction."""
+    key = row["ucr"], f"{IMPORT_PREFIX}{row['number']}"
+    facts = json.dumps(row)
+    update = "UPDATE _contents SET facts = ? WHERE ucr = ? AND version = ? AND content = ?"
+    if database.sql.execute(update, (facts, *key, figures)).rowcount:
+        query = "SELECT value_minor, currency FROM imports WHERE ucr = :ucr AND number = :number"
+        for amount, currency in database.sql.execute(query, row).fetchall():
+            row = row | {"value_minor": amount, "currency": currency}
+    else:
+        forget_import(database, str(row["ucr"]), str(row["number"]))
+        signed: Any = {} if figures is None else cbor.decode(figures)
+        if ENVELOPE in signed:
+            database.sql.execute(
+                "INSERT INTO _contents (ucr, version, content, facts, envelope, pending) VALUES (?, ?, ?, ?, ?, ?)",
+                (*key, figures, facts, signed[ENVELOPE], bool(database.setting("keys"))),
+            )
+    database.write(TABLES["imports"], [row])
+
+
+def forget_import(database: TablesDatabase, ucr: str, number: str) -> None:
+    """Stop following an import's envelope. A later erasure would not find its value, so that is scrubbed now."""
+    key = ucr, IMPORT_PREFIX + number
+    if database.sql.execute("SELECT 1 FROM _contents WHERE ucr = ? AND version = ? AND has_envelope", key).fetchone():
+        _note_removal(database)
+    database.sql.execute("DELETE FROM _contents WHERE ucr = ? AND version = ?", key)
+
+
+def copy_imports(database: TablesDatabase, rebuilt: TablesDatabase) -> None:
+    """Take the imports from tables of the same entries, because earlier layouts did not note their envelopes."""
+    table = TABLES["imports"]
+    query = "SELECT content FROM _contents WHERE ucr = ? AND version = ?"
+    for values in rebuilt.rows(table):
+        row = dict(zip(table.names, values, strict=True))
+        sealed = rebuilt.sql.execute(query, (row["ucr"], IMPORT_PREFIX + row["number"])).fetchone()
+        write_import(database, row, sealed[0] if sealed else None)
+
+
+def _note_removal(database: TablesDatabase) -> None:
+    database.set(needs_scrub=1, removals=database.setting("removals", 0) + 1)
+
+
 def read_files_again(database: TablesDatabase) -> None:
     """Have `complete_contents` rewrite the rows that came from files: the log cannot fill their new columns."""
     database.sql.execute("UPDATE _contents SET pending = ?, tried_s = 0 WHERE has_envelope OR has_list", (_OUTDATED,))
@@ -188,13 +232,15 @@ class _ContentWriter:
 
     def _rewrite_one(self, rowid: int, signed: Any, facts: Row, had: list[int], is_outdated: bool) -> None:
         ucr = str(facts["ucr"])
+        is_import = "number" in facts
         content, pending, unreadable, fetch = signed, False, False, cache(self._fetch)
         sealed_fields = "sealed" if ENVELOPE in signed else "none"
         try:
             if LISTED in signed:  # the goods are listed even if the envelope cannot be opened
                 content = open_sealed(ucr, signed, fetch)
             if self._keys and ENVELOPE in signed:
-                content, sealed_fields = open_sealed(ucr, signed, fetch, self._keys), "opened"
+                content = open_sealed(ucr, signed, fetch, self._keys, figures=is_import)
+                sealed_fields = "opened"
         except _FileMissing:
             pending = True
         except FileErased:
@@ -209,14 +255,20 @@ class _ContentWriter:
                 "WHERE rowid = ?",
                 (*has, pending, unreadable, int(time.time()), rowid),
             )
-            key = (ucr, facts["version"])
-            query = "SELECT sealed_fields FROM versions WHERE ucr = ? AND version = ?"
-            if has == had and not is_outdated and database.sql.execute(query, key).fetchone() == (sealed_fields,):
-                return
-            database.sql.execute("DELETE FROM goods WHERE ucr = ? AND version = ?", key)
-            _write_rows(database, facts, content, sealed_fields)
+            is_unchanged = has == had and not is_outdated
+            if is_import:
+                if is_unchanged:
+                    return
+                database.write(TABLES["imports"], [facts | rows.import_value(content)])
+            else:
+                key = (ucr, facts["version"])
+                query = "SELECT sealed_fields FROM versions WHERE ucr = ? AND version = ?"
+                if is_unchanged and database.sql.execute(query, key).fetchone() == (sealed_fields,):
+                    return
+                database.sql.execute("DELETE FROM goods WHERE ucr = ? AND version = ?", key)
+                _write_rows(database, facts, content, sealed_fields)
             if any(had):
-                database.set(needs_scrub=1, removals=database.setting("removals", 0) + 1)
+                _note_removal(database)
 
     def _fetch(self, sha256: bytes) -> bytes:
         data = self._files.fetch(sha256)

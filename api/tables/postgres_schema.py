@@ -16,7 +16,7 @@ PROGRESS = "comity_progress"
 # Times are UTC. With a zone, the result of a query would depend on the session.
 TYPES = {Kind.TEXT: "text", Kind.INTEGER: "bigint", Kind.TIME: "timestamp(3)"}
 # The tables that have values from envelopes and goods lists.
-ERASABLE = ("versions", "goods")
+ERASABLE = ("versions", "goods", "imports")
 
 _BLANKS = {Kind.TEXT: "", Kind.INTEGER: 0, Kind.TIME: "1970-01-01"}
 _COLUMNS = """

@@ -15,6 +15,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
+from comity._api.documents.inbound.comparison import value_totals
 from comity._api.tables.schema import Row, time_text
 from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.goods_list import LISTED
@@ -97,9 +98,18 @@ def of_import(record: Declaration, declared: ImportDeclaration, source: Source) 
         "control": declared.control or None,
         "items": len(figures.get("goods", ())) or None,
         "net_mass_g": None if items is None else sum(mass_g for _, mass_g in items),
-        **_value(figures),
+        **import_value(figures),
         **source.columns(),
     }
+
+
+def import_value(figures: Mapping[str, Any]) -> Row:
+    """Return the stated total, or else the sum of the items if they all have a value in one currency."""
+    totals = value_totals([figures]) or {}
+    if len(totals) != 1:
+        return _value({})
+    ((currency, amount),) = totals.items()
+    return {"value_minor": amount, "currency": currency}
 
 
 def of_version(facts: Row, content: Mapping[str, Any], sealed_fields: str) -> Row:

@@ -123,7 +123,7 @@ def _quantity_gaps(export: _Declared, figures: Sequence[_Declared]) -> Iterator[
 
 
 def _value_gaps(export: _Declared, figures: Sequence[_Declared]) -> Iterator[UncomparedItem]:
-    ours, theirs = _totals([export]), _totals(figures)
+    ours, theirs = value_totals([export]), value_totals(figures)
     if ours is not None and theirs is not None and len(ours) == 1 and ours.keys() == theirs.keys():
         return
     by_code = [
@@ -150,7 +150,7 @@ def _currencies(holder: _Declared) -> dict[str, int]:
     return {holder["value"]["currency"]: holder["value"]["amount"]} if "value" in holder else {}
 
 
-def _totals(declarations: Sequence[_Declared]) -> Counter[str] | None:
+def value_totals(declarations: Sequence[_Declared]) -> Counter[str] | None:
     """Return the total value by currency, or None if a part of the goods has no value."""
     totals: Counter[str] = Counter()
     for declared in declarations:

@@ -141,7 +141,7 @@ def _print(request: TableRequest, result: TableResult, as_json: bool) -> None:
     click.echo(f"{result.entries_read} of {result.size} entries were new; the tables are kept in {request.database}")
     if result.incomplete_versions:
         click.echo(
-            f"warning: {result.incomplete_versions} versions of declarations lack their goods list or envelope, or no "
-            "key opens it. Add --attachment, or --gateway with --as and --key",
+            f"warning: {result.incomplete_versions} versions of declarations or imports lack their goods list or "
+            "envelope, or no key opens it. Add --attachment, or --gateway with --as and --key",
             err=True,
         )

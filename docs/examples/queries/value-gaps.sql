@@ -1,0 +1,22 @@
+-- Each export whose imports have another value, or cannot be compared. The largest gap of each currency comes first.
+-- Sealed values need an envelope key. Amounts are in the currency's smallest unit.
+-- Freight and insurance explain some difference. Unlike the audit's annex, this needs total values and net masses.
+WITH imported AS (
+    SELECT ucr, sum(value_minor) AS value_minor, count(*) - count(value_minor) AS unvalued,
+           min(currency) AS currency, count(DISTINCT currency) AS currencies
+    FROM imports WHERE state != 'cancelled' GROUP BY ucr
+), masses AS (
+    SELECT ucr, sum(compared_g) AS exported_g, sum(imported_g) AS imported_g FROM trade GROUP BY ucr
+), pairs AS (
+    SELECT ucr, versions.currency, versions.value_minor AS exported, imported.value_minor AS imported,
+           CASE WHEN versions.value_minor IS NULL OR unvalued > 0 THEN 'no value'
+                WHEN currencies > 1 OR imported.currency != versions.currency THEN 'other currency'
+                WHEN masses.exported_g = 0 THEN 'no net mass'
+                WHEN 100 * imported_g < 97 * masses.exported_g THEN 'partial import'
+                ELSE 'compared' END AS result
+    FROM declarations JOIN versions USING (ucr, version) JOIN imported USING (ucr) JOIN masses USING (ucr)
+)
+SELECT ucr, result, currency, exported, CASE WHEN result = 'compared' THEN imported - exported END AS gap
+FROM pairs
+WHERE result != 'compared' OR imported != exported
+ORDER BY result, coalesce(currency, ''), coalesce(abs(imported - exported), 0) DESC, ucr;
