@@ -34,6 +34,13 @@ def mass(mass_g: int, language: str = "en") -> str:
     )
 
 
+def decimal(scaled: int, digits: int, language: str) -> str:
+    """Format a number whose last `digits` digits are decimals, without trailing zeros."""
+    whole, fraction = divmod(abs(scaled), 10**digits)
+    sign = "-" if scaled < 0 else ""
+    return sign + _number(whole, str(fraction).zfill(digits).rstrip("0"), language)
+
+
 def _number(whole: int, fraction: str, language: str) -> str:
     """Format a number for a language. `fraction` contains its decimal digits, if any."""
     thousands = f"{whole:,}".replace(",", _THOUSANDS.get(language, "\u00a0"))

@@ -105,8 +105,8 @@ def of_import(record: Declaration, declared: ImportDeclaration, source: Source) 
 
 def import_value(figures: Mapping[str, Any]) -> Row:
     """Return the stated total, or else the sum of the items if they all have a value in one currency."""
-    totals = value_totals([figures]) or {}
-    if len(totals) != 1:
+    totals = value_totals([figures])
+    if totals is None or len(totals) != 1:
         return _value({})
     ((currency, amount),) = totals.items()
     return {"value_minor": amount, "currency": currency}

@@ -413,7 +413,11 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "search_terms": "_contracts.queries.mentions:search_terms",
     },
     "_nodes.cli.archives.audit_html": {
+        "EPOCH": "_contracts.queries.dwell:EPOCH",
         "ReportWords": "compat._removed:ReportWords",
+        "escape_controls": "_ledger.safe_text:escape_controls",
+        "remark_text": "_api.documents.assessment_text:remark_text",
+        "render": "_api.messages:render",
     },
     "_nodes.cli.archives.dwell": {
         "EXIT_USAGE": "_nodes.exit_status:EXIT_USAGE",

@@ -40,11 +40,11 @@ class ReportWords:
 
     def __init__(self, language: str) -> None:
         from comity._api.messages import LANGUAGES, catalogue
-        from comity._nodes.cli.archives.audit_html import _Texts
+        from comity._nodes.cli.archives.report.markup import Texts
 
         column = LANGUAGES.index(language)
         self._translations = {texts[0]: texts[column] for texts in catalogue("audit").values()} if column else None
-        self._texts = _Texts(language)
+        self._texts = Texts(language)
 
     def __call__(self, english: str, **values: object) -> str:
         return (english if self._translations is None else self._translations[english]).format(**values)

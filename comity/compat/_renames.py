@@ -1572,7 +1572,14 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "this_program": "program_id",
     },
     "_nodes.cli.archives.audit_html": {
+        "BOTTOM": "_nodes.cli.archives.report.charts:BOTTOM",
+        "CHART_HEIGHT": "_nodes.cli.archives.report.charts:CHART_HEIGHT",
+        "CHART_WIDTH": "_nodes.cli.archives.report.charts:CHART_WIDTH",
+        "COLOURS": "_nodes.cli.archives.report.charts:COLOURS",
         "Heading": "AuditPageHeader",
+        "LEFT": "_nodes.cli.archives.report.charts:LEFT",
+        "MAX_BARS": "_nodes.cli.archives.report.charts:MAX_BARS",
+        "TOP": "_nodes.cli.archives.report.charts:TOP",
     },
     "_nodes.cli.archives.lookup": {
         "MAX_FOUND": "MAX_RESULTS",

@@ -4,7 +4,8 @@
 
 Before those events come the movements whose [summary](docs/reference/border-rules.md#the-summary) has an adverse fact,
 as their certificates would say at the end of the audited entries. They are ordered by severity, then by the mass that
-is lost, seized, destroyed or missing, then by load. JSON has them in `movements`, with the same limits.
+is lost, seized, destroyed or missing, then by load. JSON has them in `movements`, with the same limits,
+beside the counts of `verdicts` and all MRNs `awaiting_second_source`.
 
 A period reviews each movement whose record changed in it, or that is still overdue. It also reviews the movements of
 each declaration and document that became adverse in it. So if a permit is withdrawn a month after its truck's last
@@ -18,29 +19,41 @@ from __future__ import annotations
 
 import heapq
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Protocol
 
 from comity._contracts.audit.dependent_movements import SUPPORTING_PREFIXES, dependent_movements, faults_of
+from comity._contracts.declaration.record import Declaration, declaration_key, decode_declaration, load_declaration
 from comity._contracts.escort.changeover import timeline_of
-from comity._contracts.escort.record import OVERDUE, RECOVERY, decode_movement, movement_key
+from comity._contracts.escort.record import OVERDUE, RECOVERY, Movement, decode_movement, movement_key
 from comity._contracts.escort.summary.movement import PLACES, MovementSummary, summarise, summarise_in_state
-from comity._contracts.escort.summary.remark import Remark, Severity
+from comity._contracts.escort.summary.remark import Remark, Severity, verdict_of
 from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.escort.timeline import JOURNEY, LATE, PLANNED
+from comity._contracts.kernel.working_set import WorkingSet
 from comity._ledger.audit.attention import MAX_NOTICES_PER_CATEGORY
 from comity._ledger.audit.review import Review, TroubledMovement
 from comity._ledger.audit.state import AuditState
 from comity._ledger.cbor import encode
 
 _PREFIX = movement_key("")
+_DECLARATION_PREFIX = declaration_key("")
 # A record without one of these words need not be decoded to know that it is not overdue.
 _OVERDUE_WORDS = tuple(map(encode, (LATE, OVERDUE, RECOVERY)))
+
+
+class RecordObserver(Protocol):
+    """Sees each reviewed record once, in no particular order, and only if the audit found no fault."""
+
+    def add_movement(self, record: Movement, summary: MovementSummary, declarations: Sequence[Declaration]) -> None: ...
+    def add_declaration(self, record: Declaration) -> None: ...
 
 
 class MovementReviewer:
     """Reviews one period. It decodes only the records that the period concerns, however long the history is."""
 
-    def __init__(self) -> None:
+    def __init__(self, observer: RecordObserver | None = None) -> None:
+        self._observer = observer
         self._maybe_overdue: dict[str, bytes] = {}
         self._overdue: set[str] = set()
         self._changed: set[str] = set()
@@ -73,29 +86,49 @@ class MovementReviewer:
         self.in_period(state, self._overdue)
         worsened = [key for key, faults in self._opening_faults.items() if faults_of(state, key) - faults]
         self.in_period(state, [*map(movement_key, dependent_movements(state, worsened))])
-        return _review(state, filter(None, map(state.get, self._changed)), self._opening_g)
+        if self._observer is not None:
+            for key in self._opening_faults:
+                if key.startswith(_DECLARATION_PREFIX) and (raw := state.get(key)):
+                    self._observer.add_declaration(decode_declaration(raw))
+        return _review(state, filter(None, map(state.get, self._changed)), self._opening_g, self._observer)
 
 
-def review_all(state: AuditState) -> Review:
-    prefix = _PREFIX.encode()
-    return _review(state, (raw for key, raw in state.records() if key.startswith(prefix)), Counter())
+def review_all(state: AuditState, observer: RecordObserver | None = None) -> Review:
+    def movements() -> Iterator[bytes]:
+        for key, raw in state.records():
+            if key.startswith(_PREFIX.encode()):
+                yield raw
+            elif observer is not None and key.startswith(_DECLARATION_PREFIX.encode()):
+                observer.add_declaration(decode_declaration(raw))
+
+    return _review(state, movements(), Counter(), observer)
 
 
-def _review(state: AuditState, records: Iterable[bytes], opening_g: Counter[str]) -> Review:
-    closing_g, count = Counter[str](), 0
+def _review(
+    state: AuditState, records: Iterable[bytes], opening_g: Counter[str], observer: RecordObserver | None
+) -> Review:
+    closing_g = Counter[str]()
+    verdicts = Counter[str]()
+    unconfirmed = []
 
     def troubled() -> Iterator[TroubledMovement]:
-        nonlocal count
         for record in map(decode_movement, records):
             summary = summarise_in_state(record, state)
+            if observer is not None:
+                declarations = (load_declaration(WorkingSet(state), ucr) for ucr, _ in record.plan.declarations)
+                observer.add_movement(record, summary, list(filter(None, declarations)))
+            verdicts[verdict_of(summary.remarks)] += 1
+            if any(remark.topic == "dismissal" for remark in summary.remarks):
+                unconfirmed.append(record.plan.mrn)
             closing_g.update(_loaded_g(summary))
             if adverse := summary.adverse:
-                count += 1
                 yield TroubledMovement(record.plan.mrn, summary.vehicle, adverse[0].severity, summary.masses_g, adverse)
 
     worst = heapq.nsmallest(MAX_NOTICES_PER_CATEGORY, troubled(), key=_rank)
     closing_g.subtract(opening_g)
-    return Review({place: closing_g[place] for place in PLACES if closing_g[place] and place != PLANNED}, count, worst)
+    balance_g = {place: closing_g[place] for place in PLACES if closing_g[place] and place != PLANNED}
+    counts = dict(sorted(verdicts.items(), reverse=True))
+    return Review(balance_g, verdicts["no"], worst, counts, sorted(unconfirmed))
 
 
 def _loaded_g(summary: MovementSummary) -> dict[str, int]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 
-from comity._contracts.audit.movement_review import review_all
+from comity._contracts.audit.movement_review import RecordObserver, review_all
 from comity._contracts.audit.notices import NoticingWorkingSet
 from comity._contracts.execute import BlockExecution, genesis_state
 from comity._contracts.governance.authority_keys import read_authority_keys
@@ -13,6 +13,8 @@ from comity._contracts.governance.membership_decisions import decided_changes
 from comity._contracts.kernel.working_set import StateView
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.audit.attention import Notice
+from comity._ledger.audit.review import Review
+from comity._ledger.audit.state import AuditState
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.agreed_cosigners import AgreedCosigners
 from comity._ledger.tlog.entry import Genesis
@@ -51,7 +53,8 @@ class ReplayedBlock:
 class ContractReplay:
     """The contract logic that `ledger.audit.run.audit_archive` needs to replay a log."""
 
-    _review_all = staticmethod(review_all)
+    def _review_all(self, state: AuditState) -> Review:
+        return review_all(state)
 
     def genesis_state(self, genesis: Genesis) -> Mapping[str, bytes]:
         return genesis_state(genesis)
@@ -67,3 +70,17 @@ class ContractReplay:
 
     def decided_changes(self, state: StateView) -> list[str]:
         return decided_changes(state)
+
+
+class ObservedReplay(ContractReplay):
+    """Also shows the records at the end of the log to an observer."""
+
+    def __init__(self, observer: RecordObserver) -> None:
+        self._observer = observer
+
+    def _review_all(self, state: AuditState) -> Review:
+        return review_all(state, self._observer)
+
+    def __reduce__(self) -> tuple[type[ContractReplay], tuple[()]]:
+        # Workers only execute blocks, and the observer may hold private keys.
+        return ContractReplay, ()

@@ -1,8 +1,8 @@
 """Statistics for audit reports: statements per day and contract, and the durations of border passages.
 
 The figures are computed in integers from the entries that the audit reads. Memory use does not grow with the log:
-durations go into histogram bins no wider than 1/32 of their value, so figures are accurate to three per cent. `comity
-dwell` gives exact ones.
+durations go into histogram bins no wider than 1/32 of their value, so figures are accurate to three per cent. Those
+given to `replace_times` are kept exactly.
 
 Nothing is verified here. Unreadable entries, and blocks without a block record, are skipped.
 """
@@ -56,10 +56,11 @@ class DurationHistogram:
 
     bins: dict[int, int] = field(default_factory=dict)
     count: int = 0
+    is_exact: bool = False  # each bin is one millisecond
 
     def add(self, took_ms: int, times: int = 1) -> None:
         """Count a duration. Pass `times=-1` to remove one that was counted."""
-        number = bin_of(took_ms)
+        number = took_ms if self.is_exact else bin_of(took_ms)
         self.bins[number] = self.bins.get(number, 0) + times
         self.count += times
 
@@ -69,7 +70,7 @@ class DurationHistogram:
         for number in sorted(self.bins):
             rank -= self.bins[number]
             if rank <= 0:
-                return bin_ms(number)
+                return number if self.is_exact else bin_ms(number)
         return 0
 
 
@@ -91,6 +92,9 @@ class AuditStatistics:
     _over: OrderedDict[str, PassageState] = field(default_factory=OrderedDict)
     # If true, the durations are not valid until `replace_times` has given those of an executed log.
     needs_execution: bool = False
+    is_exact: bool = False
+    # When inspections were waived, by MRN. A movement's record does not say.
+    waivers_ms: dict[str, list[int]] = field(default_factory=dict)
 
     def observe(self, chunk: CheckedBundle, skip: int) -> None:
         """Count the entries of a chunk, except the first `skip`, which an earlier audit covered."""
@@ -111,6 +115,8 @@ class AuditStatistics:
             contract = self._contract(statement.kind.partition(".")[0])
             counts = self.days.setdefault(day, {})
             counts[contract] = counts.get(contract, 0) + 1
+            if statement.kind == "document.waive":
+                self.waivers_ms.setdefault(str(statement.payload.get("mrn")), []).append(record.time_ms)
             if statement.kind in TRACKED_KINDS:
                 self._follow(statement, record.time_ms)
         self._pending.clear()
@@ -145,11 +151,13 @@ class AuditStatistics:
     def _count(self, measured: Iterable[Measurement], times: int) -> None:
         """Count each interval once, even if it is measured for both sides."""
         for interval, took_ms, ended_ms in {(each.interval, each.took_ms, each.ended_ms) for each in measured}:
-            self.times[interval].setdefault(self._day(ended_ms), DurationHistogram()).add(took_ms, times)
+            histogram = self.times[interval].setdefault(self._day(ended_ms), DurationHistogram(is_exact=self.is_exact))
+            histogram.add(took_ms, times)
 
     def replace_times(self, measured: Iterable[Measurement]) -> None:
         """Count these intervals instead, as far as they ended in the period that was observed."""
         self.times, self.forgotten = {name: {} for name in INTERVALS}, 0
+        self.is_exact = True
         for each in measured:
             if each.side == INTERVALS[each.interval].sides[0] and each.ended_ms >= self.first_ms:
                 self._count((each,), 1)
@@ -158,7 +166,7 @@ class AuditStatistics:
 
     def all_times(self, interval: str) -> DurationHistogram:
         """Return an interval's histogram over all days."""
-        total = DurationHistogram()
+        total = DurationHistogram(is_exact=self.is_exact)
         for times in self.times[interval].values():
             total.count += times.count
             for number, count in times.bins.items():

@@ -190,6 +190,12 @@ def _intervals(record: Movement, step_count: int, time_ms: int, waivers_ms: Sequ
     ]
 
 
+def measurements_of(record: Movement, time_ms: int, waivers_ms: Sequence[int]) -> list[Measurement]:
+    """Return all intervals of a movement, as `recount` has counted them by a block time."""
+    intervals = _intervals(record, _STEPS_READ, time_ms, waivers_ms[:_WAIVERS_COUNTED])
+    return [Measurement(*interval, record.plan.mrn) for interval in intervals]
+
+
 @dataclass(slots=True)
 class IntervalTally:
     """What has been counted for one movement: each interval with the log entry that completed it."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from comity._ledger.audit.state import AuditState
@@ -23,6 +23,8 @@ class Review:
     balance_g: dict[str, int]  # by how much the mass at each place has changed
     count: int
     worst: list[TroubledMovement]
+    verdicts: dict[str, int] = field(default_factory=dict)  # the number of movements by their answer to "in order?"
+    awaiting_second_source: list[str] = field(default_factory=list)  # MRNs
 
 
 class Reviewer(Protocol):

@@ -3,6 +3,9 @@
 For each size it builds an archive of executed crossings, then runs `comity audit --jobs 2` and `comity export` from
 scratch, each as a new process. It reports the time of both, the export's peak memory, and a second export of the same
 archive. `--keep FOLDER` keeps the archives for another run.
+
+`--report MONTH CHECKOUT` instead compares the processor time of the report, with its annex and tables, with that of an
+earlier checkout's `comity audit --tables`. MONTH is a folder that `tests.border_day.month` wrote.
 """
 
 import argparse
@@ -15,16 +18,17 @@ import time
 from concurrent.futures import ProcessPoolExecutor
 from itertools import pairwise
 from pathlib import Path
+from statistics import median
 
 from tests.benchmarks.auditing import make_archives
 from tests.benchmarks.machine import describe_machine
 
 
-def measure(*arguments):
+def measure(*arguments, checkout=None):
     """Run a command, and return its JSON output with its wall time, CPU time and the peak of its largest process."""
     began_s = time.perf_counter()
     command = [sys.executable, "-m", "comity.nodes.cli", *map(str, arguments), "--json"]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, cwd=checkout) as process:
         output = process.stdout.read()
         _, status, usage = os.wait4(process.pid, 0)
     if status:
@@ -54,12 +58,33 @@ def compare(archive, policy, file_format):
     }
 
 
+def compare_report(month, checkout, rounds=3):
+    results = []
+    with tempfile.TemporaryDirectory() as scratch:
+        audit = "audit", month / "kz-kgd", "--policy", month / "kz-kgd.trust", "--jobs", 1
+        pages = "--html", f"{scratch}/page", "--values", f"{scratch}/annex"
+        opening = "--attachment", month / "envelopes", "--envelope-key", month / "kz-kgd.envelope.key"
+        for _ in range(rounds):
+            runs = {
+                "earlier": measure(*audit, "--tables", f"{scratch}/earlier", checkout=checkout),
+                "report": measure(*audit, *pages, *opening),
+                "report_and_tables": measure(*audit, *pages, *opening, "--tables", f"{scratch}/tables"),
+            }
+            results.append({name: cost["cpu_s"] for name, (_, cost) in runs.items()})
+    ratios = {name: round(median(cpu_s[name] / cpu_s["earlier"] for cpu_s in results), 2) for name in results[0]}
+    return {"machine": describe_machine(), "cpu_s": results, "median_ratios": ratios}
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--entries", type=int, action="append", help="size of an archive; repeat for several")
     parser.add_argument("--format", choices=("csv", "xlsx", "parquet"), default="parquet")
     parser.add_argument("--keep", type=Path, help="folder for the archives, which are reused if they are there")
+    parser.add_argument("--report", type=Path, nargs=2, metavar=("MONTH", "CHECKOUT"), help="time the report instead")
     options = parser.parse_args()
+    if options.report:
+        print(json.dumps(compare_report(*map(Path.resolve, options.report)), indent=2))  # noqa: T201
+        return
     sizes = sorted(options.entries or (10_000, 100_000))
     with tempfile.TemporaryDirectory() as scratch:
         folder = options.keep or Path(scratch)

@@ -9,6 +9,7 @@ from xml.etree.ElementTree import fromstring
 
 import pytest
 
+from comity._api.documents.inbound.value_gaps import REASONS
 from comity._api.messages import catalogue
 from comity._contracts.audit.notices import AUTHORITY_KEYS, NOTICED_KINDS
 from comity._contracts.escort.rules.payloads import RESULTS
@@ -107,14 +108,15 @@ def test_the_audits_page_is_translated_and_links_to_the_tables(archives, tmp_pat
     assert not [
         each.text for tag in ("h1", "h2", "th", "li") for each in body.iter(tag) if re.search("[a-z]", each.text or "")
     ]
-    links = [each.get("href") for each in body.iter("a")]
+    links = [each.get("href") for each in body.iter("a") if not each.get("href").startswith("#")]
     assert "my%20tables/movements.csv" in links
     assert all((tmp_path / link.replace("%20", " ")).is_file() for link in links)
 
 
 def test_every_text_of_the_page_is_in_the_catalogue():
-    source = (ROOT / "nodes/cli/archives/audit_html.py").read_text()
-    names = {*re.findall(r"""say\(\s*["']([\w.]+)["']""", source), *re.findall(r'"(limit\.\w+)"', source)}
+    folder = ROOT / "nodes/cli/archives"
+    source = "".join(path.read_text() for path in (folder / "audit_html.py", *folder.glob("report/*.py")))
+    names = {*re.findall(r"""(?:say|self)\(\s*["']([\w.]+)["']""", source), *re.findall(r'"(limit\.\w+)"', source)}
     names |= {f"interval.{name}" for name in INTERVALS} | {f"check.{check.name.lower()}" for check in AuditCheck}
     words = (ROOT / "nodes/cli/archives/attention.py").read_text()
     names |= {f"attention.{name}" for name in re.findall(r"""_say\(\S+ ["'](\w+)["']""", words)}
@@ -126,6 +128,10 @@ def test_every_text_of_the_page_is_in_the_catalogue():
     names |= {f"attention.what.{name}" for name in (*RESULTS, *NOTICED_KINDS, *AUTHORITY_KEYS, "confirmed", "vehicle")}
     others = ("misread", "weather", "second_answer", "appointed", "key_added", "equipment.attest", "equipment.adopt")
     names |= {f"attention.what.{name}" for name in others}
+    names |= {f"verdict.{name}" for name in ("yes", "not_yet", "no", "not_shown")}
+    names |= {f"comparison.{name}" for name in ("usual", "too_few_trips", "too_few_carriers")}
+    names |= {f"uncompared.{name}" for name in REASONS}
+    names |= {"title", "an_archive", "statements", "seconds", "days_hours"}  # the released `ReportWords` offers these
     assert {f"audit_report.{name}" for name in names} == set(catalogue("audit"))
     for check in AuditCheck:
         assert catalogue()[f"audit_report.check.{check.name.lower()}"][0] == check.sentence.replace("`", "")

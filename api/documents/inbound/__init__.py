@@ -6,4 +6,5 @@ Everything here is pure: the command `comity inbound` and the gateway do the sig
     figures     the figures of an import declaration, as the ledger records them
     procedure   decides which statements a group of files calls for
     comparison  the differences between an export and its imports, and what could not be compared
+    value_gaps  the same for the values of many declarations
 """

@@ -2,21 +2,26 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from itertools import islice
 
 from comity._api.documents.assessment_text import remark_text
 from comity._api.messages import catalogue, render
-from comity._api.messages.formatting import word
+from comity._api.messages.formatting import mass, word
+from comity._contracts.escort.summary.remark import Remark
 from comity._contracts.escort.summary.table import TOPICS
 from comity._ledger.audit.attention import Attention, Category, Notice
-from comity._ledger.audit.review import Review
+from comity._ledger.audit.review import Review, TroubledMovement
 from comity._ledger.safe_text import escape_controls
 from comity._ledger.time_format import SHORT, time_text
 from comity._nodes.cli.archives.figure_options import tonnes
 
 MAX_SHOWN_IN_TEXT = 10
 MAX_SHOWN_IN_HTML = 100
+# The contracts record these findings as English text, in grams.
+_REPORTED_DIFFERENCE = re.compile(r"\S+ differs (?:from .+ )?by (-?[0-9]{1,18}) g")
 
 
 def _say(language: str, name: str, /, **params: object) -> str:
@@ -41,12 +46,11 @@ def describe(language: str, notice: Notice, lifted_by_entry: int | None) -> str:
     if lifted_by_entry is not None:
         parts.append(_say(language, "lifted", entry=lifted_by_entry))
     if notice.goods_g is not None:
-        kilograms, grams = divmod(abs(notice.goods_g), 1000)
-        kg = f"{kilograms}.{grams:03}" if grams else kilograms
+        amount = mass(notice.goods_g, language).replace("\u00a0", " ")
         if notice.category in (Category.CORRECTIONS, Category.WEATHER):
-            parts.append(_say(language, "difference", kg=f"{'-' if notice.goods_g < 0 else '+'}{kg}"))
+            parts.append(_say(language, "difference", mass=amount if notice.goods_g < 0 else f"+{amount}"))
         else:
-            parts.append(_say(language, "mass", kg=kg))
+            parts.append(_say(language, "mass", mass=amount))
     if notice.lifts_breaches:
         parts.append(_say(language, "lifts"))
     if notice.signers:
@@ -71,6 +75,36 @@ def masses(language: str, masses_g: Mapping[str, int]) -> str:
     )
 
 
+def trouble(language: str, movement: TroubledMovement) -> str:
+    """Say in one line, and in kilograms, what became of a truck's goods and what stands against it."""
+    parts = [
+        f"{place_name(language, place)} {mass(mass_g, language)}"
+        for place, mass_g in movement.masses_g.items()
+        if TOPICS["goods"].values.get(place)
+    ]
+    parts += (_fact(language, remark) for remark in movement.remarks if remark.topic != "goods")
+    line = ("；" if language == "zh" else "; ").join(dict.fromkeys(parts))
+    return line[:1].upper() + line[1:]
+
+
+def _fact(language: str, remark: Remark) -> str:
+    name = word(language, TOPICS[remark.topic].words, remark.value)
+    if remark.topic == "movement":
+        return name[:1].lower() + name[1:]
+    if remark.topic != "finding":
+        return remark_text(remark, language)
+    if remark.value == "mass" and isinstance(remark.expected, int) and isinstance(remark.seen, int):
+        text = _say(language, "weighed", seen=mass(remark.seen, language), expected=mass(remark.expected, language))
+    elif remark.value == "reported" and isinstance(remark.seen, str):
+        difference = _REPORTED_DIFFERENCE.fullmatch(remark.seen)
+        text = (
+            _say(language, "difference", mass=mass(int(difference[1]), language)) if difference else f"“{remark.seen}”"
+        )
+    else:
+        text = remark_text(replace(remark, answer=""), language)
+    return text if remark.answer in ("", "confirmed") else f"{text} ({word(language, 'verdict', remark.answer)})"
+
+
 def _movement_lines(review: Review) -> Iterator[str]:
     yield f"    {_say('en', 'movements', count=review.count)}"
     for each in review.worst[:MAX_SHOWN_IN_TEXT]:
@@ -83,6 +117,11 @@ def _movement_lines(review: Review) -> Iterator[str]:
 def text_lines(attention: Attention, audited_before: int, review: Review | None = None) -> Iterator[str]:
     if review and review.balance_g:
         yield f"  balance of goods: {masses('en', review.balance_g)}"
+    if review and review.verdicts:
+        counts = ", ".join(f"{verdict.replace('_', ' ')} {count}" for verdict, count in review.verdicts.items())
+        yield f"  movements in order: {counts}"
+    if review and review.awaiting_second_source:
+        yield f"    {_say('en', 'unconfirmed')}: {len(review.awaiting_second_source)}"
     if not attention.has_trouble and not (review and review.count):
         yield "  needs attention: no breach, ruling, withdrawal or replaced key, and no adverse fact or correction"
     else:

@@ -31,7 +31,7 @@ from comity._nodes.cli.offline import (
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
-    from comity._contracts.queries.audit_figures import AuditStatistics
+    from comity._api.documents.inbound.value_gaps import ValueComparison
     from comity._ledger.audit.run import AuditReport, BundleRunner
     from comity._ledger.audit.saved_audit import SavedAudit
     from comity._ledger.audit.saved_states import SavedStates
@@ -86,7 +86,36 @@ _folder = click.Path(path_type=Path, file_okay=False)
     help="Execute parts of the log in parallel, starting from the states saved in this folder. The first audit "
     "saves them. With --from, --to or --join: the folder of whole states, by default ARCHIVE.states.",
 )
-@click.option("--html", "html_path", type=_file, help="Write the report as an HTML page, to read or print.")
+@click.option("--html", "html_path", type=_file, help="Write the report with its figures as a page, to read or print.")
+@click.option(
+    "--target",
+    "target_t",
+    metavar="TONNES",
+    type=click.IntRange(1, 10**10),
+    help="For the page: the corridor's target in tonnes a year. That of Bakhty - Baketu is 10000000 by default.",
+)
+@click.option(
+    "--baseline",
+    metavar="MINUTES SOURCE",
+    type=(click.IntRange(1, 10**6), str),
+    help="For the page: an earlier median time at the border, and who measured it when.",
+)
+@click.option(
+    "--values",
+    "values_path",
+    type=_file,
+    help="If no fault is found, write this confidential HTML annex, which compares export and import values.",
+)
+@click.option(
+    "--envelope-key", "envelope_keys", multiple=True, type=_file, help="For --values: a private envelope key."
+)
+@click.option(
+    "--attachment",
+    "attachments",
+    multiple=True,
+    type=click.Path(path_type=Path),
+    help="For --values: a folder of envelopes and goods lists, such as a backup of the attachments.",
+)
 @click.option(
     "--language",
     type=click.Choice(["en", "ru", "kk", "zh"], case_sensitive=False),
@@ -127,6 +156,11 @@ def audit(
     last: Span | int | None = None,
     join_paths: Sequence[Path] = (),
     allow_partial: bool = False,
+    target_t: int | None = None,
+    baseline: tuple[int, str] | None = None,
+    values_path: Path | None = None,
+    envelope_keys: Sequence[Path] = (),
+    attachments: Sequence[Path] = (),
 ) -> None:
     """Audit an archive offline: check every hash, signature and block record, and re-execute every block.
 
@@ -142,17 +176,20 @@ def audit(
     Exit status: 0 the archive is valid, 1 it is invalid, 2 usage error or a wrong state, 3 a file cannot be read or
     written, the archive ends before a past period does, or it needs a later release.
     """
-    from comity._contracts.audit.replay import ContractReplay
-    from comity._contracts.queries.audit_figures import AuditStatistics
+    from comity._contracts.audit.replay import ContractReplay, ObservedReplay
     from comity._ledger.archive.export import is_archive
     from comity._ledger.audit.processes import ProcessRunner
     from comity._ledger.audit.run import AuditNotSaved, SaveTarget, audit_archive
     from comity._ledger.errors import Misuse
     from comity._ledger.store.interface import StoreUnavailable
     from comity._nodes.cli.archives.later_release import later_release_needed, stop_as_not_verified
+    from comity._nodes.cli.archives.report.collector import ReportCollector
+    from comity._nodes.cli.archives.report.summary import Goals
 
-    if html_path is not None:
-        _warn_unless_replaced(html_path)
+    for page in filter(None, (html_path, values_path)):
+        _warn_unless_replaced(page)
+    if html_path is None and (target_t or baseline):
+        stop("--target and --baseline are for the page: add --html", EXIT_USAGE)
     policy = read_policy(policy_path)
     if not directory.is_dir():
         stop(f"{directory}: there is no such directory", EXIT_UNAVAILABLE)
@@ -166,18 +203,23 @@ def audit(
     is_period = first is not None or last is not None
     if is_period + bool(join_paths) + (since_path is not None) > 1:
         stop("give only one of --from or --to, --join and --since", EXIT_USAGE)
-    for path in (save_path, html_path):
+    for path in (save_path, html_path, values_path):
         if path is not None and not path.parent.is_dir():  # fail now, not after hours of auditing
             stop(f"{path}: there is no folder {path.parent}", EXIT_UNAVAILABLE)
     if policy_path.resolve().is_relative_to(directory.resolve()):
         click.echo(f"warning: {policy_path} came with the archive: get a trust file from your authority", err=True)
-    if since is not None and (html_path or tables_path) and not _has_its_entries(directory, policy):
+    if since is not None and (html_path or tables_path or values_path) and not _has_its_entries(directory, policy):
         # The page and the tables are made from the old entries too, so the verdict must cover those.
         click.echo(f"{directory}: its entries do not match its checkpoint, so all of them are audited", err=True)
         since = None
+    values = _prepare_values(values_path, envelope_keys, attachments, (html_path, tables_path, directory))
+    collector = ReportCollector(values) if html_path or values_path else None
     kept = coverage = None
     if is_period:
-        run, coverage = prepare_period(directory, states_path, first, last)
+        run, coverage = prepare_period(directory, states_path, first, last, collector)
+        if collector is not None and coverage.from_ms is not None:
+            # For a number of entries, this is the time of the last block before the period.
+            collector.figures.from_ms = coverage.from_ms + isinstance(first, int)
     elif join_paths:
         run = prepare_join(directory, states_path, join_paths)
     else:
@@ -185,17 +227,16 @@ def audit(
         run = partial(audit_archive, jobs=jobs, since=since, kept=kept)
     unwritten: list[str] = []
     saved = True
-    figures = None if html_path is None else AuditStatistics()
     try:
         with _dask_cluster(dask) as spread, progress_bar("entries") as progress:
             report = run(
                 directory,
                 policy,
-                ContractReplay(),
+                ContractReplay() if collector is None else ObservedReplay(collector),
                 progress=progress,
                 save=None if save_path is None else SaveTarget(save_path, program),
                 spread=spread or ProcessRunner(jobs),
-                observe=None if figures is None else figures.observe,
+                observe=None if collector is None else collector.statistics.observe,
             )
     except Misuse as error:
         stop(str(error), EXIT_USAGE)
@@ -216,15 +257,17 @@ def audit(
     if evidence_path is not None:
         bundles = _write_evidence(evidence_path, directory, policy, report, since, unwritten)
     tables = _write_tables(directory, report, coverage, tables_path, unwritten)
-    if html_path is not None and figures is not None:
+    if html_path is not None and collector is not None:
         from comity._nodes.cli.archives.audit_html import AuditPageHeader, audit_page
 
-        if not is_period and (figures.needs_execution or report.before):
-            _measure_again(figures, directory, policy, report.holds)
+        collector.finish(directory, report)
         links = tuple((Path(os.path.relpath(path, html_path.parent)).as_posix(), rows) for path, rows in tables.items())
         digest = sha256(policy).hexdigest()
-        heading = AuditPageHeader(str(directory), str(policy_path), digest, program, language, links, coverage)
-        _write(html_path, audit_page(report, figures, heading), unwritten)
+        goals = Goals(target_t, baseline)
+        heading = AuditPageHeader(str(directory), str(policy_path), digest, program, language, links, coverage, goals)
+        _write(html_path, audit_page(report, collector.statistics, heading, collector.figures), unwritten)
+    if values_path is not None and values is not None and coverage is not None:
+        _write_annex(values_path, values, report, coverage, language, unwritten)
     if as_json:
         shown = report.as_dict() | {"coverage": coverage and coverage.as_dict()}
         if evidence_path is not None:
@@ -245,6 +288,38 @@ def audit(
         coverage.require(allow_partial)
     held = EXIT_UNAVAILABLE if unwritten else EXIT_OK
     raise SystemExit(held if report.holds else EXIT_FAILED)
+
+
+def _prepare_values(
+    path: Path | None, keys: Sequence[Path], attachments: Sequence[Path], passed_on: Sequence[Path | None]
+) -> ValueComparison | None:
+    if path is None:
+        if keys or attachments:
+            stop("--envelope-key and --attachment are for the annex: add --values", EXIT_USAGE)
+        return None
+    from comity._nodes.cli.archives.report.annex import prepare_comparison
+
+    if keys and not attachments:
+        stop("an archive has no envelopes to open: add --attachment", EXIT_USAGE)
+    for other in filter(None, (*passed_on, *keys)):
+        if path.resolve().is_relative_to(other.resolve()):
+            stop(f"--values: the annex is confidential: name a file apart from {other}", EXIT_USAGE)
+    return prepare_comparison(keys, attachments)
+
+
+def _write_annex(
+    path: Path, values: ValueComparison, report: AuditReport, coverage: Coverage, language: str, unwritten: list[str]
+) -> None:
+    from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
+    from comity._nodes.cli.archives.report.annex import annex_page
+
+    try:
+        replace_file(path, annex_page(values, report.origin or "", coverage, language), PRIVATE_FILE_MODE)
+    except OSError as error:
+        unwritten.append(f"{path}: {error.strerror or error}")
+    if count := len(values.not_compared["sealed"]):
+        advice = "check --envelope-key and --attachment"
+        click.echo(f"warning: the values of {count} declarations could not be opened: {advice}", err=True)
 
 
 def _warn_unless_replaced(page: Path) -> None:
@@ -480,28 +555,3 @@ def _print(directory: Path, report: Any, coverage: Coverage | None) -> None:
         click.echo(
             f"from entry {report.not_comparable_from} on, execution was not compared: {report.not_comparable_because}"
         )
-
-
-def _measure_again(figures: AuditStatistics, directory: Path, policy: bytes, is_valid: bool) -> None:
-    """Replace the durations by those of the executed archive, if it has movements under `escort` 4."""
-    from comity._contracts.queries.dwell import DwellLogReader
-    from comity._contracts.queries.timeline_dwell import read_executing
-    from comity._contracts.queries.timelines import may_introduce_timelines
-    from comity._ledger.archive.entries import read_checkpoint, read_entries
-    from comity._ledger.errors import LedgerError
-    from comity._ledger.tlog.policy import parse_policy
-
-    reader = DwellLogReader([])
-    try:
-        if is_valid:
-            checkpoint = read_checkpoint(directory, parse_policy(policy))
-            # A continued audit has not seen how the ledger began.
-            entries = enumerate(read_entries(directory, checkpoint))
-            figures.needs_execution = figures.needs_execution or any(may_introduce_timelines(*each) for each in entries)
-            if figures.needs_execution:
-                read_executing(reader, read_entries(directory, checkpoint), checkpoint.size)
-    except LedgerError as error:  # the archive has changed since it was audited
-        click.echo(f"{directory}: the report has no dwell times: {error}", err=True)
-        reader.measured.clear()
-    if figures.needs_execution:
-        figures.replace_times(reader.measured)

@@ -17,6 +17,7 @@ from comity._nodes.cli.offline import DAY, MONTH, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
+    from comity._contracts.audit.movement_review import RecordObserver
     from comity._ledger.archive.reader import VerifiedLog
     from comity._ledger.audit.periods.states import KeptStates
     from comity._ledger.audit.report import AuditReport
@@ -100,7 +101,11 @@ def exit_on_error(directory: Path | str, wrong_state_status: int = EXIT_USAGE) -
 
 
 def prepare_period(
-    directory: Path, folder: Path | None, first: Span | int | None, last: Span | int | None
+    directory: Path,
+    folder: Path | None,
+    first: Span | int | None,
+    last: Span | int | None,
+    observer: RecordObserver | None = None,
 ) -> tuple[Callable[..., AuditReport], Coverage]:
     """Load the state with which a period begins, and return `audit_period` for it and what it will cover."""
     from comity._contracts.audit.movement_review import MovementReviewer
@@ -132,7 +137,7 @@ def prepare_period(
                 "Copy the states from your authority, or make them with `comity state export`",
                 err=True,
             )
-        start = load_start(directory, kept, size, enrolled_keys, MovementReviewer())
+        start = load_start(directory, kept, size, enrolled_keys, MovementReviewer(observer))
         return partial(audit_period, start=start, end=end, asked_from=wanted), coverage
 
 

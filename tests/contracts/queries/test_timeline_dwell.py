@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections import Counter
 
-from comity._contracts.queries.audit_figures import AuditStatistics
+from comity._contracts.audit.replay import ObservedReplay
 from comity._contracts.queries.dwell import DwellLogReader, figures
 from comity._contracts.queries.timeline_dwell import read_executing
-from comity._nodes.cli.archives.audit import _measure_again
+from comity._ledger.audit.run import audit_archive
+from comity._nodes.cli.archives.report.collector import ReportCollector
 from comity._nodes.validator.execution.log_index import AT, PREFIX, LogIndex
-from tests.contracts.crossings import BLOCK_MS, POLICY
+from tests.contracts.crossings import BLOCK_MS, POLICY, RealLedger
 from tests.contracts.escort.v4.post_support import CN, FAR, T1
 from tests.contracts.timelines_support import ChainedPost, eventful_day
 
@@ -86,7 +87,10 @@ def test_a_validator_a_rebuilt_index_and_an_archive_agree_at_every_size():
 
 def test_an_audit_report_counts_each_interval_of_the_executed_archive_once(tmp_path):
     post, _ = eventful_day()
-    post.book.export(tmp_path / "archive")
-    statistics = AuditStatistics()
-    _measure_again(statistics, tmp_path / "archive", POLICY, is_valid=True)
+    RealLedger.export_for_audit(post.book, tmp_path / "archive")
+    collector = ReportCollector(None)
+    statistics = collector.statistics
+    report = audit_archive(tmp_path / "archive", POLICY, ObservedReplay(collector), observe=statistics.observe)
+    collector.finish(tmp_path / "archive", report)
+    assert Counter(collector.figures.measured) == Counter(measured(post))
     assert [statistics.all_times(name).count for name in ("border", "waiver", "border_not_waived")] == [5, 1, 4]

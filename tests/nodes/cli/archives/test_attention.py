@@ -141,13 +141,14 @@ def test_json_has_exactly_what_happened_also_when_segments_run_apart(tmp_path, m
 def test_the_text_opens_with_it(tmp_path):
     day = troubled_day()
     lines = audit(day.post, tmp_path).stdout.splitlines()
-    assert (lines[4], "    Breaches: 2" in lines) == ("  needs attention:", True)
+    assert lines[4] == "  movements in order: yes 1, no 3"
+    assert (lines[5], "    Breaches: 2" in lines) == ("  needs attention:", True)
     listed = re.findall(r"(?m)^ +entry (\d+), .* UTC, (\S+): (.*)", "\n".join(lines))
     assert [(int(entry), subject) for entry, subject, _ in listed] == [
         (entry, subject) for found in day.expected.values() for entry, _, subject in reversed(found)
     ]
     assert listed[1][2] == f"crossed without control; lifted by the ruling in entry {day.expected['rulings'][1][0]}"
-    assert listed[4][2].startswith(f"the goods were handed over; 12000.500 kg of goods; signed by {KZ}, {CN}")
+    assert listed[4][2].startswith(f"the goods were handed over; 12,000.5 kg of goods; signed by {KZ}, {CN}")
 
 
 @pytest.mark.parametrize("language", ["en", "ru", "kk", "zh"])
@@ -156,8 +157,10 @@ def test_the_page_opens_with_it_in_every_language(tmp_path, language):
     assert audit(day.post, tmp_path, "--html", tmp_path / "page", "--language", language).exit_code == 0
     text = (tmp_path / "page").read_text()
     body = fromstring(text[text.index("<body") : text.index("</html>")])
-    assert body.findtext("h2") in catalogue()["audit_report.attention"]
-    rows = [[cell.text for cell in row] for table in body.findall("table")[:6] for row in table.find("tbody")]
+    assert body.findtext("section/h2") in catalogue()["audit_report.attention"]
+    headings = [number for number, element in enumerate(body) if element.tag == "h3"]
+    tables = [body[number + 1] for number in headings]
+    rows = [[cell.text for cell in row] for table in tables[:6] for row in table.find("tbody")]
     assert [(int(row[0]), row[2]) for row in rows] == [
         (entry, subject) for found in day.expected.values() for entry, _, subject in reversed(found)
     ]

@@ -27,6 +27,7 @@ from tests.ledger.toy import ORIGIN, Replay, World
 def world(monkeypatch: pytest.MonkeyPatch) -> World:
     """The toy ledger, executed by its own contract."""
     monkeypatch.setattr("comity._contracts.audit.replay.ContractReplay", Replay)
+    monkeypatch.setattr("comity._contracts.audit.replay.ObservedReplay", lambda observer: Replay())
     grown = World()
     grown.grow(70, 3)
     return grown

@@ -10,7 +10,8 @@ import pytest
 from comity._contracts.queries.audit_figures import AuditStatistics, DurationHistogram
 from comity._contracts.queries.dwell import INTERVALS
 from comity._ledger.audit.report import AuditCheck, AuditReport, Fault
-from comity._nodes.cli.archives.audit_html import MAX_BARS, AuditPageHeader, audit_page
+from comity._nodes.cli.archives.audit_html import AuditPageHeader, audit_page
+from comity._nodes.cli.archives.report.charts import MAX_BARS
 
 HEADING = AuditPageHeader("archive", "kz.policy", "00" * 32, "comity 0.1.0 test")
 HOSTILE = "</td><script>alert(1)</script><img src=x onerror=alert(2)>\x00\x1b[2J\ud800&lt;"
@@ -69,17 +70,17 @@ class Shape(HTMLParser):
 def test_the_page_shows_the_checks_the_signers_and_the_verdict() -> None:
     shape = Shape(audit_page(report(), filled(), HEADING))
     assert "The archive is valid." in shape.text
-    assert "1\u202f234\u202f567 entries" in shape.text
+    assert "1,234,567 entries" in shape.text
     assert all(name in shape.text for name in ("kz-kgd-1", "did not cosign", "no change since", "comity.example/a"))
     assert shape.text.count("holds") >= len(AuditCheck)
-    assert shape.tags.count("svg") == 1 + len(INTERVALS)
+    assert shape.tags.count("svg") == 2
 
 
 def test_faults_are_listed_with_their_entries_up_to_a_limit_and_then_counted() -> None:
     faults = tuple(Fault(AuditCheck.TILES, f"fault {n}", entry=n, file="tile/0/000") for n in range(1005))
     shape = Shape(audit_page(report(faults=faults, uncounted={AuditCheck.TILES: 7}), filled(), HEADING))
     assert "The archive is invalid." in shape.text
-    assert "Faults found: 1\u202f012" in shape.text
+    assert "Faults found: 1,012" in shape.text
     assert "fault 999" in shape.text
     assert "12 more faults" in shape.text
 
@@ -144,11 +145,11 @@ def test_the_days_per_bar_do_not_depend_on_empty_days() -> None:
         figures.days[day] = {"escort": 1}
     page = audit_page(report(), figures, HEADING).decode()
     assert "Each bar is 3 days." in page
-    assert ">2024-10-04 to 2024-10-06<" in page, "the first one, below the chart"
+    assert ">2024-10-04 – 2024-10-06<" in page, "the first one, below the chart"
 
 
 def test_a_resumed_audit_states_what_it_did_not_read_again() -> None:
     text = Shape(audit_page(report(before=1000), filled(2), HEADING)).text
-    assert "the first 1\u202f000 entries" in text
+    assert "the first 1,000 entries" in text
     assert "Both sections cover only the entries that this audit read" in text
     assert "whether the earlier audit really ran as its saved file states" in text

@@ -126,7 +126,7 @@ def test_a_month_has_its_own_losses_and_the_trucks_that_are_still_overdue(quarte
     assert [each["mrn"] for each in report["movements"]["worst"]] == [quarter.lost, quarter.overdue]
     assert report["movements"]["balance_g"] == {"crossed": 30_000_000, "lost": 30_000_000}
     assert report["attention"]["rulings"]["count"] == len(Path("t/rulings.csv").read_text().splitlines()) - 1 == 1
-    assert Path("page").read_text().split("<h2>")[1].startswith("Balance of goods")
+    assert "<h2>Balance of goods" in Path("page").read_text()
 
 
 def test_outgrown_tiles_are_a_remark_unless_they_were_altered(quarter):

@@ -1,0 +1,132 @@
+"""Compares the values of many exports with those of their imports, and counts what cannot be compared."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
+
+from comity._api.documents.attachments.envelope import EnvelopePrivateKey
+from comity._api.documents.attachments.opening import Fetch, open_sealed
+from comity._api.documents.inbound.comparison import has_sealed_values, value_totals
+from comity._contracts.declaration.additions import CANCELLED
+from comity._contracts.declaration.comparison import compare, six_digit_codes
+from comity._contracts.declaration.record import Declaration
+from comity._contracts.queries.figures.trade import HEADING_DIGITS, SEVERAL, TRANSIT, trade_lines, trade_share
+from comity._ledger.errors import LedgerError
+
+# An import may lack this share of the mass, and so of the value, through natural loss and other scales.
+LOWER_PERCENT = 3
+# Freight and insurance usually make an import dearer. This allowance is assumed.
+HIGHER_PERCENT = 30
+REASONS = ("no_import", "partial", "sealed", "not_stated", "other_currency")
+
+_Declared = Mapping[str, Any]
+
+
+class ValueGap(NamedTuple):
+    """Both sides' values of a declaration or a heading, in the currency's smallest unit."""
+
+    subject: str
+    currency: str
+    exported: int
+    imported: int
+    import_numbers: tuple[str, ...] = ()
+
+    @property
+    def difference(self) -> int:
+        return self.imported - self.exported
+
+
+class ValueComparison:
+    """Call `add` once for each declaration. `fetch` raises OSError for a file that is not at hand."""
+
+    def __init__(self, fetch: Fetch, keys: Sequence[EnvelopePrivateKey]) -> None:
+        self._fetch = fetch
+        self._keys = keys
+        self._gaps: list[ValueGap] = []
+        self._exported = Counter[tuple[str, str]]()  # by heading and currency
+        self._imported = Counter[tuple[str, str]]()
+        self.compared = 0
+        self.not_compared: dict[str, list[str]] = defaultdict(list)  # UCRs by reason
+
+    def add(self, record: Declaration) -> None:
+        lines = trade_lines(record)
+        if not lines or (lines[0].flow == TRANSIT and not record.imports):
+            return
+        if reason := self._compare(record):
+            self.not_compared[reason].append(record.ucr)
+
+    def by_declaration(self) -> list[ValueGap]:
+        """Return the gaps beyond the allowances, the largest of each currency first."""
+        return sorted(self._gaps, key=_rank)
+
+    def by_goods(self) -> list[ValueGap]:
+        """Add up those gaps by heading. In a total of all declarations, the others' freight would hide them."""
+        groups = self._exported.keys() | self._imported.keys()
+        return sorted((ValueGap(*group, self._exported[group], self._imported[group]) for group in groups), key=_rank)
+
+    def _compare(self, record: Declaration) -> str | None:
+        """Count a declaration's values, or return one of `REASONS`."""
+        imports = {found.number: found.figures_payload() or {} for found in record.imports if found.state != CANCELLED}
+        if not imports:
+            return "no_import"
+        if not all(imports.values()):
+            return "not_stated"
+        try:
+            export = self._open(record.ucr, record.content.payload(), is_import=False)
+            figures = [self._open(record.ucr, signed, is_import=True) for signed in imports.values()]
+        except (LedgerError, OSError):
+            return "sealed"
+        exported = value_totals([export])
+        imported = value_totals(figures)
+        if not exported or not imported:
+            return "sealed" if any(map(has_sealed_values, (export, *figures))) else "not_stated"
+        if len(exported.keys() | imported.keys()) > 1:
+            return "other_currency"
+        if _is_partial(record, export, figures):
+            return "partial"
+        (currency,) = exported
+        gap = ValueGap(record.ucr, currency, exported[currency], imported[currency], tuple(imports))
+        if not -LOWER_PERCENT * gap.exported <= 100 * gap.difference <= HIGHER_PERCENT * gap.exported:
+            self._gaps.append(gap)
+            self._add_goods(gap, export, figures)
+        self.compared += 1
+        return None
+
+    def _open(self, ucr: str, signed: _Declared, is_import: bool) -> _Declared:
+        # An envelope that holds only names is not needed.
+        keys = self._keys if has_sealed_values(signed) else ()
+        return open_sealed(ucr, signed, self._fetch, keys, figures=is_import)
+
+    def _add_goods(self, gap: ValueGap, export: _Declared, figures: Sequence[_Declared]) -> None:
+        """Count under the exporter's headings, so that another code at import does not look like two gaps."""
+        exported = _item_values([export])
+        imported = _item_values(figures)
+        if exported.keys() == imported.keys() and (exported.total(), imported.total()) == (gap.exported, gap.imported):
+            self._exported.update(exported)
+            self._imported.update(imported)
+            return
+        headings = {code[:HEADING_DIGITS] for code in six_digit_codes(export)}
+        heading = headings.pop() if len(headings) == 1 else SEVERAL
+        self._exported[heading, gap.currency] += gap.exported
+        self._imported[heading, gap.currency] += gap.imported
+
+
+def _item_values(declarations: Sequence[_Declared]) -> Counter[tuple[str, str]]:
+    values = Counter[tuple[str, str]]()
+    for declared in declarations:
+        for item in declared["goods"]:
+            if value := item.get("value"):
+                values[item["hs"][:HEADING_DIGITS], value["currency"]] += value["amount"]
+    return values
+
+
+def _is_partial(record: Declaration, export: _Declared, figures: Sequence[_Declared]) -> bool:
+    if exported_g := trade_share(record, "compared_g"):
+        return 100 * trade_share(record, "imported_g") < (100 - LOWER_PERCENT) * exported_g
+    return any(found.field != "value" and found.kind in ("short", "not_imported") for found in compare(export, figures))
+
+
+def _rank(gap: ValueGap) -> tuple[str, int, str]:
+    return gap.currency, -abs(gap.difference), gap.subject

@@ -1,0 +1,83 @@
+"""Collects the figures of a period from the records that an audit has verified. It defines none of them itself."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from comity._contracts.declaration.record import Declaration
+from comity._contracts.escort.account import last_handover
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import Movement
+from comity._contracts.escort.summary.movement import MovementSummary
+from comity._contracts.escort.summary.remark import verdict_of
+from comity._contracts.queries.dwell import Measurement, day_of
+from comity._contracts.queries.figures.carriers import CarrierResult, compare_carriers
+from comity._contracts.queries.figures.crossings import Crossing, Traffic, crossing_of, traffic_of, traffic_report
+from comity._contracts.queries.figures.interventions import causes_of
+from comity._contracts.queries.figures.scales import ScaleResult, compare_scales
+from comity._contracts.queries.figures.trade import BILATERAL, trade_lines
+from comity._contracts.queries.figures.weighings import WeighedTrip, weighed_trips
+from comity._contracts.queries.timeline_dwell import border_wait, measurements_of
+
+# The audited state ends with the period, so nothing later needs to be excluded.
+_NO_END_MS = 2**62
+
+
+class ReportedCrossing(NamedTuple):
+    crossing: Crossing
+    carrier: str
+    wait_ms: int | None
+    needed_person: bool
+    verdict: str
+
+
+class PeriodFigures:
+    """Read its results only after the last record. `waivers_ms` has the times of waived inspections by MRN."""
+
+    def __init__(self, from_ms: int, waivers_ms: Mapping[str, Sequence[int]]) -> None:
+        self.from_ms = from_ms
+        self.crossings: list[ReportedCrossing] = []
+        self.backdated: list[str] = []  # crossed earlier, but no earlier report could know it
+        self.measured: list[Measurement] = []
+        self.trade_g = Counter[tuple[str, str]]()  # by heading and exporting side
+        self.has_old_records = False  # from before `escort` 4, which keep too little to give all their intervals
+        self._waivers_ms = waivers_ms
+        self._traffic: list[Traffic] = []
+        self._trips: list[WeighedTrip] = []
+
+    def add_movement(self, record: Movement, summary: MovementSummary, declarations: Sequence[Declaration]) -> None:
+        plan = record.plan
+        self.has_old_records |= record.timeline is None
+        self.measured += measurements_of(record, _NO_END_MS, self._waivers_ms.get(plan.mrn, ()))
+        self._traffic += (row for row in traffic_of([record]) if row.time_ms >= self.from_ms)
+        self._trips += weighed_trips([record], {declaration.ucr: declaration for declaration in declarations})
+        crossing = crossing_of(record)
+        if crossing is None:
+            return
+        if crossing.crossed_ms >= self.from_ms:
+            _, wait_ms = border_wait(record)
+            needed_person = any(causes_of(record).values())
+            verdict = verdict_of(summary.remarks)
+            self.crossings.append(ReportedCrossing(crossing, plan.carrier, wait_ms, needed_person, verdict))
+        elif (handover := last_handover(plan, timeline_of(record))) and handover.recorded_ms >= self.from_ms:
+            self.backdated.append(plan.mrn)
+
+    def add_declaration(self, record: Declaration) -> None:
+        for line in trade_lines(record):
+            if line.flow == BILATERAL and line.sums.declarations and record.lodged_ms >= self.from_ms:
+                self.trade_g[line.heading, line.home] += line.sums.declared_g
+
+    @cached_property
+    def traffic(self) -> dict[str, Any]:
+        return traffic_report(self._traffic, day_of(self.from_ms), day_of(_NO_END_MS))
+
+    @cached_property
+    def scales(self) -> list[ScaleResult]:
+        return compare_scales(self._trips, self.from_ms, _NO_END_MS)
+
+    @cached_property
+    def carriers(self) -> list[CarrierResult]:
+        return compare_carriers(self._trips, self.from_ms, _NO_END_MS)

@@ -1,0 +1,11 @@
+"""The parts of the page that `audit_html` assembles, and its annex of values.
+
+## The report
+
+[Figures](docs/reference/figures.md) are as of the period's end, in UTC days. An invalid archive gets none. A period
+compares scales and carriers on its own trips only, so prefer a month to a day. On a screen, each figure opens up to
+1,000 of its crossings. Unlike the audit, the page needs memory for each crossing.
+
+`--values` compares each declaration that changed in the period, so two annexes may share one. Its thresholds are
+assumed. An import that understates the mass too counts as partial. Neither the page nor `--tables` gets sealed values.
+"""

@@ -1,0 +1,135 @@
+"""The report's first page: four figures, and what needs attention. Its length is bounded, so that it fits on A4."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from typing import NamedTuple
+from xml.etree.ElementTree import Element, SubElement
+
+from comity._contracts.queries.audit_figures import DurationHistogram
+from comity._contracts.queries.dwell import MINUTE_MS, day_of
+from comity._contracts.queries.period_figures import PeriodFigures
+from comity._ledger.audit.attention import Category
+from comity._ledger.audit.report import AuditReport
+from comity._nodes.cli.archives import attention
+from comity._nodes.cli.archives.coverage import Coverage
+from comity._nodes.cli.archives.report.comparisons import carrier_listing, scale_listing
+from comity._nodes.cli.archives.report.markup import Texts, add_text
+
+PILOT_TARGET_T = 10_000_000
+_PILOT_POST = "CNBKT"
+_DAYS_A_YEAR = 365
+_MAX_NAMED = 2
+_ROUTINE = (Category.APPOINTMENTS, Category.ATTESTATIONS)
+
+
+class Goals(NamedTuple):
+    """What the figures are set against. Neither is on the ledger."""
+
+    target_t: int | None = None  # a year
+    baseline: tuple[int, str] | None = None  # an earlier median time at the border in minutes, and its source
+
+
+def reported_days(figures: PeriodFigures, coverage: Coverage) -> range:
+    """Return the covered days of the period. One without a beginning begins with the first crossing."""
+    last_ms = coverage.covered_until_ms - 1
+    first_ms = figures.from_ms or min((row.crossing.crossed_ms for row in figures.crossings), default=last_ms)
+    return range(day_of(first_ms), day_of(max(first_ms, last_ms)) + 1)
+
+
+def add_headlines(
+    parent: Element, say: Texts, figures: PeriodFigures, waits: DurationHistogram, days: range, goals: Goals
+) -> None:
+    trucks = figures.traffic["trucks"]
+    if not trucks:
+        add_text(parent, "p", say("no_crossings"))
+        return
+    cards = SubElement(parent, "div", {"class": "cards"})
+    _add_tonnes(cards, say, figures, days, goals.target_t)
+    _add_wait(cards, say, waits, goals.baseline)
+
+    unaided = figures.traffic["unaided"]
+    card = _add_card(cards, say("unaided"), say.percent(unaided, trucks), "aided")
+    _add_share(card, unaided, trucks, say("of_crossings", part=say.number(unaided), count=say.number(trucks)))
+
+    verdicts = Counter(row.verdict for row in figures.crossings)
+    card = _add_card(cards, say("in_order"), say.percent(verdicts["yes"], trucks), "crossings")
+    line = _add_share(card, verdicts["yes"], trucks, "")
+    for verdict in dict.fromkeys(("yes", "not_yet", "no", *verdicts)):
+        text = say.counted(say(f"verdict.{verdict}"), verdicts[verdict])
+        add_text(line, "a", text, href="#crossings" if verdict == "yes" else f"#{verdict}").tail = "\u2003"
+    add_text(card, "p", say("not_yet_means"), kind="soft")
+
+
+def _add_tonnes(cards: Element, say: Texts, figures: PeriodFigures, days: range, target_t: int | None) -> None:
+    mass_g = figures.traffic["mass_g"]
+    card = _add_card(cards, say("crossed"), say.tonnes(mass_g), "crossings")
+    if target_t is None and any(row.crossing.route.passes(_PILOT_POST) for row in figures.crossings):
+        target_t = PILOT_TARGET_T
+    if target_t is None:
+        add_text(card, "p", say("no_target"), kind="soft")
+        return
+    target_g = target_t * 10**6 * len(days) // _DAYS_A_YEAR
+    _add_share(card, mass_g, target_g, say("of_target", share=say.percent(mass_g, target_g), mass=say.tonnes(target_g)))
+    add_text(card, "p", say("target", tonnes=say.number(target_t), days=len(days)), kind="soft")
+
+
+def _add_wait(cards: Element, say: Texts, waits: DurationHistogram, baseline: tuple[int, str] | None) -> None:
+    median_ms = waits.percentile_ms(50)
+    card = _add_card(cards, say("wait"), say.duration(median_ms) if waits.count else "—", "waits")
+    if baseline is None:
+        add_text(card, "p", say("no_baseline"), kind="soft")
+    elif waits.count:
+        minutes, source = baseline
+        before_ms = minutes * MINUTE_MS
+        text = say("of_baseline", share=say.percent(median_ms, before_ms), time=say.duration(before_ms))
+        _add_share(card, median_ms, before_ms, text)
+        add_text(card, "p", say("baseline_source", source=source), kind="soft")
+
+
+def _add_card(cards: Element, title: str, figure: str, anchor: str) -> Element:
+    card = SubElement(cards, "div")
+    add_text(card, "h3", title)
+    add_text(card, "a", figure, kind="headline", href=f"#{anchor}")
+    return card
+
+
+def _add_share(card: Element, part: int, whole: int, caption: str) -> Element:
+    SubElement(SubElement(card, "div", {"class": "share"}), "div", style=f"width:{min(1, part / whole):.1%}")
+    return add_text(card, "p", caption)
+
+
+def add_attention(parent: Element, say: Texts, report: AuditReport, figures: PeriodFigures) -> None:
+    add_text(parent, "h2", say("attention"))
+    items = SubElement(parent, "ul")
+    for anchor, text in _attention_items(say, report, figures):
+        add_text(SubElement(items, "li"), "a", text, href=f"#{anchor}")
+    add_text(parent, "p", say("reason_to_look") if len(items) else say("none"), kind="soft")
+
+
+def _attention_items(say: Texts, report: AuditReport, figures: PeriodFigures) -> Iterator[tuple[str, str]]:
+    scales = [
+        say("look_at_scale", name=result.scale, text=scale_listing(say, result))
+        for result in sorted(figures.scales, key=lambda result: not result.latest.listed)
+        if result.worst
+    ]
+    carriers = [
+        say("look_at_carrier", name=result.carrier, text=carrier_listing(say, result), mass=say.mass(result.loss_g))
+        for result in sorted(figures.carriers, key=lambda result: -abs(result.excess_g))
+        if result.worst
+    ]
+    for anchor, lines in (("scales", scales), ("carriers", carriers)):
+        yield from ((anchor, line) for line in lines[:_MAX_NAMED])
+        if len(lines) > _MAX_NAMED:
+            yield anchor, say("more_listed", count=len(lines) - _MAX_NAMED)
+    if (review := report.movements) is not None:
+        if review.count:
+            yield "movements", say.counted(say("adverse"), review.count)
+        if review.awaiting_second_source:
+            yield "unconfirmed", say.counted(say("attention.unconfirmed"), len(review.awaiting_second_source))
+    if figures.backdated:
+        yield "backdated", say.counted(say("backdated"), len(figures.backdated))
+    for category in Category:
+        if report.attention and report.attention.counts[category] and category not in _ROUTINE:
+            yield category.value, attention.heading(say.language, report.attention, category)

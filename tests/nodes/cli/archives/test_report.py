@@ -1,0 +1,120 @@
+"""The report agrees with the other commands, and names what was planted in a month and nothing else."""
+
+import json
+import re
+import sqlite3
+from collections import Counter
+from contextlib import closing
+from pathlib import Path
+from statistics import median_low
+
+import pytest
+
+from comity._api.messages import LANGUAGES
+from tests.border_day.month import Month
+from tests.commands import run_command
+from tests.nodes.cli.archives.report_support import body_of, headlines, part, rows_of, text_of
+from tests.nodes.cli_support import run_light
+from tests.releases import ROOT
+
+SAMPLE = ROOT / "docs/examples/archive", "--policy", ROOT / "docs/examples/archive.trust"
+
+
+@pytest.fixture(autouse=True)
+def in_a_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def report(*arguments):
+    run_command("audit", *arguments, "--jobs", 1, "--html", "page", status=0)
+    return body_of(Path("page"))
+
+
+def listed(body, anchor):
+    return [row[0].text for row in part(body, anchor).findall("table/tbody/tr/td[@class='listed']/..")]
+
+
+def test_the_first_page_sets_the_figures_against_the_goals_and_leads_to_the_crossings():
+    body = report(*SAMPLE, "--target", 365_000, "--baseline", 146, "<b>A study</b>")
+    text = text_of(part(body, "summary"))
+    assert headlines(body)[0] == "381.7 t"
+    assert "38.1 % of the period's target of 1,000 t" in text
+    assert "baseline of 2 h 26 min" in text
+    assert "<b>A study</b>" in text
+    assert all(part(body, link.get("href")[1:]) is not None for link in body.iter("a"))
+    assert len(rows_of(part(body, "day-2026-12-29"))) == 19
+    assert f"Crossings: {19 - len(rows_of(part(body, 'aided')))} of 19" in text
+    troubles = [row[2] for row in rows_of(part(body, "movements"))]
+    assert troubles[0] == "Lost 10,000 kg; weighed 15,000 kg instead of 25,000 kg"
+    assert "difference 2,000 kg" in troubles[3]
+    assert not re.search(r"\d [gt]\b", " ".join(troubles))
+
+
+def test_a_resumed_audit_has_the_figures_of_the_whole_log():
+    whole = headlines(report(*SAMPLE, "--save", "saved"))
+    assert headlines(report(*SAMPLE, "--since", "saved")) == whole
+
+
+@pytest.mark.parametrize("language", LANGUAGES[1:])
+def test_the_first_page_is_translated(language):
+    assert not re.search("[a-z]{2}", text_of(part(report(*SAMPLE, "--language", language), "summary")))
+
+
+@pytest.fixture(scope="module")
+def month(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("month")
+    Month(tmp_path_factory.mktemp("lanes")).play().write(folder)
+    return folder
+
+
+def archive_of(month, side):
+    return month / side, "--policy", month / f"{side}.trust"
+
+
+def test_both_sides_name_what_was_planted_in_a_month_and_nothing_else(month):
+    truth = json.loads((month / "truth.json").read_text())
+    trips = truth["trips"].values()
+    pages = []
+    for side in ("kz-kgd", "cn-gacc"):
+        opening = "--attachment", month / "envelopes", "--envelope-key", month / f"{side}.envelope.key"
+        result = run_light("audit", *archive_of(month, side), "--html", "page", "--values", "annex", *opening)
+        assert result.returncode == 0, result.stderr
+        body = body_of(Path("page"))
+        annex = body_of(Path("annex"))
+        pages.append([text_of(element) for element in (*body.findall("section"), *body.findall("figure"), annex)])
+    assert pages[0] == pages[1]
+
+    assert listed(body, "scales") == [truth["scale"]]
+    assert listed(body, "carriers") == [truth["carrier"]]
+    first_page = text_of(part(body, "summary"))
+    assert re.findall(r"\w+/\w+/[\w-]+", first_page) == [truth["scale"], truth["carrier"]]
+    assert sorted(row[0].split()[0] for row in rows_of(part(annex, "gaps"))) == sorted(truth["undervalued"])
+    gap_cents = sum(int(re.sub("[^-0-9]", "", row[3])) for row in rows_of(part(annex, "goods")))
+    assert gap_cents == sum(min(0, trip["import_cents"] - trip["export_cents"]) for trip in trips)
+    verdicts = Counter(trip["in_order"] for trip in trips)
+    assert f"In order: {verdicts['yes']} " in first_page
+    for text in (first_page, result.stdout):
+        assert f"a second source for one officer's answer: {verdicts['not_yet']}" in text
+
+    with_key = Path("page").read_bytes()
+    report(*archive_of(month, side))
+    assert Path("page").read_bytes() == with_key, "so no sealed value is in it"
+
+
+def test_a_week_has_the_figures_of_the_traffic_and_the_tables(month):
+    week = *archive_of(month, "kz-kgd"), "--from", "2026-12-03", "--to", "2026-12-09"
+    opening = "--attachment", month / "envelopes", "--envelope-key", month / "kz-kgd.envelope.key"
+    body = report(*week, "--tables", "t", "--values", "annex", *opening)
+    traffic = json.loads(run_command("traffic", *week, "--no-index", "--json", status=0).stdout)
+    text = text_of(part(body, "summary"))
+    assert f"Crossings: {traffic['unaided']} of {traffic['trucks']}" in text
+    assert "Days counted: 7." in text
+    tonnes, wait, *_ = headlines(body)
+    assert float(tonnes[:-2].replace(",", "")) == pytest.approx(traffic["mass_g"] / 1e6, abs=0.051)
+    with closing(sqlite3.connect("t.sqlite")) as database:
+        waits = database.execute("SELECT border_wait_s FROM movements WHERE handed_over_at >= '2026-12-03'").fetchall()
+        assert database.execute("SELECT count(value_minor) FROM imports").fetchone() == (0,)
+    minutes, seconds = divmod(median_low(waits)[0], 60)
+    assert wait == f"{minutes} min {seconds} s".removesuffix(" 0 s")
+    assert listed(body, "scales") == [], "the scale drifts only later"
+    assert "2026-12-02" not in " ".join(map(text_of, body.iter("svg")))
