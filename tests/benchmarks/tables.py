@@ -4,8 +4,8 @@ For each size it builds an archive of executed crossings, then runs `comity audi
 scratch, each as a new process. It reports the time of both, the export's peak memory, and a second export of the same
 archive. `--keep FOLDER` keeps the archives for another run.
 
-`--report MONTH CHECKOUT` instead compares the processor time of the report, with its annex and tables, with that of an
-earlier checkout's `comity audit --tables`. MONTH is a folder that `tests.border_day.month` wrote.
+`--report CHECKOUT` instead compares the processor time of the report, with its annex and tables, with that of an
+earlier checkout's `comity audit --tables`. Both read ten days of `tests.border_day.month`.
 """
 
 import argparse
@@ -19,6 +19,7 @@ from concurrent.futures import ProcessPoolExecutor
 from itertools import pairwise
 from pathlib import Path
 from statistics import median
+from unittest import mock
 
 from tests.benchmarks.auditing import make_archives
 from tests.benchmarks.machine import describe_machine
@@ -28,7 +29,10 @@ def measure(*arguments, checkout=None):
     """Run a command, and return its JSON output with its wall time, CPU time and the peak of its largest process."""
     began_s = time.perf_counter()
     command = [sys.executable, "-m", "comity.nodes.cli", *map(str, arguments), "--json"]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, cwd=checkout) as process:
+    environment = os.environ | {"PYTHONPATH": str(checkout)} if checkout else None
+    with subprocess.Popen(
+        command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, cwd=checkout, env=environment
+    ) as process:
         output = process.stdout.read()
         _, status, usage = os.wait4(process.pid, 0)
     if status:
@@ -58,9 +62,19 @@ def compare(archive, policy, file_format):
     }
 
 
-def compare_report(month, checkout, rounds=3):
+def write_month(folder):
+    from tests.border_day import month
+
+    versions = {**month.default_versions(), "equipment": 1}  # which release 0.7.0 can read
+    with tempfile.TemporaryDirectory() as lanes, mock.patch.object(month, "default_versions", return_value=versions):
+        month.Month(Path(lanes), drift_days=(2, 4)).play(10).write(folder)
+
+
+def compare_report(checkout, rounds=3):
     results = []
     with tempfile.TemporaryDirectory() as scratch:
+        month = Path(scratch, "month")
+        write_month(month)
         audit = "audit", month / "kz-kgd", "--policy", month / "kz-kgd.trust", "--jobs", 1
         pages = "--html", f"{scratch}/page", "--values", f"{scratch}/annex"
         opening = "--attachment", month / "envelopes", "--envelope-key", month / "kz-kgd.envelope.key"
@@ -80,10 +94,10 @@ def main():
     parser.add_argument("--entries", type=int, action="append", help="size of an archive; repeat for several")
     parser.add_argument("--format", choices=("csv", "xlsx", "parquet"), default="parquet")
     parser.add_argument("--keep", type=Path, help="folder for the archives, which are reused if they are there")
-    parser.add_argument("--report", type=Path, nargs=2, metavar=("MONTH", "CHECKOUT"), help="time the report instead")
+    parser.add_argument("--report", type=Path, metavar="CHECKOUT", help="time the report instead")
     options = parser.parse_args()
     if options.report:
-        print(json.dumps(compare_report(*map(Path.resolve, options.report)), indent=2))  # noqa: T201
+        print(json.dumps(compare_report(options.report.resolve()), indent=2))  # noqa: T201
         return
     sizes = sorted(options.entries or (10_000, 100_000))
     with tempfile.TemporaryDirectory() as scratch:

@@ -9,22 +9,31 @@ from pathlib import Path
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.certificates.translations import money
 from comity._api.documents.inbound.value_gaps import HIGHER_PERCENT, LOWER_PERCENT, REASONS, ValueComparison, ValueGap
+from comity._api.gateway.files.storage.file_format import decode_stored
 from comity._nodes.cli.archives.coverage import Coverage
 from comity._nodes.cli.archives.report import markup
 from comity._nodes.cli.archives.report.markup import Texts, add_section, add_table, add_text
 from comity._nodes.cli.archives.tables import given_files
 from comity._nodes.cli.keys import read_pem
 
+_STORED_FILE = "??/" + "[0-9a-f]" * 64
+
 
 def prepare_comparison(key_paths: Sequence[Path], attachments: Sequence[Path]) -> ValueComparison:
     """Read the keys and find the envelopes, or exit with an error."""
     keys = [read_pem(path, EnvelopePrivateKey.from_pem) for path in key_paths]
-    files = given_files(attachments)
+    # A gateway's folder or its backup may hold terabytes of photos, so its files are found by name.
+    stores = [path for path in attachments if any(path.glob(_STORED_FILE))]
+    files = given_files([path for path in attachments if path not in stores])
 
     def fetch(sha256: bytes) -> bytes:
+        name = sha256.hex()
+        for store in stores:
+            if (path := store / name[:2] / name).is_file():
+                return decode_stored(sha256, path.read_bytes())[1]
         data = files.fetch(sha256)
         if data is None:
-            raise FileNotFoundError(sha256.hex())
+            raise FileNotFoundError(name)
         return data
 
     return ValueComparison(fetch, keys)

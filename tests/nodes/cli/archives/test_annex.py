@@ -13,6 +13,7 @@ from tests.api.tables.values_support import ValuedTrade, item
 from tests.commands import run_command
 from tests.contracts.corridor import make_cn_number
 from tests.nodes.cli.archives.report_support import body_of, part, rows_of
+from tests.nodes.cli_support import run_light
 from tests.releases import ROOT
 
 
@@ -109,8 +110,10 @@ def test_workers_get_no_keys():
     assert type(pickle.loads(sent)) is ContractReplay
 
 
-def test_the_envelopes_may_be_in_the_folder_of_a_gateways_store(trade):
+def test_the_light_install_reads_the_envelopes_from_a_gateways_store(trade):
     with closing(StoreClient(trade.folder / "store")) as gateway:
         for path in (trade.folder / "files").iterdir():
             gateway.upload({bytes.fromhex(path.name): path.read_bytes()})
-    assert counts(annex(trade, "--attachment", "store", "--envelope-key", "key"))[:2] == [1, 1]
+    result = run_light("audit", *trade.archive(), "--values", "annex", "--attachment", "store", "--envelope-key", "key")
+    assert result.returncode == 0, result.stderr
+    assert counts(body_of(trade.folder / "annex"))[:2] == [1, 1]
