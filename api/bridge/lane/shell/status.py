@@ -151,7 +151,7 @@ class StatusReporter:
                         reported, is_failing = news, False
                         due_s = time.monotonic() + (_STOPPED_INTERVAL_S if is_stopped else _INTERVAL_S)
                     except (ClientError, KeyUnavailable, OSError, KeyError, TypeError) as error:
-                        offline.set(isinstance(error, Unreachable | OSError))
+                        offline.set(isinstance(error, Unreachable))
                         if not is_failing:
                             self._log(f"the lanes' screen cannot show this lane: {error}")
                         is_failing, pause_s = True, _UNSUPPORTED_PAUSE_S if isinstance(error, NotFound) else _INTERVAL_S
