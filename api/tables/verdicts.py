@@ -10,6 +10,7 @@ from comity._api.tables.schema import TABLES
 from comity._contracts.audit.dependent_movements import dependent_movements
 from comity._contracts.declaration.record import declaration_key
 from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.dismissals import second_sources
 from comity._contracts.escort.record import Movement, load_movement, movement_key
 from comity._contracts.escort.summary import remarks
 from comity._contracts.escort.summary.movement import summarise_in_state
@@ -69,8 +70,7 @@ def update_verdict(database: TablesDatabase, mrn: str) -> None:
 
 def _second_source(record: Movement, number: int) -> str | None:
     timeline = timeline_of(record)
-    additions = timeline.supplement.additions
-    if number in additions.awaiting_second:
+    if number in timeline.supplement.additions.awaiting_second:
         return "awaited"
-    answered_by = {finding.answered_by for finding in timeline.findings if finding.number == number}
-    return joined(by for finding, by in additions.witnesses if finding == number and by not in answered_by)
+    findings = (finding for finding in timeline.findings if finding.number == number)
+    return joined(by for finding in findings for by in second_sources(timeline, finding))

@@ -36,9 +36,13 @@ def is_dismissal(timeline: Timeline, finding: Finding) -> bool:
     return not is_joint and is_about_the_goods(timeline, finding)
 
 
-def has_witness(timeline: Timeline, finding: Finding) -> bool:
+def second_sources(timeline: Timeline, finding: Finding) -> list[str]:
     witnesses = timeline.supplement.additions.witnesses
-    return any(each.finding == finding.number and each.by != finding.answered_by for each in witnesses)
+    return [by for number, by in witnesses if number == finding.number and by != finding.answered_by]
+
+
+def has_witness(timeline: Timeline, finding: Finding) -> bool:
+    return bool(second_sources(timeline, finding))
 
 
 def is_uncorroborated(timeline: Timeline, finding: Finding) -> bool:
