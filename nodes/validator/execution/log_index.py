@@ -24,7 +24,7 @@ returns 503. It shows the progress, as do `comity status`, `comity_index_fractio
 
 The validator still cosigns and takes statements. Its gateways ask another validator for searches, lists and figures, so
 do not stop that one until the rebuild is over. If there is none, they return 503 `index_incomplete`. A plate
-still finds its current and recent movements, so lanes keep working.
+still finds its current and recent movements, so lanes keep working. They hold passes only for the recent ones.
 """
 
 from __future__ import annotations

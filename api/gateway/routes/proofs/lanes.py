@@ -81,22 +81,18 @@ async def _terminal(gateway: Gateway, name: str) -> Participant:
 async def _movements(gateway: Gateway, states: Sequence[str], after: str) -> tuple[list[Movement], str | None]:
     """Return one batch and the position of the next. Lanes ask often, so no views are built."""
     facets = ((ALL,), states)
-    reply = await gateway.pool.listed(MOVEMENTS, facets, after=after.encode("latin-1"), limit=BATCH_MAX_RECORDS)
-    following = reply.records[-1].position.decode("latin-1") if reply.more and reply.records else None
-    return [decode_movement(each.value) for each in reply.records], following
-
-
-async def _with_plates_in_use(gateway: Gateway, after: str) -> tuple[list[Movement], str | None]:
     try:
-        return await _movements(gateway, UNDER_WAY, after)
+        reply = await gateway.pool.listed(MOVEMENTS, facets, after=after.encode("latin-1"), limit=BATCH_MAX_RECORDS)
     except Problem as problem:
         if problem.code != "index_incomplete":
             raise
         recent = await RecentMovementSource(gateway.pool).find("mrn", "", b"", 0)
         if not recent.found:  # a validator of an earlier release always says so
             raise
-    raws = await gateway.pool.records([match.key for match in recent.found])
-    return [decode_movement(raw) for raw in raws.values()], None
+        raws = await gateway.pool.records([match.key for match in recent.found])
+        return [record for record in map(decode_movement, raws.values()) if record.state in states], None
+    following = reply.records[-1].position.decode("latin-1") if reply.more and reply.records else None
+    return [decode_movement(row.value) for row in reply.records], following
 
 
 def _filters(gateway: Gateway, caller: Principal, what: str) -> str:
@@ -146,7 +142,7 @@ async def list_expected_trucks(
 )
 async def list_plates_in_use(gateway: GatewayDep, caller: CallerDep, cursor: Cursor = None) -> Response:
     terminal, filters = await _terminal(gateway, caller.id), _filters(gateway, caller, "plates")
-    found, following = await _with_plates_in_use(gateway, position_of(cursor, filters, gateway.cursors))
+    found, following = await _movements(gateway, UNDER_WAY, position_of(cursor, filters, gateway.cursors))
     rows = plate_rows(each for each in found if is_on_open_route(terminal, each))
     return list_response("plates", rows, following, filters, gateway.cursors)
 

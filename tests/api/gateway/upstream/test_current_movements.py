@@ -6,7 +6,8 @@ import pytest
 
 from comity._api.protocol.problems import Problem
 from tests.api.gateway.local_post_support import local_post
-from tests.contracts.escort.v4.post_support import GATE, KZ_SYSTEM, box
+from tests.contracts.corridor import decision
+from tests.contracts.escort.v4.post_support import CN, GATE, KZ_SYSTEM, box
 from tests.contracts.escort.v5.border_support import EMPTY
 
 PLATE = "KZ/778ABC18"
@@ -64,6 +65,14 @@ def test_plates_and_movements_are_found_during_a_rebuild(post, monkeypatch):
     monkeypatch.setattr(post.gateway.pool, "_responding", lambda: [(None, mock.Mock(indexing=True))])
     assert post.ask("lanes/plates", GATE)["plates"] == [{"id": PLATE}]
     assert found(post) == planned
+
+
+def test_an_exit_lane_learns_of_a_suspension_during_a_rebuild(post, monkeypatch):
+    (mrn,) = trips(post, "started")
+    trips(post, "planned")
+    monkeypatch.setattr(post.gateway.pool, "listed", mock.AsyncMock(side_effect=Problem("index_incomplete")))
+    post.border.do("declaration.suspend_recognition", CN, post.border.movement(mrn).came_with()[0], decision())
+    assert [(row["mrn"], row["suspended"]) for row in post.ask("lanes/trucks", GATE)["trucks"]] == [(mrn, True)]
 
 
 def test_the_expected_mass_of_an_empty_truck_includes_its_container(post):
