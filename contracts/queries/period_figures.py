@@ -53,7 +53,9 @@ class PeriodFigures:
         self.has_old_records |= record.timeline is None
         self.measured += measurements_of(record, _NO_END_MS, self._waivers_ms.get(plan.mrn, ()))
         self._traffic += (row for row in traffic_of([record]) if row.time_ms >= self.from_ms)
-        self._trips += weighed_trips([record], {declaration.ucr: declaration for declaration in declarations})
+        trips = weighed_trips([record], {declaration.ucr: declaration for declaration in declarations})
+        # The earlier trips that a period reviews again may be months old, and must not count as the latest ones.
+        self._trips += (trip for trip in trips if trip.ended_ms >= self.from_ms)
         crossing = crossing_of(record)
         if crossing is None:
             return

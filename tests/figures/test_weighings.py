@@ -1,11 +1,17 @@
 """Which trips can be compared. `tests/border_day/test_month.py` has the weighings of real lanes."""
 
+from unittest import mock
+
 import pytest
 
+from comity._contracts.escort.summary.movement import summarise
+from comity._contracts.queries import period_figures
+from comity._contracts.queries.dwell import DAY_MS
 from comity._contracts.queries.figures.scales import scale_samples
 from comity._contracts.queries.figures.weighings import weighed_trip, weighings_of
 from tests.contracts.escort.v4.post_support import CN, FAR, WHY
 from tests.contracts.escort.v5.border_support import Border
+from tests.figures.trial import Corridor, with_error
 
 
 def unloaded(tare_g=15_000_000, **amendment):
@@ -29,3 +35,14 @@ def test_a_container_left_behind_or_another_tractor_is_no_loss(change):
     record = unloaded(**change)
     assert len(weighings_of(record)) == 6
     assert weighed_trip(record) is None
+
+
+def test_old_trips_that_a_period_reviews_again_do_not_list_a_repaired_scale():
+    trips = Corridor(1).trips(6)
+    reviewed = [with_error(trip, "exit-0", 0.005) for trip in trips if trip.ended_ms < 3 * DAY_MS]
+    reviewed += [trip for trip in trips if trip.ended_ms >= 5 * DAY_MS]
+    figures = period_figures.PeriodFigures(5 * DAY_MS, {})
+    record = unloaded()
+    with mock.patch.object(period_figures, "weighed_trips", return_value=reviewed):
+        figures.add_movement(record, summarise(record), [])
+    assert {result.scale: result.worst for result in figures.scales}["exit-0"] is None
