@@ -212,7 +212,8 @@ def audit(
         # The page and the tables are made from the old entries too, so the verdict must cover those.
         click.echo(f"{directory}: its entries do not match its checkpoint, so all of them are audited", err=True)
         since = None
-    values = _prepare_values(values_path, envelope_keys, attachments, (html_path, tables_path, directory))
+    passed_on = (html_path, tables_path, directory, policy_path, save_path, since_path, *join_paths)
+    values = _prepare_values(values_path, envelope_keys, attachments, passed_on)
     collector = ReportCollector(values) if html_path or values_path else None
     kept = coverage = None
     if is_period:

@@ -86,6 +86,7 @@ def test_a_period_compares_an_earlier_export_with_its_new_import(trade):
         "--values page --html page",
         "--values files/annex --tables files",
         "--values archive/annex",
+        "--values saved --save saved",
         "--values annex --envelope-key key",
         "--html page --envelope-key key --attachment files",
         "--target 5",
