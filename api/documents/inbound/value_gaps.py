@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
+from fractions import Fraction
 from typing import Any, NamedTuple
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
@@ -12,7 +13,14 @@ from comity._api.documents.inbound.comparison import has_sealed_values, value_to
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.comparison import compare, six_digit_codes
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.queries.figures.trade import HEADING_DIGITS, SEVERAL, TRANSIT, trade_lines, trade_share
+from comity._contracts.queries.figures.trade import (
+    HEADING_DIGITS,
+    SEVERAL,
+    TRANSIT,
+    import_items,
+    trade_lines,
+    trade_share,
+)
 from comity._ledger.errors import LedgerError
 
 # An import may lack this share of the mass, and so of the value, through natural loss and other scales.
@@ -84,10 +92,13 @@ class ValueComparison:
             return "sealed" if any(map(has_sealed_values, (export, *figures))) else "not_stated"
         if len(exported.keys() | imported.keys()) > 1:
             return "other_currency"
-        if _is_partial(record, export, figures):
-            return "partial"
         (currency,) = exported
         gap = ValueGap(record.ucr, currency, exported[currency], imported[currency], tuple(imports))
+        if _is_partial(record, export, figures):
+            # Otherwise an importer could hide any gap by also stating a little less mass.
+            gap = gap._replace(exported=_least_value(export, gap.exported, trade_share(record, "imported_g")))
+            if 100 * gap.difference >= -LOWER_PERCENT * gap.exported:
+                return "partial"
         if not -LOWER_PERCENT * gap.exported <= 100 * gap.difference <= HIGHER_PERCENT * gap.exported:
             self._gaps.append(gap)
             self._add_goods(gap, export, figures)
@@ -126,6 +137,18 @@ def _is_partial(record: Declaration, export: _Declared, figures: Sequence[_Decla
     if exported_g := trade_share(record, "compared_g"):
         return 100 * trade_share(record, "imported_g") < (100 - LOWER_PERCENT) * exported_g
     return any(found.field != "value" and found.kind in ("short", "not_imported") for found in compare(export, figures))
+
+
+def _least_value(export: _Declared, total: int, mass_g: int) -> int:
+    """Return what this much of an export is worth if it is the cheapest part, or 0 if that is unknown."""
+    masses_g = [item_g for _, item_g in import_items(export) or ()]
+    amounts = [total] if len(masses_g) == 1 else [item.get("value", {}).get("amount", 0) for item in export["goods"]]
+    value = 0
+    for amount, item_g in sorted(zip(amounts, masses_g, strict=False), key=lambda item: Fraction(*item)):
+        taken_g = min(item_g, mass_g)
+        value += amount * taken_g // item_g
+        mass_g -= taken_g
+    return value
 
 
 def _rank(gap: ValueGap) -> tuple[str, int, str]:

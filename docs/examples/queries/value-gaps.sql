@@ -1,6 +1,7 @@
 -- Each export whose imports have another value, or cannot be compared. The largest gap of each currency comes first.
 -- Sealed values need an envelope key. Amounts are in the currency's smallest unit.
--- Freight and insurance explain some difference. Unlike the audit's annex, this needs total values and net masses.
+-- Freight and insurance explain some difference. Unlike the audit's annex, this needs total values and net masses,
+-- and never compares a partial import.
 WITH imported AS (
     SELECT ucr, sum(value_minor) AS value_minor, count(*) - count(value_minor) AS unvalued,
            min(currency) AS currency, count(DISTINCT currency) AS currencies

@@ -7,5 +7,6 @@ compares scales and carriers on its own trips only, so prefer a month to a day. 
 1,000 of its crossings. Unlike the audit, the page needs memory for each crossing.
 
 `--values` compares each declaration that changed in the period, so two annexes may share one. Its thresholds are
-assumed. An import that understates the mass too counts as partial. Neither the page nor `--tables` gets sealed values.
+assumed. A partial import is listed only if it is worth less than the cheapest part of the export with its mass.
+Neither the page nor `--tables` gets sealed values.
 """

@@ -118,3 +118,12 @@ def test_the_light_install_reads_the_envelopes_from_a_gateways_store(trade):
     result = run_light("audit", *trade.archive(), "--values", "annex", "--attachment", "store", "--envelope-key", "key")
     assert result.returncode == 0, result.stderr
     assert counts(body_of(trade.folder / "annex"))[:2] == [1, 1]
+
+
+def test_less_mass_hides_no_gap_and_the_cheap_part_of_an_export_is_none(trade):
+    lighter = trade.exported(item(20_000))
+    trade.imported(lighter, item(5000, 19))
+    cheap_part = trade.exported(item(900_000, 10), item(1000, 10))
+    trade.imported(cheap_part, item(1000, 10))
+    gaps = [(row[0].split()[0], row[3]) for row in rows_of(part(annex(trade, *trade.opening), "gaps"))]
+    assert gaps == [(trade.undervalued, "-600.00 USD"), (lighter, "-140.00 USD")]
