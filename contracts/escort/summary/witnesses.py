@@ -16,8 +16,8 @@ A customs lane is one that offered or accepted the truck. An officer is known by
 by an id that begins with the authority's name, so give no yard such an id. An unloading that repeats an earlier
 weighing witnesses nothing. A plate has only *matched the plan*, because a lane may have completed it.
 
-A truck that has crossed gets a notice if customs did not weigh it. It gets another for each attested part that customs
-did not read, and its tare then counts as not attested. The audit lists both. Neither changes the verdict.
+A truck that has crossed gets a notice if no weighing by customs stands. It gets another for each attested part that
+customs did not read, and its tare then counts as not attested. The audit lists both. Neither changes the verdict.
 """
 
 from __future__ import annotations

@@ -68,7 +68,7 @@ def audit_page(
         page, body = new_page(say, say("report"), f"{date_label(days[0])} – {date_label(days[-1])} · {report.origin}")
         first_page = SubElement(body, "section", id="summary")
         _verdict(first_page, say, report, heading)
-        summary.add_headlines(first_page, say, period, figures.all_times("border"), days, heading.goals)
+        summary.add_headlines(first_page, say, period, figures.all_times("border"), heading.coverage, heading.goals)
         summary.add_attention(first_page, say, report, period)
         traffic.add_traffic(body, say, period)
         _dwell(body, say, figures)

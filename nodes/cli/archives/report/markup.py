@@ -45,10 +45,12 @@ class Texts:
         return translate(self.language, "unit.t", n=decimal(rounded, digits, self.language))
 
     def percent(self, part: int, whole: int, digits: int = 1) -> str:
-        """Round towards zero, so that 100 % means all."""
+        """Round to the nearest, but never up to 100 %, which must mean all."""
         if not whole:
             return "—"
-        return self("percent", n=decimal(int(part * 10 ** (digits + 2) / whole), digits, self.language))
+        scale = 10 ** (digits + 2)
+        rounded = round(part * scale / whole)
+        return self("percent", n=decimal(min(rounded, scale - 1) if part < whole else rounded, digits, self.language))
 
     def duration(self, took_ms: int) -> str:
         if took_ms < 10_000:

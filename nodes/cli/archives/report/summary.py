@@ -7,8 +7,9 @@ from collections.abc import Iterator
 from typing import NamedTuple
 from xml.etree.ElementTree import Element, SubElement
 
+from comity._api.messages.formatting import decimal
 from comity._contracts.queries.audit_figures import DurationHistogram
-from comity._contracts.queries.dwell import MINUTE_MS, day_of
+from comity._contracts.queries.dwell import DAY_MS, MINUTE_MS, day_of
 from comity._contracts.queries.period_figures import PeriodFigures
 from comity._ledger.audit.attention import Category
 from comity._ledger.audit.report import AuditReport
@@ -39,14 +40,14 @@ def reported_days(figures: PeriodFigures, coverage: Coverage) -> range:
 
 
 def add_headlines(
-    parent: Element, say: Texts, figures: PeriodFigures, waits: DurationHistogram, days: range, goals: Goals
+    parent: Element, say: Texts, figures: PeriodFigures, waits: DurationHistogram, coverage: Coverage, goals: Goals
 ) -> None:
     trucks = figures.traffic["trucks"]
     if not trucks:
         add_text(parent, "p", say("no_crossings"))
         return
     cards = SubElement(parent, "div", {"class": "cards"})
-    _add_tonnes(cards, say, figures, days, goals.target_t)
+    _add_tonnes(cards, say, figures, coverage, goals.target_t)
     _add_wait(cards, say, waits, goals.baseline)
 
     unaided = figures.traffic["unaided"]
@@ -62,7 +63,7 @@ def add_headlines(
     add_text(card, "p", say("not_yet_means"), kind="soft")
 
 
-def _add_tonnes(cards: Element, say: Texts, figures: PeriodFigures, days: range, target_t: int | None) -> None:
+def _add_tonnes(cards: Element, say: Texts, figures: PeriodFigures, coverage: Coverage, target_t: int | None) -> None:
     mass_g = figures.traffic["mass_g"]
     card = _add_card(cards, say("crossed"), say.tonnes(mass_g), "crossings")
     if target_t is None and any(row.crossing.route.passes(_PILOT_POST) for row in figures.crossings):
@@ -70,9 +71,11 @@ def _add_tonnes(cards: Element, say: Texts, figures: PeriodFigures, days: range,
     if target_t is None:
         add_text(card, "p", say("no_target"), kind="soft")
         return
-    target_g = target_t * 10**6 * len(days) // _DAYS_A_YEAR
+    covered_ms = coverage.covered_until_ms - (figures.from_ms or reported_days(figures, coverage).start * DAY_MS)
+    target_g = max(1, target_t * 10**6 * covered_ms // (_DAYS_A_YEAR * DAY_MS))
+    days = decimal(round(10 * covered_ms / DAY_MS), 1, say.language)
     _add_share(card, mass_g, target_g, say("of_target", share=say.percent(mass_g, target_g), mass=say.tonnes(target_g)))
-    add_text(card, "p", say("target", tonnes=say.number(target_t), days=len(days)), kind="soft")
+    add_text(card, "p", say("target", tonnes=say.number(target_t), days=days), kind="soft")
 
 
 def _add_wait(cards: Element, say: Texts, waits: DurationHistogram, baseline: tuple[int, str] | None) -> None:

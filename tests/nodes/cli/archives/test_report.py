@@ -38,7 +38,7 @@ def test_the_first_page_sets_the_figures_against_the_goals_and_leads_to_the_cros
     body = report(*SAMPLE, "--target", 365_000, "--baseline", 146, "<b>A study</b>")
     text = text_of(part(body, "summary"))
     assert headlines(body)[0] == "381.7 t"
-    assert "38.1 % of the period's target of 1,000 t" in text
+    assert "97.3 % of the period's target of 392.4 t" in text, "the sample ends at 09:25"
     assert "baseline of 2 h 26 min" in text
     assert "<b>A study</b>" in text
     assert all(part(body, link.get("href")[1:]) is not None for link in body.iter("a"))
