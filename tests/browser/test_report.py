@@ -10,6 +10,8 @@ from comity._api.messages import LANGUAGES
 from comity._contracts.queries.figures.carriers import CarrierComparison, CarrierResult
 from comity._contracts.queries.figures.scales import ScaleComparison, ScaleResult
 from comity._contracts.queries.period_figures import PeriodFigures
+from comity._ledger.audit.attention import Category
+from comity._nodes.cli.archives.report import summary
 from tests.commands import run_command
 from tests.releases import ROOT
 
@@ -25,6 +27,15 @@ CARRIER = CarrierResult(
 def test_the_summary_of_a_troubled_period_fits_on_one_page(browser, tmp_path, monkeypatch, language):
     monkeypatch.setattr(PeriodFigures, "scales", [SCALE] * 9)
     monkeypatch.setattr(PeriodFigures, "carriers", [CARRIER] * 9)
+    add_attention = summary.add_attention
+
+    def with_every_kind(parent, say, report, figures):
+        report.attention.counts.update(dict.fromkeys(Category, 1000))
+        report.movements.awaiting_second_source.append("an MRN")
+        figures.backdated.append("an MRN")
+        add_attention(parent, say, report, figures)
+
+    monkeypatch.setattr(summary, "add_attention", with_every_kind)
     path = tmp_path / "report.html"
     options = "--to", "2026-12", "--allow-partial", "--baseline", 146, "A time release study of both services, 2025"
     run_command("audit", *SAMPLE, *options, "--jobs", 1, "--html", path, "--language", language, status=0)

@@ -3,8 +3,8 @@
 ## The report
 
 [Figures](docs/reference/figures.md) are as of the period's end, in UTC days. An invalid archive gets none. A period
-compares scales and carriers on its own trips only, so prefer a month to a day. On a screen, each figure opens up to
-1,000 of its crossings. Unlike the audit, the page needs memory for each crossing.
+compares scales and carriers on its own trips only, so prefer a month to a day. On a screen, the first page's
+figures open their crossings, up to 1,000 a list. Unlike the audit, the page needs memory for each crossing.
 
 `--values` compares each declaration that changed in the period, so two annexes may share one. Its thresholds are
 assumed. A partial import is listed only if it is worth less than the cheapest part of the export with its mass.

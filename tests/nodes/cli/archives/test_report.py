@@ -13,6 +13,7 @@ import pytest
 from comity._api.messages import LANGUAGES
 from tests.border_day.month import Month
 from tests.commands import run_command
+from tests.contracts.crossings import POLICY, crossed
 from tests.nodes.cli.archives.report_support import body_of, headlines, part, rows_of, text_of
 from tests.nodes.cli_support import run_light
 from tests.releases import ROOT
@@ -53,6 +54,13 @@ def test_the_first_page_sets_the_figures_against_the_goals_and_leads_to_the_cros
 def test_a_resumed_audit_has_the_figures_of_the_whole_log():
     whole = headlines(report(*SAMPLE, "--save", "saved"))
     assert headlines(report(*SAMPLE, "--since", "saved")) == whole
+
+
+def test_a_ledger_from_before_timelines_has_its_times_too():
+    crossed().export_for_audit(Path("archive"))
+    Path("policy").write_bytes(POLICY)
+    counts = {row[0]: row[1] for row in rows_of(report("archive", "--policy", "policy")) if len(row) == 4}
+    assert [counts[interval] for interval in ("offer", "answer", "border")] == ["1"] * 3
 
 
 @pytest.mark.parametrize("language", LANGUAGES[1:])
