@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 from typing import Any, NamedTuple
@@ -19,7 +19,7 @@ from comity._contracts.queries.figures.crossings import Crossing, Traffic, cross
 from comity._contracts.queries.figures.interventions import causes_of
 from comity._contracts.queries.figures.scales import ScaleResult, compare_scales
 from comity._contracts.queries.figures.trade import BILATERAL, trade_lines
-from comity._contracts.queries.figures.weighings import WeighedTrip, weighed_trips
+from comity._contracts.queries.figures.weighings import WeighedTrip, lanes_of, weighed_trips
 from comity._contracts.queries.timeline_dwell import border_wait, measurements_of
 
 # The audited state ends with the period, so nothing later needs to be excluded.
@@ -43,6 +43,8 @@ class PeriodFigures:
         self.backdated: list[str] = []  # crossed earlier, but no earlier report could know it
         self.measured: list[Measurement] = []
         self.trade_g = Counter[tuple[str, str]]()  # by heading and exporting side
+        self.trade_ucrs: dict[tuple[str, str], list[str]] = defaultdict(list)
+        self.mrns_by_lane: dict[str, list[str]] = defaultdict(list)
         self.has_old_records = False  # from before `escort` 4, which keep too little to give all their intervals
         self._waivers_ms = waivers_ms
         self._traffic: list[Traffic] = []
@@ -64,6 +66,8 @@ class PeriodFigures:
             needed_person = any(causes_of(record).values())
             verdict = verdict_of(summary.remarks)
             self.crossings.append(ReportedCrossing(crossing, plan.carrier, wait_ms, needed_person, verdict))
+            for lane in lanes_of(record):
+                self.mrns_by_lane[lane].append(plan.mrn)
         elif (handover := last_handover(plan, timeline_of(record))) and handover.recorded_ms >= self.from_ms:
             self.backdated.append(plan.mrn)
 
@@ -71,6 +75,7 @@ class PeriodFigures:
         for line in trade_lines(record):
             if line.flow == BILATERAL and line.sums.declarations and record.lodged_ms >= self.from_ms:
                 self.trade_g[line.heading, line.home] += line.sums.declared_g
+                self.trade_ucrs[line.heading, line.home].append(record.ucr)
 
     @cached_property
     def traffic(self) -> dict[str, Any]:

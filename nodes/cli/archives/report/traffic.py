@@ -39,7 +39,10 @@ def add_lanes(body: Element, say: Texts, figures: PeriodFigures) -> None:
     ]
     if rows:
         titles = say("lane"), say("crossings"), say("poorly_read"), say("stops")
-        add_table(add_section(body, "lanes", say("lanes")), titles, rows)
+        section = add_section(body, "lanes", say("lanes"))
+        add_table(section, titles, rows)
+        for lane, mrns in sorted(figures.mrns_by_lane.items()):
+            markup.add_subjects(section, say, lane, mrns)
 
 
 def add_trade(body: Element, say: Texts, figures: PeriodFigures) -> None:
@@ -49,6 +52,8 @@ def add_trade(body: Element, say: Texts, figures: PeriodFigures) -> None:
         section = add_section(body, "trade", say("trade"))
         add_table(section, (say("tariff_heading"), say("exporter"), say("net_mass")), rows)
         add_text(section, "p", say("trade_about", mass=say.tonnes(figures.trade_g.total())), kind="soft")
+        for (code, home), _ in largest:
+            markup.add_subjects(section, say, f"{say.heading(code)}, {home}", figures.trade_ucrs[code, home])
 
 
 def add_crossings(body: Element, say: Texts, figures: PeriodFigures, review: Review) -> None:

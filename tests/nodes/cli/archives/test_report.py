@@ -94,6 +94,11 @@ def test_both_sides_name_what_was_planted_in_a_month_and_nothing_else(month):
 
     assert listed(body, "scales") == [truth["scale"]]
     assert listed(body, "carriers") == [truth["carrier"]]
+    lanes = part(body, "lanes")
+    behind_lanes = [len(found.text.split()) for found in lanes.findall("details/div/p")]
+    assert behind_lanes == [int(row[1]) for row in rows_of(lanes)]
+    behind_trade = [ucr for found in part(body, "trade").findall("details/div/p") for ucr in found.text.split()]
+    assert sorted(behind_trade) == sorted(trip["ucr"] for trip in trips)
     first_page = text_of(part(body, "summary"))
     assert re.findall(r"\w+/\w+/[\w-]+", first_page) == [truth["scale"], truth["carrier"]]
     assert sorted(row[0].split()[0] for row in rows_of(part(annex, "gaps"))) == sorted(truth["undervalued"])
