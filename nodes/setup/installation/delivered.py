@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
 
-from comity._api.documents.attachments.envelope import EnvelopePrivateKey, public_key_of_pem
+from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._ledger.errors import LedgerError
 from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import Installation, Program
@@ -51,15 +51,17 @@ def is_last_copy(site: Installation, name: str, path: Path) -> bool:
     return not any(place.exists() and place.read_bytes() == key for place in places)
 
 
+def absent_key_marker(site: Installation, public: bytes) -> Path:
+    """Return the file by which an operator says that an envelope key is meant to be absent."""
+    return site.keys / f"envelope-{public.hex()[:8]}.absent"
+
+
 def has_envelope_key(site: Installation, public: bytes) -> bool:
-    """Return whether the authority's keys include this one, or its public part as a sign that it is kept elsewhere."""
     for path in files_in(site.keys).values():
-        content = path.read_bytes()
         with suppress(LedgerError):
-            found = public_key_of_pem(content) if path.suffix == ".pub" else EnvelopePrivateKey.from_pem(content).public
-            if found == public:
+            if EnvelopePrivateKey.from_pem(path.read_bytes()).public == public:
                 return True
-    return False
+    return absent_key_marker(site, public).exists()
 
 
 def has_used_first_start(site: Installation, validator: Program) -> bool:

@@ -9,6 +9,8 @@ from typing import Any, NamedTuple
 from comity._api.client.errors import NotFound
 from comity._api.client.sdk.blocking_connection import Connection
 from comity._api.protocol.conditions import Condition
+from comity._contracts.corridors.in_force import corridor_of
+from comity._contracts.escort.summary.witnesses import BORDER_STEPS
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_signable
 from comity._contracts.registry.record import ACTIVE, REVOKED
@@ -65,6 +67,8 @@ class LedgerView:
             each["name"] == "registry" and each["version"] >= _REGISTRY_WITH_STEPS for each in contracts
         )
         self.members = {each["name"]: each for each in registrar.client.membership()["members"]}
+        parameters = registrar.client.parameters()["parameters"]
+        self._corridor = corridor_of({parameter["name"]: parameter["value"] for parameter in parameters})
         status = registrar.client.status()
         self.running = {status["gateway"]}
         self.running.update(program["name"] for program in status.get("programs", ()) if program["reachable"])
@@ -76,12 +80,12 @@ class LedgerView:
         except NotFound:
             return None
 
-    def envelope_key(self, authority: str) -> bytes | None:
-        """Return the public key for which declarants now encrypt."""
-        for published in self.registrar.client.envelope_keys()["authorities"]:
-            if published["authority"] == authority and published["keys"]:
-                return bytes.fromhex(published["keys"][-1]["public"])
-        return None
+    def envelope_keys(self, authority: str) -> list[bytes]:
+        """Return every public key that the authority has published, oldest first."""
+        sides = self.registrar.client.envelope_keys()["authorities"]
+        return [
+            bytes.fromhex(key["public"]) for side in sides if side["authority"] == authority for key in side["keys"]
+        ]
 
     def leftovers(self, site: Installation, departed: Iterable[str]) -> Iterator[str]:
         """Yield a warning for each participant and validator that has left the file, but not the ledger."""
@@ -98,6 +102,10 @@ class LedgerView:
 
     def compare(self, wanted: Enrolment) -> Iterator[Draft | str]:
         """Yield what to sign, and a text for each difference that a person must decide."""
+        is_border_lane = any(step in BORDER_STEPS for step in wanted.steps)
+        if is_border_lane and wanted.post and self._corridor.post(wanted.post) is None:
+            yield f"{wanted.id} is left as it is, because {wanted.post} is no post of the corridor"
+            return
         record = self.record(wanted.id)
         if record is None:
             lacking = f"{wanted.id} is not enrolled, and its .pub file is not in its folder"
@@ -110,8 +118,8 @@ class LedgerView:
         if wanted.key and (state := states.get(wanted.key, "not enrolled")) != ACTIVE:
             yield f"{wanted.id} has another key on the ledger, and the one here is {state}"
         if set(record["roles"]) != set(wanted.roles):
-            yield f"{wanted.id} has the roles {', '.join(record['roles'])}: comity participant changes them"
+            yield f"{wanted.id} has the roles {', '.join(record['roles'])}: see comity participant change-roles"
         elif self.has_steps and wanted.steps and set(record.get("steps", ())) != set(wanted.steps):
             yield Draft("registry.assign_steps", wanted.id, {"steps": wanted.steps, "reason": REASON})
         if (wanted.post or wanted.steps) and (record["post"] or "") != wanted.post:
-            yield f"{wanted.id} is bound to {record['post'] or 'no post'}: comity participant changes that"
+            yield f"{wanted.id} is bound to {record['post'] or 'no post'}: see comity participant assign-post"

@@ -225,7 +225,7 @@ class Planner:
         site, config = self._site, f"{program.stem}.toml"
         home = site.folder / program.folder
         files = _carried_files(home)
-        programs.check_identity(program, home)
+        self._changes.warnings += programs.check_identity(program, home, site.authority)
         delivered.keep_replaced_keys(site, program, files, self._changes)
         new = programs.new_secrets(program)
         is_new_gateway = program.kind == "gateways" and all(
@@ -339,19 +339,20 @@ class Planner:
         site, changes = self._site, self._changes
         found = [each for wanted in self._enrolments.values() for each in ledger.compare(wanted)]
         founder, marker = f"{site.authority}/registrar", site.folder / NEW_INSTALLATION
-        published = ledger.envelope_key(site.authority)
-        if published is None:
+        published = ledger.envelope_keys(site.authority)
+        if not published:
             path = site.keys / "envelope.key"
             key = EnvelopePrivateKey.from_pem(path.read_bytes()) if path.exists() else EnvelopePrivateKey.generate()
             if not path.exists():
                 changes.write(path, key.to_pem())
             payload = {"authority": site.authority, "key": key.public}
             found.append(Draft("registry.publish_envelope_key", site.registrar, payload))
-        elif not delivered.has_envelope_key(site, published):
-            changes.warnings.append(
-                f"{site.keys} lacks the published envelope key: restore it, or publish a new one. "
-                "If you keep it elsewhere, put only its .pub file there"
-            )
+        for number, public in enumerate(published, start=1):
+            if not delivered.has_envelope_key(site, public):
+                changes.warnings.append(
+                    f"{site.keys} lacks your envelope key {number} of {len(published)}: restore it. If it is destroyed "
+                    f"or kept elsewhere, create the empty file {delivered.absent_key_marker(site, public)}"
+                )
         if marker.exists() and ledger.has_steps:
             found.append(Draft("registry.require_steps", founder, {"reason": REASON}))
         for each in found:

@@ -11,7 +11,8 @@ from typing import Any
 
 from cryptography import x509
 
-from comity._api.runtime.credentials import CredentialError, check_common_name, read_key_pair
+from comity._api.runtime.credentials import CredentialError, check_common_name, read_certificates, read_key_pair
+from comity._api.runtime.renewal import RenewableCertificate
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.errors import LedgerError
 from comity._nodes.config import ConfigError
@@ -78,17 +79,21 @@ def public_key(files: dict[str, bytes], name: str) -> bytes | None:
     return files.get(f"{name}.pub")
 
 
-def check_identity(node: Program, home: Path) -> None:
-    """Raise ConfigError if a node's certificate is another's, or does not fit its key."""
+def check_identity(node: Program, home: Path, authority: str) -> list[str]:
+    """Return warnings about a node's certificate. Raise ConfigError if it is another's, or does not fit its key."""
     certificate = home / "certificate.pem"
     key = home / "certificate.key"
-    if node.kind in ("validators", "gateways") and certificate.exists():
-        try:
-            check_common_name(certificate, node.name)
-            if key.exists():
-                read_key_pair(certificate, key)
-        except CredentialError as error:
-            raise ConfigError(str(error)) from error
+    ca = home / ("ca.pem" if node.kind == "gateways" else f"ca/{authority}.pem")
+    if node.kind not in ("validators", "gateways") or not all(path.exists() for path in (certificate, key, ca)):
+        return []
+    try:
+        check_common_name(certificate, node.name)
+        read_key_pair(certificate, key)
+        read_certificates(ca)
+    except CredentialError as error:
+        raise ConfigError(str(error)) from error
+    fault = RenewableCertificate(certificate, key, ca).fault()
+    return [f"{certificate} {fault}: check it and {ca} before you roll out"] if fault else []
 
 
 def check_certificate(gateway: Program, files: dict[str, bytes]) -> None:

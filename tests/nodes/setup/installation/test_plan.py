@@ -405,13 +405,21 @@ def test_a_renamed_gateway_is_reported_with_its_legal_holds():
     assert "legal holds" in apply()
 
 
-def test_only_the_published_envelope_key_or_its_public_part_counts():
+def test_only_the_published_envelope_key_or_its_marker_counts():
     site = load_installation(FILE)
     run_command("envelope", "new-key", site.keys / "earlier.key", status=0)
     run_command("envelope", "new-key", "new.key", status=0)
     published = EnvelopePrivateKey.from_pem(Path("new.key").read_bytes()).public
-    for name in ("new.key", "new.key.pub"):
+    shutil.copy("new.key.pub", site.keys)
+    for path in (site.keys / "new.key", delivered.absent_key_marker(site, published)):
         assert not delivered.has_envelope_key(site, published)
-        shutil.copy(name, site.keys)
+        path.write_bytes(Path("new.key").read_bytes() if path.suffix == ".key" else b"")
         assert delivered.has_envelope_key(site, published)
-        (site.keys / name).unlink()
+        path.unlink()
+
+
+@pytest.mark.parametrize("ca", ["validators/ru-fts-1/ca/ru-fts.pem", "gateways/ru-fts-gateway-1/ca.pem"])
+def test_a_certificate_that_is_not_from_its_nodes_ca_is_reported(ca):
+    assert "is not from the CA" not in apply()
+    shutil.copy("cn-gacc/authorities/cn-gacc/ca.pem", f"ru-fts/{ca}")
+    assert "is not from the CA" in apply()

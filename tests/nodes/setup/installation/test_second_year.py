@@ -76,6 +76,9 @@ class Post:
 
 def add_a_lane(post):
     post.russia.append(*blocks("change", "Add a lane"))
+    post.china.edit('"CNHEK"', '"CNHEX"')
+    assert "CNHEX is no post" in post.other_desk.attempt("comity install plan cn-gacc.toml").output
+    post.china.edit('"CNHEX"', '"CNHEK"')
     wrong_gateway = 'gateway = "http://10.0.10.9:8080"\n'
     post.russia.edit("[lanes.exit-2]\n", f"[lanes.exit-2]\n{wrong_gateway}")
     assert post.plan().exit_code == 1
