@@ -48,7 +48,7 @@ class Corridor:
 
     def serial(self) -> int:
         """A number of seven digits that no other test of this network has."""
-        self._number += 1
+        self._number = self.running.traffic.next_number()
         return self._number % 10_000_000
 
     def new_trip(self, incident: int = 0, country: str = "kz") -> Trip:
