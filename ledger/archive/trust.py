@@ -53,7 +53,14 @@ def update_trust(trust: TrustFile, source: TrustSource, *, accept_further: str =
     # The steps last: they cannot be older than what was read before them, once the validators have signed them.
     note = source.checkpoint()
     changes, is_stale = source.claimed_changes() if hasattr(source, "claimed_changes") else (0, False)
-    updated = trust.updated(parse_trust_file(source.trust_file()), accept_further=accept_further)
+    offered = parse_trust_file(source.trust_file())
+    try:
+        updated = trust.updated(offered, accept_further=accept_further)
+    except Untrue as error:
+        if error.code != "history_unsigned":
+            raise
+        # Both authorities have signed, or it would not have parsed. The signatures for a majority come a little later.
+        raise Untrue("steps_withheld", f"{error.args[0]}. Just after a change, try again") from error
     try:
         checkpoint, cosigned_at_s = _verify_checkpoint(note, updated)
     except Untrue as error:

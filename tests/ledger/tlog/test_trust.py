@@ -284,6 +284,8 @@ def test_a_file_that_wants_a_majority_wants_it_of_the_key_history_too():
     offered = replace(ledger.first_day, history_note=ledger.signed(ledger.history(), ["kz-kgd-1", "cn-gacc-1"]))
     with pytest.raises(Untrue, match="history_unsigned"):
         replace(ledger.first_day, majority=True).updated(offered)
+    # Clients wait for this refusal to end, instead of calling an honest gateway untrue.
+    assert refusal(replace(ledger.first_day, majority=True), Showing(ledger, offered.encode())) == "steps_withheld"
 
 
 def test_a_history_that_leaves_retired_validators_without_an_end_is_refused():
