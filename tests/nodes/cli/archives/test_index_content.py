@@ -1,7 +1,8 @@
 """An index outlives the release that built it, so its content may change only with its version.
 
 `logs-0.6.0.cbor.xz` maps names to lists of entries that release 0.6.0 wrote: `crossed`, `eventful_day` under `escort` 4
-to 7, the example archive, and a trip whose declaration has an open value.
+to 7, the example archive, and a trip whose declaration has an open value. `logs-0.8.0.cbor.xz` has three trips
+that every lane has weighed.
 """
 
 import lzma
@@ -16,13 +17,16 @@ from comity._contracts.queries.archive_index.index import CONTENT_VERSION, Archi
 from comity._ledger.archive.checked_store import CheckedStore
 from tests.api.tables.log_support import archive
 
-DIGESTS = {1: "c94b47cac31b7c3e"}
+DIGESTS = {1: "c94b47cac31b7c3e", 2: "5137c8563e17eb5d"}
 # The other tables are marshalled, which can give different bytes for equal values.
 RAW = (rows.STATE, rows.PASSAGE, rows.TALLY, rows.FIRST_ENTRY, rows.TERMS, rows.MENTIONS, rows.FRAGMENTS)
 
 
 def test_the_content_of_an_index_changes_only_with_its_version(tmp_path):
-    logs, content = cbor2.loads(lzma.decompress(Path(__file__).with_name("logs-0.6.0.cbor.xz").read_bytes())), []
+    logs = {}
+    for path in sorted(Path(__file__).parent.glob("logs-*.cbor.xz")):
+        logs |= cbor2.loads(lzma.decompress(path.read_bytes()))
+    content = []
     for entries in logs.values():
         with ArchiveIndex(store := CheckedStore(None, b"secret")) as index:
             index.extend(*archive(tmp_path / "log", entries), len(entries), lambda *_: None)

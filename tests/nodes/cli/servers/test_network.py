@@ -49,7 +49,7 @@ def test_both_sides_see_the_same_network_and_compare_fingerprints_before_anythin
     summaries = {text.replace(" (this side)", "").partition("\nread to the other side:")[0] for text in shown.values()}
     assert len(summaries) == 1
     (summary,) = summaries
-    for expected in (ORIGIN, "more than half", "kz-kgd, KZ", "cn-gacc, CN", "203.0.113.11:7000", "all default"):
+    for expected in (ORIGIN, "more than half", "kz-kgd, KZ", "cn-gacc, CN", "203.0.113.11:7000", "gate_wait_s = "):
         assert expected in summary
     assert tree(exchanged) == before
     for name, other in (("kz-kgd", "cn-gacc"), ("cn-gacc", "kz-kgd")):
