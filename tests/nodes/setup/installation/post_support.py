@@ -25,6 +25,8 @@ from tests.releases import ROOT
 from tests.waiting import PATIENCE_S, wait_until
 
 HTTP = httpx.Client(timeout=PATIENCE_S, headers={"connection": "close"})
+# A copy that is under way may already have the file `complete`.
+COPYING = threading.Lock()
 EXAMPLES, ORIGIN = ROOT / "docs/examples", "comity.example/blagoveshchensk-heihe"
 
 
@@ -59,9 +61,10 @@ class Side:
     def install(self, name):
         machine = self.machines[name]
         # Only the first machine unpacks the wheels, which takes most of the time.
-        for done in list(self.desk.parent.glob("*/opt/comity-*/complete"))[:1]:
-            if not (machine.disk / "opt" / done.parent.name).exists():
-                shell(f"cp -al {done.parent} {machine.disk}/opt")
+        with COPYING:
+            for done in list(self.desk.parent.glob("*/opt/comity-*/complete"))[:1]:
+                if not (machine.disk / "opt" / done.parent.name).exists():
+                    shell(f"cp -al {done.parent} {machine.disk}/opt")
         machine.run(f"rm -rf /var/carried; cp -r {self.site.folder}/machines/{name} /var/carried")
         return machine.run("sh /var/carried/install.sh")
 
