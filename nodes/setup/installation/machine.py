@@ -43,6 +43,7 @@ from comity._ledger.atomic_files import PRIVATE_FOLDER_MODE, PUBLIC_FILE_MODE
 from comity._nodes.config import ConfigError
 from comity._nodes.setup.installation.changes import Changes, backup_path, write_file
 from comity._nodes.setup.installation.machine_folders import FIRST_START, HOME, MANIFEST
+from comity._nodes.setup.installation.programs import ROUTINE_SECRET
 from comity._nodes.setup.installation.reconcile import Reconciler
 from comity._nodes.setup.installation.settings import (
     changed_settings,
@@ -221,7 +222,8 @@ class MachinePlanner:
         if is_new and (earlier or config_name not in self._files):
             raise ConfigError(f"{config} is missing: mount its disk, or put the program's folder there")
         self._plan_folder(config.parent)
-        written = [self._plan_file(path) for path in self._files if path.startswith(prefix) and path != config_name]
+        names = [path for path in self._files if path.startswith(prefix) and path != config_name]
+        written = [self._plan_file(path) for path in names if not self._is_adopted_secret(path, program)]
         before = self._files[config_name] if is_new else config.read_bytes()
         values = values_of(before, config)
         is_edited = hashlib.sha256(before).hexdigest() != self._installed.get("sha256", {}).get(config_name)
@@ -240,6 +242,12 @@ class MachinePlanner:
             self._updates.note("set", f"{name}: {changed_settings(values, wanted)}")
         self._updates.add("create" if is_new else "update", config, partial(self._write, config, after, replace=True))
         return True
+
+    def _is_adopted_secret(self, name: str, program: dict[str, Any]) -> bool:
+        """An adopted connector keeps its own secret. `apply` makes one only in case it has none."""
+        path = self._host.root / name
+        is_unchanged = self._installed.get("sha256", {}).get(name) in (None, self._manifest["sha256"][name])
+        return path.name == ROUTINE_SECRET and "settings" not in program and is_unchanged and path.exists()
 
     def _wanted(
         self, config: Path, values: dict[str, Any], program: dict[str, Any], earlier: dict[str, Any], *, is_edited: bool

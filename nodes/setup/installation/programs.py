@@ -25,7 +25,7 @@ from comity._nodes.validator.transport import certificates
 TRUST_FILE = "network.trust"
 GATEWAY_CA = "gateway-ca.pem"
 _PARTICIPANT_KEY = "participant.key"
-_ROUTINE_SECRET = "routine-secret.key"
+ROUTINE_SECRET = "routine-secret.key"
 
 
 def settings_of(site: Installation, program: Program, origin: str) -> tuple[dict[str, Any], dict[str, Any]]:
@@ -53,7 +53,7 @@ def settings_of(site: Installation, program: Program, origin: str) -> tuple[dict
     if program.kind == "connectors":
         initial |= {"participant": f"{site.authority}/{program.name}", "key": _PARTICIPANT_KEY}
         if "routine" in program.settings:
-            initial["routine"] = {"secret_file": _ROUTINE_SECRET, "cancels_unused_plans": True}
+            initial["routine"] = {"secret_file": ROUTINE_SECRET, "cancels_unused_plans": True}
         managed = {"gateway": site.urls if len(site.urls) > 1 else site.urls[0], "metrics": ports[0]}
     if "gateway" in managed and site.gateway_ca:
         managed["gateway_ca"] = GATEWAY_CA
@@ -152,7 +152,7 @@ def new_key_files(name: str) -> dict[str, bytes]:
 def new_secrets(program: Program) -> dict[str, bytes]:
     if program.kind != "connectors" or "routine" not in program.settings:
         return {}
-    return {_ROUTINE_SECRET: b"whsec_" + base64.b64encode(secrets.token_bytes(32)) + b"\n"}
+    return {ROUTINE_SECRET: b"whsec_" + base64.b64encode(secrets.token_bytes(32)) + b"\n"}
 
 
 def new_gateway_files(site: Installation, gateway: Program, origin: str) -> dict[str, bytes]:

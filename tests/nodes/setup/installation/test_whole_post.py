@@ -36,6 +36,7 @@ def place_by_hand(side, program, earlier):
     if not home.exists():
         initial, managed = settings_of(side.site, program, ORIGIN)
         settings = with_defaults(managed, initial | {"key": "own.key"})
+        settings.get("routine", {}).pop("cancels_unused_plans", None)  # the earlier release would refuse it
         files = new_key_files("own.key") | new_secrets(program) | {"network.trust": side.site.trust.read_bytes()}
         home.mkdir(parents=True)
         for name, content in (files | {f"{program.stem}.toml": tomlkit.dumps(settings).encode()}).items():
