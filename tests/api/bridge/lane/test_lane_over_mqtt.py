@@ -113,6 +113,10 @@ async def lane(file: Path, link: Link, monkeypatch: pytest.MonkeyPatch) -> Async
     async def gateway(*_: Any, **__: Any) -> AsyncIterator[Link]:
         yield link
 
+    async def report_lane(_status):
+        return {"orders": [], "holds": [], "wanted_photos": []}
+
+    link._report_lane = report_lane
     monkeypatch.setattr(failover, "client_of", gateway)
     said, told = Said(), asyncio.Event()
     running = asyncio.create_task(run_lane(load_lane_config(file), told, said, dry_run=False))
