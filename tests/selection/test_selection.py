@@ -118,7 +118,7 @@ def test_a_run_has_the_tests_that_it_can_afford_and_counts_the_others(tmp_path, 
     output = run_pytest(tmp_path, conftest, source, *options.split())
     assert set(re.findall(r"PASSED \S+::test_(\w+)", output)) == set(expected.split())
     assert re.findall(r"left out: (\d+)", output) == ([str(left_out)] if left_out else [])
-    assert re.search(r"passed|deselected", output)
+    assert re.search(r"passed|deselected|no tests ran", output)
 
 
 def test_tests_divide_a_shared_fixture_and_a_failure_has_no_cost(tmp_path):

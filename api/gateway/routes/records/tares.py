@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Any, Literal
+from typing import TYPE_CHECKING, Annotated, Any, Literal
 
 from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
@@ -10,7 +10,6 @@ from pydantic import Field
 
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.row_lists import MAX_LIST_BYTES
-from comity._api.documents.formats.tare_list import ListedTare, read_tare_list
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.models.records import CodedMessage, Model
 from comity._api.gateway.routes.common import (
@@ -35,6 +34,9 @@ from comity._contracts.kernel.machine import OFFICER
 from comity._contracts.kernel.plates import parse_any_vehicle
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.registered_tares import tare_after_exchange_g
+
+if TYPE_CHECKING:
+    from comity._api.documents.formats.tare_list import ListedTare
 
 router = APIRouter(tags=["records"])
 
@@ -80,7 +82,7 @@ async def post_tare_list(request: Request, gateway: GatewayDep, caller: CallerDe
     with gateway.attaching.uploading(caller):
         data = await read_body(request, MAX_LIST_BYTES)
         try:
-            listed = await gateway.work.imports.run(caller, read_tare_list, data)
+            listed = await gateway.work.imports.run(caller, _read_list, data)
         except FormatError as error:
             raise Problem("bad_document", located(error.found, located(error.where, error.message))) from error
     version = await evaluate(gateway, lambda working, _: contract_version(working, "equipment"))
@@ -90,6 +92,13 @@ async def post_tare_list(request: Request, gateway: GatewayDep, caller: CallerDe
     return json_response(
         {"rows": [{"row": tare.row, "subject": tare.subject, **step} for tare, step in steps]}, 200, NO_STORE
     )
+
+
+def _read_list(data: bytes) -> list[ListedTare]:
+    # The readers of spreadsheets would slow down every start of a gateway.
+    from comity._api.documents.formats.tare_list import read_tare_list
+
+    return read_tare_list(data)
 
 
 def next_step(listed: ListedTare, raw: bytes | None, officer: Principal, version: int) -> dict[str, Any]:
