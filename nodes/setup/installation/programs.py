@@ -84,11 +84,15 @@ def check_identity(node: Program, home: Path, authority: str) -> list[str]:
     certificate = home / "certificate.pem"
     key = home / "certificate.key"
     ca = home / ("ca.pem" if node.kind == "gateways" else f"ca/{authority}.pem")
-    if node.kind not in ("validators", "gateways") or not all(path.exists() for path in (certificate, key, ca)):
+    if node.kind not in ("validators", "gateways") or not certificate.exists():
         return []
     try:
         check_common_name(certificate, node.name)
+        if not key.exists():
+            return []
         read_key_pair(certificate, key)
+        if not ca.exists():
+            return []
         read_certificates(ca)
     except CredentialError as error:
         raise ConfigError(str(error)) from error

@@ -423,3 +423,9 @@ def test_a_certificate_that_is_not_from_its_nodes_ca_is_reported(ca):
     assert "is not from the CA" not in apply()
     shutil.copy("cn-gacc/authorities/cn-gacc/ca.pem", f"ru-fts/{ca}")
     assert "is not from the CA" in apply()
+
+
+def test_another_nodes_certificate_is_refused_even_if_the_key_is_kept_elsewhere():
+    Path("ru-fts/validators/ru-fts-1/certificate.key").unlink()
+    shutil.copy("ru-fts/validators/ru-fts-2/certificate.pem", "ru-fts/validators/ru-fts-1")
+    assert "is the certificate of ru-fts-2" in apply(status=2)
