@@ -96,7 +96,7 @@ class ValueComparison:
         gap = ValueGap(record.ucr, currency, exported[currency], imported[currency], tuple(imports))
         if _is_partial(record, export, figures):
             # Otherwise an importer could hide any gap by also stating a little less mass.
-            gap = gap._replace(exported=_least_value(export, gap.exported, trade_share(record, "imported_g")))
+            gap = gap._replace(exported=_least_value(record, export, gap.exported))
             if 100 * gap.difference >= -LOWER_PERCENT * gap.exported:
                 return "partial"
         if not -LOWER_PERCENT * gap.exported <= 100 * gap.difference <= HIGHER_PERCENT * gap.exported:
@@ -139,10 +139,14 @@ def _is_partial(record: Declaration, export: _Declared, figures: Sequence[_Decla
     return any(found.field != "value" and found.kind in ("short", "not_imported") for found in compare(export, figures))
 
 
-def _least_value(export: _Declared, total: int, mass_g: int) -> int:
-    """Return what this much of an export is worth if it is the cheapest part, or 0 if that is unknown."""
+def _least_value(record: Declaration, export: _Declared, total: int) -> int:
+    """Return what the imported mass is worth if it is the cheapest part of the export, or 0 if that is unknown."""
+    mass_g = trade_share(record, "imported_g")
+    exported_g = trade_share(record, "compared_g")
+    if exported_g and len(export["goods"]) == 1:  # its mass and value may be stated only for the whole
+        return total * mass_g // exported_g
     masses_g = [item_g for _, item_g in import_items(export) or ()]
-    amounts = [total] if len(masses_g) == 1 else [item.get("value", {}).get("amount", 0) for item in export["goods"]]
+    amounts = [item.get("value", {}).get("amount", 0) for item in export["goods"]]
     value = 0
     for amount, item_g in sorted(zip(amounts, masses_g, strict=False), key=lambda item: Fraction(*item)):
         taken_g = min(item_g, mass_g)

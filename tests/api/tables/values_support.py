@@ -8,7 +8,7 @@ from comity._contracts.catalogue import default_versions
 from tests.api.tables.log_support import KEYS
 from tests.contracts import corridor
 from tests.contracts.crossings import POLICY, RealLedger
-from tests.contracts.escort.v4.post_support import AGRO, CN_SYSTEM, KZ_SYSTEM
+from tests.contracts.escort.v4.post_support import AGRO, CN_SYSTEM, KZ_SYSTEM, present
 from tests.figures.ledger_support import ChainedBorder
 
 PUBLIC_KEYS = {side: key.public for side, key in KEYS.items()}
@@ -33,11 +33,11 @@ class ValuedTrade:
         self.last_envelope = self.folder / "files" / envelope.sha256.hex()
         self.last_envelope.write_bytes(envelope.encode())
 
-    def exported(self, *items):
+    def exported(self, *items, **whole):
         self.count += 1
         ucr = corridor.make_ucr(self.count)
-        content = self.book.content(20)
-        content["goods"] = [content["goods"][0] | goods for goods in items]
+        content = self.book.content(20, **whole)
+        content["goods"] = [present(content["goods"][0] | goods) for goods in items]
         content["value"] = {"amount": sum(goods["value"]["amount"] for goods in items), "currency": "USD"}
         fields = [*(f"goods/{number}/value" for number in range(len(items))), "value"]
         sealed = seal_content(ucr, content, fields, PUBLIC_KEYS)

@@ -127,3 +127,11 @@ def test_less_mass_hides_no_gap_and_the_cheap_part_of_an_export_is_none(trade):
     trade.imported(cheap_part, item(1000, 10))
     gaps = [(row[0].split()[0], row[3]) for row in rows_of(part(annex(trade, *trade.opening), "gaps"))]
     assert gaps == [(trade.undervalued, "-600.00 USD"), (lighter, "-140.00 USD")]
+
+
+def test_less_mass_hides_no_gap_if_the_export_states_only_its_whole_net_mass(trade):
+    counted = item(20_000) | {"mass_g": None, "quantities": [{"unit": "H87", "amount": "20"}]}
+    lighter = trade.exported(counted, net_mass_g=20 * 10**6)
+    trade.imported(lighter, item(5000, 19))
+    gaps = [(row[0].split()[0], row[3]) for row in rows_of(part(annex(trade, *trade.opening), "gaps"))]
+    assert gaps == [(trade.undervalued, "-600.00 USD"), (lighter, "-140.00 USD")]
