@@ -148,7 +148,7 @@ def parse_statement(raw: bytes) -> Statement:
     except Malformed as error:
         if error._float_path is None:
             raise
-        detail = "expected an integer, got a float: round it, and encode it as a CBOR integer"
+        detail = "expected an integer, got a float: convert it to the field's unit, and encode a CBOR integer"
         raise Malformed(error.code, f"payload{error._float_path}: {detail}") from error
     if type(members) is not dict:
         raise Malformed("bad_payload", f"payload must be a map: got {type(members).__name__}")

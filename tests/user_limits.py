@@ -95,7 +95,7 @@ Further ones are accepted, and the log keeps all of them.
 | open proposals of one authority | {contracts.governance.v1_3.contract:MAX_OPEN_PROPOSALS} |
 | changes in one proposal | {contracts.governance.payloads:MAX_CHANGES} |
 | posts in a corridor | {contracts.kernel.corridor:MAX_CORRIDOR_POSTS} |
-| validators at founding | {ledger.tlog.entry:MAX_VALIDATORS} |
+| validators of one authority at founding | {nodes.setup.provisioning.rehearsal_network:MAX_NODES_PER_AUTHORITY} |
 | trucks on one bridge | {nodes.config.bridge:MAX_TRUCKS} |
 
 ## Programs

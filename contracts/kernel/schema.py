@@ -204,7 +204,7 @@ _TYPES: dict[type, str] = {
 def _wrong_type(path: str, expected: str, value: object) -> PayloadError:
     got = f"the text {value[:40]!r}" if isinstance(value, str) else _TYPES.get(type(value), type(value).__name__)
     if isinstance(value, float) and expected == _TYPES[int]:
-        got += ": round it"
+        got += ": convert it to the field's unit, and round it"
     return PayloadError(Outcome.PAYLOAD_FIELD_WRONG_TYPE, path, f"expected {expected}, got {got}")
 
 

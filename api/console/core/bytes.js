@@ -58,7 +58,7 @@ export function encode(value, path = "") {
   if (value instanceof Uint8Array) return concat(head(2, value.length), value);
   if (typeof value === "number" && !Number.isSafeInteger(value)) {
     if (Number.isInteger(value)) throw refusal("a number below 2^53, or a bigint");
-    throw refusal("an integer", `${value}: round it, unless the field's type is text`);
+    throw refusal("an integer", `${value}: convert it to the field's unit and round it, unless its type is text`);
   }
   if (typeof value === "number" || typeof value === "bigint") {
     if (value < -(2n ** 63n) || value >= 2n ** 64n) throw refusal("an integer from -2^63 to 2^64 - 1");

@@ -14,7 +14,8 @@ mass, the vehicle, the trailer, and each container and seal.
 
 A customs lane is one that offered or accepted the truck. An officer is known by an officer's step on this movement, or
 by an id that begins with the authority's name, so give no yard such an id. An unloading that repeats an earlier
-weighing witnesses nothing. A plate has only *matched the plan*, because a lane may have completed it.
+weighing witnesses nothing, and for any other the id is not enough, because a customs system may only have been told its
+figures. A plate has only *matched the plan*, because a lane may have completed it.
 
 A truck that has crossed gets a notice if no weighing by customs stands. It gets another for each attested part that
 customs did not read, and its tare then counts as not attested. The audit lists both. Neither changes the verdict.

@@ -122,7 +122,7 @@ def _print(shown: dict[str, Any], print_figures: Callable[[list[dict[str, Any]]]
 
 
 def _print_trade(figures: list[dict[str, Any]]) -> None:
-    sums = f"{'declared':>9}{'tonnes':>16}{'recognised':>11}{'tonnes':>16}"
+    sums = f"{'declared':>9}{'net tonnes':>16}{'recognised':>11}{'net tonnes':>16}"
     click.echo(f"{'month':<8} {'HS':<8} {'from':<12} {'to':<12}{sums}")
     for each in figures:
         head = f"{each['month']:<8} {each['heading']:<8} {each['home']:<12} {each['partner']:<12}"

@@ -351,7 +351,8 @@ class Planner:
             if not delivered.has_envelope_key(site, public):
                 changes.warnings.append(
                     f"{site.keys} lacks your envelope key {number} of {len(published)}: restore it. If it is destroyed "
-                    f"or kept elsewhere, create the empty file {delivered.absent_key_marker(site, public)}"
+                    f"or kept elsewhere, create the empty file {delivered.absent_key_marker(site, public)}. "
+                    "Declarants encrypt to your newest key, so publish another if that one is destroyed"
                 )
         if marker.exists() and ledger.has_steps:
             found.append(Draft("registry.require_steps", founder, {"reason": REASON}))

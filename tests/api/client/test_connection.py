@@ -250,7 +250,7 @@ def test_lists_and_figures_are_typed(world):
 def test_bad_arguments_are_refused_before_anything_is_sent(world):
     link = Link("", bytes)
     gate = connected(world, KZ_GATE, transport=link).movement(c.MRN)
-    with pytest.raises(PayloadError, match=r"mass_g: expected an integer, got a float: round it$"):
+    with pytest.raises(PayloadError, match=r"mass_g: expected an integer, got a float: convert it to the field's unit"):
         gate.load(containers=[], mass_g=45e6)
     with pytest.raises(PayloadError, match="photo: expected a JPEG"):
         gate.reach_border(photo=b"text")

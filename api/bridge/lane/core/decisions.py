@@ -21,7 +21,9 @@ as soon as [the mass counts](#a-visit). Otherwise it first reads again for `rere
 and for the truck's own report of the border.
 
 An entry lane calls an officer for a trailer or container that it has a reader for, and that neither side's customs has
-read. Its own reading of a registered tag counts, and any reading by its side settles it. Offline, it does not ask.
+read. Its own reading of a registered tag counts, and any reading by its side settles it, even a yard's, because the
+record may not show who is an officer. A yard still does not count as customs in the certificate or the audit. Offline,
+the lane does not ask.
 
 A sealing lane expects the plan's `seal_count`, or else `seals_per_container` (1) on each container or load compartment,
 unchanged for 3 seconds. It reports too few seals, or a scale that shows nothing, after `patience_s`. With a side exit,
