@@ -17,8 +17,8 @@ from comity._nodes.shell_commands import command
 
 # The last release that changed the lists, and the `VERSION` of `state_lists` that it brought. A test compares the two.
 LISTS_RELEASE, LISTS_VERSION = "0.8.0", 13
-# From docs/explanations/performance.md: a crossing has two records and at least 23 entries, and a record takes 2.1 ms.
-_REBUILD_S_PER_ENTRY = 0.0021 * 2 / 23
+# Measured on a new validator: see "Repair" in docs/explanations/performance.md.
+_REBUILD_S_PER_ENTRY = 0.000183
 
 
 @dataclass(frozen=True, slots=True)
