@@ -17,7 +17,7 @@ from comity._api.bridge.lane.core.visit import has_lasted
 # Less than an axle, and more than a rocking load.
 AXLE_G: Final = 2_000_000
 # A mass has lasted although it wavers by three divisions.
-_WAVERING_G: Final = 60_000
+WAVERING_G: Final = 60_000
 _ZERO_TOLERANCE_G: Final = 100_000
 # One sensor notices a vehicle before the other does.
 _LAG_S: Final = 5.0
@@ -57,7 +57,7 @@ class Sensors:
             load_g = 0
         if not (mass_g and load_g):
             self.stable = None
-        elif self.stable is not None and abs(mass_g - self.stable.first_g) <= _WAVERING_G:
+        elif self.stable is not None and abs(mass_g - self.stable.first_g) <= WAVERING_G:
             self.stable.latest = read.seen
             self.stable.is_whole = self.presence == WHOLE
         else:

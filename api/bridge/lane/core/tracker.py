@@ -17,7 +17,7 @@ from comity._api.bridge.lane.core.readings import (
     weighing,
 )
 from comity._api.bridge.lane.core.rules import LaneRules
-from comity._api.bridge.lane.core.sensors import AXLE_G, Sensors, StableMass
+from comity._api.bridge.lane.core.sensors import AXLE_G, WAVERING_G, Sensors, StableMass
 from comity._api.bridge.lane.core.state import LaneState
 from comity._api.bridge.lane.core.visit import MAX_IDENTIFIERS, READING, Outcome, Visit, has_lasted
 from comity._api.bridge.lane.core.visit_table import TRANSITIONS, Effect, Event, State
@@ -215,8 +215,9 @@ class VisitTracker:
     def _sense(self, presence: str) -> None:
         sensors = self.sensors
         before = sensors.presence
-        if before == NONE and sensors.contradict(self.now_ms) and sensors.stable is not None:
-            self._state.used_mass = (cast(int, sensors.load_g), "")  # it showed this before the vehicle came
+        has_left = presence == NONE and sensors.is_occupied
+        if sensors.stable is not None and (has_left or (before == NONE and sensors.contradict(self.now_ms))):
+            self._state.used_mass = (cast(int, sensors.load_g), "")  # the scale shows this for an empty deck
         has_stood = self._state.position is State.WEIGHED or (
             before == WHOLE and self._has_lasted(sensors.changed_ms, _BLIND_S)
         )
@@ -256,8 +257,7 @@ class VisitTracker:
         if load_g and (self.is_scale_lost or is_moving_unseen) and state.position is not State.AT_BARRIER:
             self.require_reading()
         self.is_scale_lost = False
-        if state.used_mass is not None and state.used_mass[0] != read.seen.mass_g:
-            state.used_mass = None
+        self._update_used_mass(read.seen.mass_g)
         if not load_g:
             self._take_empty_scale(before_g)
         elif state.position in BEHIND_OPEN_BARRIER:
@@ -271,6 +271,15 @@ class VisitTracker:
             visit = state.waiting
             if before_g is None and visit is not None and not visit.plates and visit.arrival == "seen":
                 visit.arrival = "unseen"
+
+    def _update_used_mass(self, mass_g: int | None) -> None:
+        """A scale that moves is not frozen. But it may waver under the departing vehicle, and freeze after that."""
+        state = self._state
+        if state.used_mass is None:
+            return
+        used_g, visit_name = state.used_mass
+        tolerance_g = WAVERING_G if state.position in BEHIND_OPEN_BARRIER else 0
+        state.used_mass = (mass_g, visit_name) if mass_g is not None and abs(mass_g - used_g) <= tolerance_g else None
 
     def _take_empty_scale(self, before_g: int | None) -> None:
         self.has_moved = True
