@@ -99,7 +99,10 @@ def verify_file(data: bytes, name: str, context: Context) -> Verification:
 
     Raises:
         SourceUnavailable: The context has sources, and none of them could be compared with the file.
+        TypeError: A path or an object was given in place of its bytes.
     """
+    _require_bytes("data", data, "Path(...).read_bytes()")
+    _require_bytes("context.policy", context.policy, "Path(...).read_bytes()")
     checks = CheckList()
     if (readable := known_part(data)) is not None:
         return not_verified(verify_file(readable, name, context))
@@ -114,7 +117,14 @@ def verify_file(data: bytes, name: str, context: Context) -> Verification:
     if len(data) > kind.max_bytes:
         checks.fails("size", f"too large for {kind.what}: expected at most {kind.max_bytes} bytes, got {len(data)}")
         return Verification(kind.name, checks.made)
+    if kind.needs_statement and context.statement is not None:
+        _require_bytes("context.statement", context.statement, "statement.raw")
     return compare_with_ledger(kind.check(data, context), data, context)
+
+
+def _require_bytes(name: str, value: object, example: str) -> None:
+    if not isinstance(value, bytes | bytearray | memoryview):
+        raise TypeError(f"{name}: expected bytes, such as `{example}`, got {type(value).__name__}")
 
 
 def all_not_checked(verifications: Sequence[Verification]) -> list[str]:

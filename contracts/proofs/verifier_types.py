@@ -83,6 +83,7 @@ class Verification:
     """The result of verifying one file.
 
     `holds` says that every check passed, and not that the news is good. `assessment` says that.
+    The object itself is always true, so write `if verification.holds`.
 
     Attributes:
         kind: The detected kind of file, such as `tlog-proof`, `pass` or `crossing`; `unknown` if none was recognised.

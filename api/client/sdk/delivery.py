@@ -22,6 +22,7 @@ from comity._api.client.errors import (
     NotFinal,
     NotFound,
     Overloaded,
+    ProblemError,
     RejectedStatement,
     Unavailable,
     Unreachable,
@@ -42,7 +43,7 @@ from comity._api.client.sender.queue import INCIDENT, POSITION, Entry, Queue, Qu
 from comity._api.client.sender.runtime import AsyncRuntime, Runtime, TimedOut, resolved, run_blocking
 from comity._api.client.sender.sender import Report, Sender
 from comity._api.client.sender.spare import hold_in_memory, pending_twin
-from comity._api.client.sender.verdicts import Verdict, classify, is_from_gateway
+from comity._api.client.sender.verdicts import OTHER_LEDGER, Verdict, classify, is_from_gateway
 from comity._api.client.track import Track
 from comity._ledger.statement import Statement, parse_statement
 
@@ -431,6 +432,8 @@ def _still_queued(cause: Exception | None) -> ClientError:
         error = Unavailable("still_queued", {"status": 503, "detail": str(cause)})
     else:
         error = Unreachable(str(cause or "no answer in time"))
+    if isinstance(cause, ProblemError) and cause.code == OTHER_LEDGER:
+        error.args = (f"{error}; check that the trust file and the gateway belong to the same ledger",)
     error.args = (f"{error}; the statement stays queued, and is sent as soon as that is possible",)
     error.__cause__ = cause.__cause__ if isinstance(cause, Unreachable) else cause
     return error

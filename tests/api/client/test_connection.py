@@ -5,11 +5,13 @@ import json
 import os
 import shutil
 import socket
+from dataclasses import replace
 from pathlib import Path
 
 import httpx
 import pytest
 
+from comity._ledger.tlog.trust import parse_trust_file
 from comity.client import (
     ClientError,
     Misuse,
@@ -20,6 +22,7 @@ from comity.client import (
     ProblemError,
     RejectedStatement,
     Retry,
+    Unavailable,
     Unreachable,
     UntrueAnswer,
     connect,
@@ -102,6 +105,16 @@ def test_a_wrong_key_is_rejected_and_a_wrong_trust_file_is_named_after_sending(w
         pytest.raises(NotAuthenticated, match=r"is recorded at .* check that the trust file"),
     ):
         officer.declaration(ucr).register()
+
+
+def test_the_trust_file_of_a_rehearsal_is_named(world):
+    trust = parse_trust_file(world.trust(KZ).read_bytes())
+    rehearsal = replace(trust, genesis=replace(trust.genesis, time_ms=1)).encode()
+    with (
+        connected(world, OFFICER, trust=rehearsal, retry=Retry(attempts=1)) as officer,
+        pytest.raises(Unavailable, match="the trust file and the gateway belong to the same ledger"),
+    ):
+        officer.declaration(world.lodged()[0]).register()
 
 
 def test_a_statement_is_sent_although_the_ledger_has_no_state_to_prove_yet(world):

@@ -6,6 +6,7 @@ import gzip
 import io
 import zipfile
 from collections.abc import Callable
+from pathlib import Path
 
 import pytest
 
@@ -41,6 +42,20 @@ PROOF = proof.format_proof(corridor.PROOF)
 
 def context(statement: bytes | None = corridor.STATEMENT.raw) -> Context:
     return Context(POLICY, corridor.TIME_S, statement)
+
+
+@pytest.mark.parametrize(
+    ("data", "policy", "statement", "message"),
+    [
+        (Path("a.tlog-proof"), POLICY, None, "data: .*read_bytes"),
+        (PROOF, "kz-kgd.trust", None, "context.policy: .*read_bytes.*got str"),
+        (PROOF, POLICY, corridor.STATEMENT, "context.statement: .*statement.raw"),
+    ],
+    ids=["data", "policy", "statement"],
+)
+def test_an_argument_that_is_not_bytes_is_named(data, policy, statement, message):
+    with pytest.raises(TypeError, match=message):
+        verify_file(data, "", Context(policy, corridor.TIME_S, statement))
 
 
 def test_no_two_kinds_share_a_name_or_a_suffix() -> None:
