@@ -14,7 +14,7 @@ mass, the vehicle, the trailer, and each container and seal.
 
 A customs lane is one that offered or accepted the truck. An officer is known by an officer's step on this movement, or
 by an id that begins with the authority's name, so give no yard such an id. An unloading that repeats an earlier
-weighing witnesses nothing, and for any other the id is not enough, because a customs system may only have been told its
+weighing witnesses nothing, and for any other the id is not enough, because a customs system may only pass on a yard's
 figures. A plate has only *matched the plan*, because a lane may have completed it.
 
 A truck that has crossed gets a notice if no weighing by customs stands. It gets another for each attested part that
@@ -45,7 +45,7 @@ BY_CUSTOMS = (BOTH, DEPARTURE, DESTINATION)
 
 BORDER_STEPS = ("offer", "accept", "accept_with_differences")
 YARD_STEPS = ("weigh_in", "load", "seal", "arrive", "weigh_out")
-# A customs system may sign these with figures that it has only been told.
+# A customs system may sign these with figures that somebody else reported.
 REPORTING_STEPS = ("unload", "forward")
 
 
