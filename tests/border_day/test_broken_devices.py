@@ -5,19 +5,14 @@ from unittest import mock
 import pytest
 
 from comity._api.bridge.drivers.command_errors import AnswerLost
-from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings, weighing
-from comity._api.bridge.lane.core.rules import LaneRules
-from comity._api.bridge.lane.core.state import LaneState
-from comity._api.bridge.lane.core.tracker import VisitTracker
 from comity._api.client.exchange import error_of
-from tests.border_day.post import EXIT
 from tests.border_day.single_trucks import BEHIND, PLATE, drives_in, opens
 from tests.border_day.stopped_truck import Scene
 from tests.contracts.escort.v4.post_support import KZ, grams
 
 
 def fault_of(lane):
-    return lane.lane.core.tracker.sensors.fault(lane.ledger.now_ms)
+    return lane.lane.core.tracker.fault(lane.ledger.now_ms)
 
 
 async def test_go_lasts_until_the_truck_moves_and_an_officer_can_reopen_a_frozen_arm(tmp_path):
@@ -72,31 +67,7 @@ async def test_a_frozen_mass_is_reported_and_not_signed_even_on_an_officers_word
     lane.ledger.do("read", KZ, lane.mrn, {"lane": lane.who})
     assert not await opens(lane)
     assert not any(row["mass_g"] for row in lane.ledger.view(lane.mrn)["readings"] if row["by"] == lane.who)
-
-
-@pytest.mark.parametrize(
-    ("frozen_g", "between"),
-    [(45_020_000, "several"), (30_000_000, "none")],
-    ids=["after wavering, with a close follower", "half off the scale, with a short gap"],
-)
-@pytest.mark.parametrize("is_frozen", [True, False])
-def test_a_scale_that_freezes_under_a_departing_truck_does_not_weigh_the_next(frozen_g, between, is_frozen):
-    state = LaneState()
-    tracker = VisitTracker(LaneRules("", EXIT), "kz/lane/a", state, 1000)
-    tracker.take(DeviceReading(LaneReadings(vehicle="CN/新G12345"), presence="whole"))
-    tracker.take(weighing(45_000_000))
-    assert state.waiting.seen.mass_g == 45_000_000
-    tracker.release("opened")
-    tracker.take(weighing(frozen_g))
-    for presence in ("partial", between, "partial"):
-        tracker.take(DeviceReading(LaneReadings(), presence=presence))
-    if not is_frozen:
-        tracker.take(weighing(20_000_000, is_stable=False))
-    tracker.take(weighing(frozen_g))
-    tracker.take(DeviceReading(LaneReadings(vehicle="KZ/118ABC18"), presence="whole"))
-    tracker.vouch()
-    tracker.tick(10_000)
-    assert state.waiting.seen.mass_g == (None if is_frozen else frozen_g)
+    assert "drive off it and on again" in fault_of(lane)
 
 
 @pytest.mark.parametrize("presence", ["none", "partial"])

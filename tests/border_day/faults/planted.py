@@ -14,7 +14,7 @@ from comity._api.bridge.lane.shell.status import StatusReporter
 BUGS = {
     "a restart needs no new reading": (VisitTracker.restart, "self.require_reading()", "pass"),
     "a fall of the load needs no new reading": (VisitTracker._watch_for_exchange, "self.require_reading()", "pass"),
-    "a frozen mass counts again": (VisitTracker._has_settled, "used[1] != visit.name", "False"),
+    "a frozen mass counts again": (VisitTracker._has_settled, "self._is_mass_stale", "False"),
     "a yes between two trucks is the follower's": (notices._take_unnamed_answer, "YES and is_between", "None"),
     "an alarm needs the recorded plate": (
         notices.take_answer,

@@ -33,6 +33,7 @@ _BLIND_S: Final = 3.0
 BEHIND_OPEN_BARRIER: Final = (State.LEAVING, State.FOLLOWING)
 _ON_SCALE: Final = (State.SETTLING, State.WEIGHED)
 _OFF_SCALE: Final = (State.EMPTY, State.APPROACHING, State.CLEARING)
+_MISPLACED: Final = (NONE, PARTIAL, SEVERAL)
 _NOTHING: Final = DeviceReading(LaneReadings())
 
 
@@ -74,7 +75,7 @@ class VisitTracker:
 
     @property
     def is_misplaced(self) -> bool:
-        is_doubted = self.sensors.presence in (NONE, PARTIAL, SEVERAL) and self._vouched is not self._state.waiting
+        is_doubted = self.sensors.presence in _MISPLACED and self._vouched is not self._state.waiting
         return is_doubted and self._state.position is not State.AT_BARRIER
 
     @property
@@ -87,6 +88,19 @@ class VisitTracker:
         sensors = self.sensors
         has_arrived = sensors.stable or (sensors.load_g is None and sensors.is_occupied and not self._senses_departed)
         return not has_arrived and not self._has_lasted(max(self._left_ms, self._departed_ms), CLEARANCE_S)
+
+    @property
+    def _is_mass_stale(self) -> bool:
+        """Whether the scale still shows what it showed before the waiting vehicle came."""
+        used = self._state.used_mass
+        return used is not None and used[1] != cast(Visit, self._state.waiting).name
+
+    def fault(self, now_ms: int) -> str:
+        """Describe what is wrong with the scale or the presence sensor, if anything."""
+        is_waiting = self._state.position is State.SETTLING and has_lasted(self.since_ms, now_ms, CLEARANCE_S)
+        if is_waiting and self._is_mass_stale and not self.sensors.contradict(now_ms):
+            return "the scale may be frozen: have the truck drive off it and on again"
+        return self.sensors.fault(now_ms)
 
     def _has_lasted(self, since_ms: int, seconds: float) -> bool:
         return has_lasted(since_ms, self.now_ms, seconds)
@@ -202,7 +216,6 @@ class VisitTracker:
         if self.sensors.load_g and self._state.position is not State.AT_BARRIER:
             self.require_reading()
         self.is_scale_lost = True
-        self._state.used_mass = None
         self.sensors.load_g = self.sensors.stable = None
         self._fire(Event.SCALE_LOST)
 
@@ -215,9 +228,8 @@ class VisitTracker:
     def _sense(self, presence: str) -> None:
         sensors = self.sensors
         before = sensors.presence
-        has_left = presence == NONE and sensors.is_occupied
-        if sensors.stable is not None and (has_left or (before == NONE and sensors.contradict(self.now_ms))):
-            self._state.used_mass = (cast(int, sensors.load_g), "")  # the scale shows this for an empty deck
+        if sensors.stable is not None and self._shows_empty_deck(presence):
+            self._state.used_mass = (cast(int, sensors.load_g), "")
         has_stood = self._state.position is State.WEIGHED or (
             before == WHOLE and self._has_lasted(sensors.changed_ms, _BLIND_S)
         )
@@ -237,6 +249,15 @@ class VisitTracker:
             self._sense_departure(before)
         elif self.is_misplaced and sensors.load_g:
             self._fire(Event.MOTION)
+
+    def _shows_empty_deck(self, presence: str) -> bool:
+        """Whether this change of the presence sensor shows that the scale's present mass is no vehicle's."""
+        before = self.sensors.presence
+        if before == NONE:
+            return presence == PARTIAL or self.sensors.contradict(self.now_ms)
+        # A vehicle that waits for its first mass is less likely to vanish than its sensor is to flicker.
+        is_unweighed = self._state.position is State.SETTLING and not cast(Visit, self._state.waiting).counted_g
+        return presence == NONE and self.sensors.is_occupied and (before == PARTIAL or not is_unweighed)
 
     def _sense_departure(self, before: str) -> None:
         position = self._state.position
@@ -278,7 +299,7 @@ class VisitTracker:
         if state.used_mass is None:
             return
         used_g, visit_name = state.used_mass
-        tolerance_g = WAVERING_G if state.position in BEHIND_OPEN_BARRIER else 0
+        tolerance_g = WAVERING_G if state.position in BEHIND_OPEN_BARRIER or self.sensors.presence == NONE else 0
         state.used_mass = (mass_g, visit_name) if mass_g is not None and abs(mass_g - used_g) <= tolerance_g else None
 
     def _take_empty_scale(self, before_g: int | None) -> None:
@@ -387,12 +408,11 @@ class VisitTracker:
     def _has_settled(self) -> bool:
         stable = self.sensors.stable
         visit = cast(Visit, self._state.waiting)
-        used = self._state.used_mass
         if self._state.position is State.AT_BARRIER:
-            is_doubted = self.sensors.presence in (PARTIAL, SEVERAL)
+            is_doubted = self.sensors.presence in _MISPLACED
         else:
-            is_doubted = self.is_misplaced or bool(visit.gap_ms) or (used is not None and used[1] != visit.name)
-        if stable is None or is_doubted:
+            is_doubted = self.is_misplaced or bool(visit.gap_ms)
+        if stable is None or is_doubted or self._is_mass_stale:
             return False
         return stable.is_whole or self._has_lasted(stable.since_ms, self._rules.settle_s)
 

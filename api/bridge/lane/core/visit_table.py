@@ -7,7 +7,8 @@ A visit is one vehicle's stay in the lane. All that is read while one load is on
 - **A mass counts** when it has been stable for `settle_s` (4). It counts at once if a `presence` sensor has said
   `whole`. While that says `none`, `partial` or `several`, only an officer's word makes it count. Without such a sensor,
   a longer pause half on the scale is taken for the truck's mass, and so is the next truck's front axle.
-- **A mass counts for one visit.** The scale must move before it counts for another, so a frozen scale weighs nobody.
+- **A mass counts for one visit.** The scale must move before it counts for another, whatever an officer says. Under a
+  departing truck, it must move by over 60 kg. Until then the lane reports that the scale may be frozen.
 - **A mass is no identity.** After a restart, a disconnection of the scale, or a fall of the load by 2 t, the lane fires
   its `trigger`. It signs and opens nothing until a camera has read the truck again, or an officer has named the lane.
 - **A close follower** is weighed although the scale never shows zero, once the load has fallen and risen again by 2 t.

@@ -100,7 +100,7 @@ class StatusReporter:
     def status(self) -> dict[str, Any]:
         """Return the body of `PUT /v1/lanes/status`."""
         lane = self._lane
-        if fault := lane.core.tracker.sensors.fault(lane.clock_ms()):
+        if fault := lane.core.tracker.fault(lane.clock_ms()):
             self._health.fault(_SENSORS, DEVICE_FAULT, fault)
         else:
             self._health.recovered(_SENSORS)

@@ -1,0 +1,87 @@
+"""A frozen scale must weigh nobody, and a working one must not be taken for frozen.
+
+A story is a row of messages: a truck's plate, a presence, kilograms (`~` if in motion), or `+` and seconds that pass.
+"""
+
+import pytest
+
+from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings, weighing
+from comity._api.bridge.lane.core.rules import LaneRules
+from comity._api.bridge.lane.core.state import LaneState
+from comity._api.bridge.lane.core.tracker import VisitTracker
+from tests.border_day.post import EXIT
+
+PLATES = {"first": "CN/新G12345", "second": "KZ/118ABC18"}
+WEIGHED = "0 first whole 45000"
+
+
+def play(story, **settings):
+    rules = LaneRules("", EXIT, **settings)
+    state = LaneState()
+    tracker = VisitTracker(rules, "kz/lane/a", state, 100_000)
+    for word in story.split():
+        tracker.tick(tracker.now_ms + 200)
+        if word in PLATES:
+            tracker.take(DeviceReading(LaneReadings(vehicle=PLATES[word])))
+        elif word in ("none", "partial", "several", "occupied", "whole"):
+            tracker.take(DeviceReading(LaneReadings(), presence=word))
+        elif word == "open":
+            tracker.release("opened")
+        elif word == "officer":
+            tracker.vouch()
+        elif word == "disconnect":
+            tracker.lose_scale()
+        elif word == "restart":
+            tracker = VisitTracker(rules, "kz/lane/a", state, tracker.now_ms)
+            tracker.restart()
+        elif word.startswith("+"):
+            tracker.tick(tracker.now_ms + int(word) * 1000)
+        else:
+            tracker.take(weighing(int(word.lstrip("~")) * 1000, is_stable=word.isdigit()))
+    return tracker
+
+
+@pytest.mark.parametrize(
+    ("departure", "frozen_kg"),
+    [
+        pytest.param("45020 partial several partial", 45020, id="after wavering, with a close follower"),
+        pytest.param("30000 partial none partial", 30000, id="half off the scale"),
+        pytest.param("partial ~30000 none 30000 +2 partial", 30000, id="first stable in the gap"),
+        pytest.param("partial none 45020 +2 occupied", 45020, id="wavering in the gap"),
+        pytest.param("partial none +20 partial", 45000, id="with a long gap"),
+    ],
+)
+@pytest.mark.parametrize("interruption", ["", "disconnect", "restart"])
+def test_a_scale_that_froze_under_a_departing_truck_weighs_the_next_only_once_it_moves(
+    departure, frozen_kg, interruption
+):
+    story = f"{WEIGHED} open {departure} {interruption} {frozen_kg} second whole officer +11"
+    tracker = play(story)
+    assert (tracker.front.vehicle, tracker.front.seen.mass_g) == (PLATES["second"], None)
+    assert "may be frozen" in tracker.fault(tracker.now_ms)
+
+    tracker = play(f"{story} ~20000 {frozen_kg} second +11")
+    assert tracker.front.seen.mass_g == frozen_kg * 1000
+    assert not tracker.fault(tracker.now_ms)
+
+
+@pytest.mark.parametrize(
+    "story",
+    [
+        pytest.param("0 first occupied 45000 +1 none occupied first", id="a loop flickers"),
+        pytest.param("0 first partial 45000 whole none whole first", id="a curtain flickers"),
+        pytest.param(f"{WEIGHED} disconnect 45000 first", id="the scale reconnects"),
+        pytest.param(f"{WEIGHED} restart whole 45000 first", id="the lane restarts"),
+        pytest.param(f"{WEIGHED} open partial none 0 second whole", id="the next truck is as heavy"),
+    ],
+)
+def test_an_honest_truck_is_weighed(story):
+    tracker = play(f"{story} 45000 +11")
+    assert tracker.front.seen.mass_g == 45_000_000
+    assert not tracker.fault(tracker.now_ms)
+
+
+@pytest.mark.parametrize(("load", "mass_g"), [("38000 +20 whole", None), ("partial whole 38000", 38_000_000)])
+def test_the_mass_of_an_empty_deck_is_not_kept_for_the_truck_behind(load, mass_g):
+    tracker = play(f"{WEIGHED} ~20000 0 none {load} +5 none 0 open +11 second +5", weighed_until_open=False)
+    assert (tracker.front.vehicle, tracker.front.seen.mass_g) == (PLATES["second"], mass_g)
