@@ -47,6 +47,8 @@ def play(story, **settings):
         pytest.param("45020 partial several partial", 45020, id="after wavering, with a close follower"),
         pytest.param("30000 partial none partial", 30000, id="half off the scale"),
         pytest.param("partial ~30000 none 30000 +2 partial", 30000, id="first stable in the gap"),
+        pytest.param("~30000 none 30000 +2 occupied", 30000, id="first stable in the gap of a loop"),
+        pytest.param("partial none +20 occupied none occupied", 45000, id="with a flicker under the next truck"),
         pytest.param("partial none 45020 +2 occupied", 45020, id="wavering in the gap"),
         pytest.param("partial none +20 partial", 45000, id="with a long gap"),
     ],
@@ -70,6 +72,7 @@ def test_a_scale_that_froze_under_a_departing_truck_weighs_the_next_only_once_it
     [
         pytest.param("0 first occupied 45000 +1 none occupied first", id="a loop flickers"),
         pytest.param("0 first partial 45000 whole none whole first", id="a curtain flickers"),
+        pytest.param("none 0 first ~20000 45000 partial whole", id="a curtain reports late"),
         pytest.param(f"{WEIGHED} disconnect 45000 first", id="the scale reconnects"),
         pytest.param(f"{WEIGHED} restart whole 45000 first", id="the lane restarts"),
         pytest.param(f"{WEIGHED} open partial none 0 second whole", id="the next truck is as heavy"),
@@ -85,3 +88,9 @@ def test_an_honest_truck_is_weighed(story):
 def test_the_mass_of_an_empty_deck_is_not_kept_for_the_truck_behind(load, mass_g):
     tracker = play(f"{WEIGHED} ~20000 0 none {load} +5 none 0 open +11 second +5", weighed_until_open=False)
     assert (tracker.front.vehicle, tracker.front.seen.mass_g) == (PLATES["second"], mass_g)
+
+
+@pytest.mark.parametrize("gap", ["none +2", "partial none", "none +60 restart 45000", "none +60 disconnect 45000"])
+def test_a_mass_that_froze_before_it_counted_does_not_count_for_the_next_truck(gap):
+    tracker = play(f"0 first occupied 45000 +1 {gap} occupied second 45000 second +11")
+    assert (tracker.front.vehicle, tracker.front.seen.mass_g) == (PLATES["second"], None)

@@ -3,7 +3,8 @@
 ### Sensors that are wrong
 
 The lane corrects nothing. It reports an empty deck that shows 100 kg or more, a load of under 2 t, which it takes for
-no vehicle, and a `presence` sensor that contradicts the scale.
+no vehicle, and a `presence` sensor that contradicts the scale. It also reports a scale that has not moved although the
+next truck is known to stand on it. Have that truck drive off and on again.
 """
 
 from __future__ import annotations

@@ -30,6 +30,8 @@ APPROACH_S: Final = 30.0
 PRESENCE_REFRESH_MS: Final = 60_000
 # How long a reading shows that the vehicle is there, while the scale is disconnected.
 _BLIND_S: Final = 3.0
+# A vehicle that is not weighed yet cannot make way for another in this time.
+_FLICKER_S: Final = 1.0
 BEHIND_OPEN_BARRIER: Final = (State.LEAVING, State.FOLLOWING)
 _ON_SCALE: Final = (State.SETTLING, State.WEIGHED)
 _OFF_SCALE: Final = (State.EMPTY, State.APPROACHING, State.CLEARING)
@@ -53,6 +55,7 @@ class VisitTracker:
         self.has_moved = True
         self._left_ms = now_ms if self.front else 0  # when any vehicle last left
         self._senses_departed = False  # whether the presence sensor has not been free since the release
+        self._may_flicker = False  # whether it has suddenly lost a vehicle that waits for its first mass
         self._rested_g = self._fallen_g = 0  # the waiting vehicle's last stable load, and its lowest after a fall
         self._queued: LaneReadings | None = None  # the mass of the vehicle behind one that has driven on
         self._after_gap: list[DeviceReading] = []  # readings whose vehicle is not known yet
@@ -216,6 +219,7 @@ class VisitTracker:
         if self.sensors.load_g and self._state.position is not State.AT_BARRIER:
             self.require_reading()
         self.is_scale_lost = True
+        self._may_flicker = False
         self.sensors.load_g = self.sensors.stable = None
         self._fire(Event.SCALE_LOST)
 
@@ -228,8 +232,7 @@ class VisitTracker:
     def _sense(self, presence: str) -> None:
         sensors = self.sensors
         before = sensors.presence
-        if sensors.stable is not None and self._shows_empty_deck(presence):
-            self._state.used_mass = (cast(int, sensors.load_g), "")
+        self._watch_empty_deck(presence)
         has_stood = self._state.position is State.WEIGHED or (
             before == WHOLE and self._has_lasted(sensors.changed_ms, _BLIND_S)
         )
@@ -250,14 +253,22 @@ class VisitTracker:
         elif self.is_misplaced and sensors.load_g:
             self._fire(Event.MOTION)
 
-    def _shows_empty_deck(self, presence: str) -> bool:
-        """Whether this change of the presence sensor shows that the scale's present mass is no vehicle's."""
-        before = self.sensors.presence
-        if before == NONE:
-            return presence == PARTIAL or self.sensors.contradict(self.now_ms)
-        # A vehicle that waits for its first mass is less likely to vanish than its sensor is to flicker.
-        is_unweighed = self._state.position is State.SETTLING and not cast(Visit, self._state.waiting).counted_g
-        return presence == NONE and self.sensors.is_occupied and (before == PARTIAL or not is_unweighed)
+    def _watch_empty_deck(self, presence: str) -> None:
+        """Remember a mass that the scale shows while the sensor sees no vehicle, unless the sensor only flickers."""
+        sensors = self.sensors
+        state = self._state
+        if sensors.presence == NONE:
+            is_gap = presence == PARTIAL or self._has_lasted(sensors.changed_ms, _FLICKER_S)
+            # A load that has just risen is the next vehicle's, which the sensor has reported late.
+            is_empty = (is_gap and state.position in _OFF_SCALE) or sensors.contradict(self.now_ms)
+            if self._may_flicker and not is_gap:
+                state.used_mass = None
+        else:
+            is_empty = presence == NONE and sensors.is_occupied
+            is_unweighed = state.position is State.SETTLING and not cast(Visit, state.waiting).counted_g
+            self._may_flicker = is_unweighed and state.used_mass is None and sensors.presence != PARTIAL
+        if is_empty and sensors.stable is not None:
+            state.used_mass = (cast(int, sensors.load_g), "")
 
     def _sense_departure(self, before: str) -> None:
         position = self._state.position

@@ -7,8 +7,8 @@ A visit is one vehicle's stay in the lane. All that is read while one load is on
 - **A mass counts** when it has been stable for `settle_s` (4). It counts at once if a `presence` sensor has said
   `whole`. While that says `none`, `partial` or `several`, only an officer's word makes it count. Without such a sensor,
   a longer pause half on the scale is taken for the truck's mass, and so is the next truck's front axle.
-- **A mass counts for one visit.** The scale must move before it counts for another, whatever an officer says. Under a
-  departing truck, it must move by over 60 kg. Until then the lane reports that the scale may be frozen.
+- **A mass counts for one visit.** The scale must move before it counts for another, even after a disconnection or an
+  officer's word. Under a departing truck, or while a sensor says `none`, a stable step of up to 60 kg is no movement.
 - **A mass is no identity.** After a restart, a disconnection of the scale, or a fall of the load by 2 t, the lane fires
   its `trigger`. It signs and opens nothing until a camera has read the truck again, or an officer has named the lane.
 - **A close follower** is weighed although the scale never shows zero, once the load has fallen and risen again by 2 t.
@@ -21,7 +21,7 @@ A visit is one vehicle's stay in the lane. All that is read while one load is on
   for 10 seconds after it has left the scale. So all readers should repeat.
 
 If the barrier is beyond the weighbridge (`until_open = false`), an empty weighbridge only means that the vehicle has
-driven on to the barrier. Later weighings belong to the next vehicle.
+driven on to the barrier. Later weighings belong to the next vehicle, unless a sensor says that it is misplaced.
 """
 
 from __future__ import annotations
