@@ -10,6 +10,7 @@ from tests.border_day.faults.story import draw, shrink
 FINDING_SEEDS = dict(zip(BUGS, (41, 282, 195, 176, 13, 139, 11, 8, 4, 3), strict=True))
 # Each of these needs a rule of the lane that few other seeds reach.
 RARE_SEEDS = (32, 54, 95, 169, 198, 395, 513, 751, 930, 1055, 1070, 1338, 1543, 2229, 2246, 2409, 2545, 4797, 60289)
+RARE_SEEDS += (71163, 71225)
 
 
 def failures(seeds):

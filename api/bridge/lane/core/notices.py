@@ -12,7 +12,7 @@ reader has `required = true`, the lane signs no step and opens no barrier before
 - `alarm` becomes the finding `reported`, even if the truck backs out. No later `yes` removes it. Like `no`, it also
   counts if its plate is one character off, and is no other open movement's. If it fits no open movement, it stops the
   truck in the lane. Without a plate, it counts for each truck that it may be about,
-  and for the next one if a vehicle leaves unread.
+  and for the next one if a vehicle leaves unread. It is then in the officers' queue as well.
 - Silence is no yes. From `escort` 8 on, an officer can stand in for a silent system, or for one whose alarm has been
   answered or fits no open movement: `comity movement read MRN --lane TERMINAL --stands-in-for NAME`. That counts for
   ten minutes.
@@ -160,6 +160,16 @@ def hand_over(lane: LaneContext, visit: Visit) -> None:
             notice.kind = "next"
             notice.subject = ""
             lane.log(f"no vehicle was identified, so the alarm of {notice.source} counts for the next one")
+
+
+def keep_alarms_of_unread(lane: LaneContext, visit: Visit, *, is_replaced: bool) -> None:
+    """Keep an alarm before the officers if its vehicle may have left unread, because the next one may be innocent."""
+    if not visit.is_sensed or (visit.plates and not visit.gap_ms):
+        return
+    for notice in [*lane.state.notices]:
+        is_newcomers = is_replaced and notice.heard_ms >= visit.gap_ms
+        if notice.kind == "next" and not is_newcomers:
+            add(lane, replace(notice, kind="unknown"))
 
 
 def _answers(lane: LaneContext, visit: Visit) -> list[Notice]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final, cast
 
-from comity._api.bridge.lane.core.plates import Relation, has_province, plates_are_alike, plates_are_similar
+from comity._api.bridge.lane.core.plates import Relation, fitting, has_province, plates_are_alike, plates_are_similar
 from comity._api.bridge.lane.core.readings import (
     NONE,
     OCCUPIED,
@@ -183,11 +183,15 @@ class VisitTracker:
         trailer = read.as_reported(read.seen.trailer)
         front = visit.concerns(READING + plate)
         rear = max((visit.concerns(READING + trailer), *map(visit.concerns, read.seen.containers)))
-        may_be_namesake = has_province(visit.vehicle) and not has_province(plate) and visit.seen.trailer
+        may_be_namesake = has_province(visit.vehicle) and not has_province(plate)
+        # A plate that came after the trailer's, or is in doubt, may have been that of the truck behind.
+        is_doubted = (visit.plates and visit.plates[0].is_trailer) or visit.stop.why == "ambiguous"
+        may_be_follower = is_doubted and not fitting(plate, visit.identity.plates)
+        needs_rear = visit.seen.trailer and (may_be_namesake or may_be_follower)
         # A similar plate decides nothing: it may be a misreading, or the next truck of a fleet.
         if (plate and not front) or (trailer and visit.seen.trailer and not rear):
             self.end_gap(is_same_vehicle=False)
-        elif rear is Relation.SAME or (front is Relation.SAME and not may_be_namesake):
+        elif rear is Relation.SAME or (front is Relation.SAME and not needs_rear):
             if visit.outcome == "interrupted":
                 self._resume()
             if visit.outcome is None:
