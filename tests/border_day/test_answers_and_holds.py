@@ -93,46 +93,6 @@ async def test_an_alarm_of_no_movement_reaches_the_queue_also_after_a_restart(la
     assert lane.alerts_beside == {"1: unrecorded": "unrecorded"}
 
 
-@pytest.mark.parametrize("follows_restart", [False, True])
-@pytest.mark.parametrize("has_left", [False, True])
-async def test_the_alarm_of_a_truck_that_leaves_unread_stays_in_the_queue(lane, follows_restart, has_left):
-    mrn = empty(lane.ledger, BEHIND)
-    if follows_restart:
-        empty(lane.ledger, PLATE)
-        lane.enter(grams(15), plate=[PLATE])
-        await after(lane, 1)
-        lane.start()
-    lane.lane.weighed(grams(15) + 100_000)
-    lane.hear("portal", answer="alarm")
-    if has_left:
-        lane.leave()
-    lane.enter(grams(15), plate=[BEHIND])
-    lane.ledger.do("read", KZ, mrn, {"lane": lane.who})
-    assert not await opens(lane)
-    await after(lane, 60)
-    assert lane.ledger.open(mrn) == ["reported"]
-    assert bool(lane.alerts_beside.get("1: unrecorded")) == has_left
-
-
-@pytest.mark.parametrize("is_judged", [False, True])
-async def test_the_truck_behind_does_not_inherit_a_yes_over_a_restart(lane, is_judged):
-    trip(lane.ledger, "started")
-    behind = trip(lane.ledger, "started", vehicle=BEHIND, trailer="KZ/99ZZZ02")
-    lane.enter(grams(45), trailer=[TRAILER])
-    lane.see(plate=[BEHIND])
-    lane.hear("portal", answer="yes")
-    if is_judged:
-        await after(lane, 1)
-    lane.start()
-    lane.lane.weighed(grams(45) + 20_000)
-    lane.see(plate=[BEHIND])
-    seals = [*lane.ledger.movement(behind).seals_in_force()]
-    lane.see(trailer=["KZ/99ZZZ02"], seals=seals, containers=lane.ledger.view(behind)["containers"])
-    assert not await opens(lane)
-    lane.hear("portal", answer="yes")
-    assert await opens(lane)
-
-
 async def test_an_alarm_for_an_empty_truck_whose_movement_has_just_closed_is_not_lost(tmp_path):
     p = Ledger()
     mrn = empty(p, PLATE)

@@ -121,7 +121,6 @@ class LaneCore:
         self._dispatch(event)
         for visit, cause in self.tracker.ended:
             notices.hand_over(lane, visit)
-            notices.keep_alarms_of_unread(lane, visit, is_replaced=cause is Event.REPLACED)
             if visit.plates or visit.counted_g:
                 where = "weighbridge" if cause is Event.SCALE_EMPTY else "lane"
                 who = visit.vehicle or "a vehicle"

@@ -160,16 +160,12 @@ def hand_over(lane: LaneContext, visit: Visit) -> None:
             notice.kind = "next"
             notice.subject = ""
             lane.log(f"no vehicle was identified, so the alarm of {notice.source} counts for the next one")
-
-
-def keep_alarms_of_unread(lane: LaneContext, visit: Visit, *, is_replaced: bool) -> None:
-    """Keep an alarm before the officers if its vehicle may have left unread, because the next one may be innocent."""
-    if not visit.is_sensed or (visit.plates and not visit.gap_ms):
-        return
-    for notice in [*lane.state.notices]:
-        is_newcomers = is_replaced and notice.heard_ms >= visit.gap_ms
-        if notice.kind == "next" and not is_newcomers:
-            add(lane, replace(notice, kind="unknown"))
+    may_be_unread = visit.gap_ms or not (visit.movement or visit.plates)
+    if visit.is_sensed and may_be_unread:
+        # The next truck may be innocent, so its finding must not take the alarm out of the officers' queue.
+        for notice in [*lane.state.notices]:
+            if notice.kind == "next":
+                add(lane, replace(notice, kind="unknown"))
 
 
 def _answers(lane: LaneContext, visit: Visit) -> list[Notice]:
@@ -197,6 +193,13 @@ def objection(lane: LaneContext, visit: Visit, stood_in_for: Collection[str] = (
     approved = (*systems_saying(lane, visit, YES), *stood_in_for)
     silent = [system for system in lane.rules.required if system not in approved]
     return Halt("no_approval", ", ".join(silent)) if silent else None
+
+
+def drop_approvals_before_gap(lane: LaneContext, visit: Visit) -> None:
+    """Forget each yes without a plate that may have been for an earlier truck."""
+    for answer in _answers(lane, visit):
+        if answer.what == YES and answer.kind == "visit" and answer.heard_ms <= visit.gap_ms:
+            lane.state.notices.remove(answer)
 
 
 def spend_approvals(lane: LaneContext, visit: Visit) -> None:

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import replace
 from typing import Final, cast
 
-from comity._api.bridge.lane.core.plates import Relation, fitting, has_province, plates_are_alike, plates_are_similar
+from comity._api.bridge.lane.core.plates import Relation, plates_are_alike, plates_are_similar
 from comity._api.bridge.lane.core.readings import (
     NONE,
     OCCUPIED,
@@ -183,15 +184,10 @@ class VisitTracker:
         trailer = read.as_reported(read.seen.trailer)
         front = visit.concerns(READING + plate)
         rear = max((visit.concerns(READING + trailer), *map(visit.concerns, read.seen.containers)))
-        may_be_namesake = has_province(visit.vehicle) and not has_province(plate)
-        # A plate that came after the trailer's, or is in doubt, may have been that of the truck behind.
-        is_doubted = (visit.plates and visit.plates[0].is_trailer) or visit.stop.why == "ambiguous"
-        may_be_follower = is_doubted and not fitting(plate, visit.identity.plates)
-        needs_rear = visit.seen.trailer and (may_be_namesake or may_be_follower)
         # A similar plate decides nothing: it may be a misreading, or the next truck of a fleet.
         if (plate and not front) or (trailer and visit.seen.trailer and not rear):
             self.end_gap(is_same_vehicle=False)
-        elif rear is Relation.SAME or (front is Relation.SAME and not needs_rear):
+        elif rear is Relation.SAME or visit.is_confirmed_by(plate, visit.identity.names):
             if visit.outcome == "interrupted":
                 self._resume()
             if visit.outcome is None:
@@ -199,6 +195,15 @@ class VisitTracker:
             elif visit.outcome == "diverted" and self.sensors.shows_vehicle:  # the sign may send it out again
                 visit.gap_ms = 0
                 self.has_moved = False
+
+    def confirm_by_record(self, names: Collection[str]) -> bool:
+        """End the waiting vehicle's gap if its front plate was read again, and this record links that to its rear."""
+        visit = cast(Visit, self._state.waiting)
+        plates = (read.as_reported(read.seen.vehicle) for read in self._after_gap)
+        if not visit.gap_ms or not any(visit.is_confirmed_by(plate, names) for plate in plates):
+            return False
+        self.end_gap(is_same_vehicle=True)
+        return True
 
     def end_gap(self, *, is_same_vehicle: bool, is_by_officer: bool = False) -> None:
         self._trusted_s = CLEARANCE_S if is_by_officer else _BLIND_S  # an officer cannot repeat it like a camera

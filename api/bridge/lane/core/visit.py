@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field, replace
 from typing import Final, Literal, NamedTuple, TypeVar
 
-from comity._api.bridge.lane.core.plates import Relation, compare, fitting
+from comity._api.bridge.lane.core.plates import Relation, compare, fitting, has_province
 from comity._api.bridge.lane.core.readings import INTACT, DeviceReading, LaneReadings, merge_readings
 from comity._api.protocol.lanes import MAX_PHOTOS_PER_VISIT
 
@@ -149,6 +149,22 @@ class Visit:
 
     def has_plate(self, reported: str) -> bool:
         return bool(reported) and self.concerns(READING + reported) >= Relation.LIKELY
+
+    def is_confirmed_by(self, plate: str, names: Collection[str]) -> bool:
+        """Return whether a front plate, read after a gap, shows that this vehicle is still there.
+
+        The plate may have been that of the truck behind all along. So if the rear was read, both ends must be among
+        `names`, the identifiers of one movement.
+        """
+        seen = self.seen
+        may_be_namesake = seen.trailer and has_province(self.vehicle) and not has_province(plate)
+        if may_be_namesake or self.concerns(READING + plate) is not Relation.SAME:
+            return False
+        if not (seen.trailer or seen.containers):
+            return True
+        has_trailer = any(fitting(reading.reported, names) for reading in self.plates if reading.is_trailer)
+        has_container = any(container in names for container in seen.containers)
+        return bool(fitting(plate, names)) and (has_trailer or has_container)
 
     def add(self, read: DeviceReading, now_ms: int, *, is_sealing: bool) -> None:
         """Add all but the mass. Every plate is kept, and `attribution` chooses among them."""
