@@ -83,7 +83,8 @@ _SCAN_PAUSE_S = 0.25
 _SAVE_EVERY_ENTRIES = 10_000
 _IDLE_S = 1.0
 _PROBE_UP_S = 30.0
-_PROBE_DOWN_S = (0.25, 10.0)  # the first and the longest pause
+# The first and the longest pause. After an outage, a reader may wait that much longer for a file.
+_PROBE_DOWN_S = (0.25, 2.0)
 _RETRY_MS = (1_000, 86_400_000)  # the shortest and the longest delay
 _GIVE_UP_MS = 30 * 86_400_000
 _NO_ROOM_PAUSE_S = 60.0

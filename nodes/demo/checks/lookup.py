@@ -17,19 +17,25 @@ from comity._nodes.demo.steps import CheckFailed, format_count, require
 async def check_lookups(run: DemoRun, running: RunningNetwork) -> None:
     """Check that each identifier of a movement finds it, at both gateways and on the command line."""
     with run.steps.step("find", "Every crossing is found from each of its identifiers, on both sides") as step:
-        count = 0
-        for story in run.script.crossings:
-            key = f"escort/{story.subject}"
-            for authority, client in running.readers.items():
-                found = [each async for each in client.find(story.subject, kind="mrn")]
-                # other records, such as a certificate, may match too
-                own = next(each for each in found if each["key"] == key)
-                asked = list(_identifiers(own["identifiers"]))
-                answers = await asyncio.gather(*(_keys(client, kind, text) for kind, text in asked))
-                for (kind, text), keys in zip(asked, answers, strict=True):
-                    require(key in keys, f"{authority}: {kind} {text} does not lead to {key}, but to {sorted(keys)}")
-                count += len(asked)
+        sides = (_find_crossings(run, authority, client) for authority, client in running.readers.items())
+        count = sum(await asyncio.gather(*sides))
         step.detail = f"{format_count(count, 'look-up')} of {format_count(len(run.script.crossings), 'crossing')}"
+
+
+async def _find_crossings(run: DemoRun, authority: str, client: AsyncClient) -> int:
+    """Look up every identifier at one gateway, and return how many there are."""
+    count = 0
+    for story in run.script.crossings:
+        key = f"escort/{story.subject}"
+        found = [each async for each in client.find(story.subject, kind="mrn")]
+        # other records, such as a certificate, may match too
+        own = next(each for each in found if each["key"] == key)
+        asked = list(_identifiers(own["identifiers"]))
+        answers = await asyncio.gather(*(_keys(client, kind, text) for kind, text in asked))
+        for (kind, text), keys in zip(asked, answers, strict=True):
+            require(key in keys, f"{authority}: {kind} {text} does not lead to {key}, but to {sorted(keys)}")
+        count += len(asked)
+    return count
 
 
 async def _keys(client: AsyncClient, kind: str, text: str) -> set[str]:
