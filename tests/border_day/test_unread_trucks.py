@@ -1,125 +1,150 @@
-"""A portal's answer stays with a truck whose front plate was not read, at either country's lane."""
+"""A portal's answer stays with a truck whose front plate was not read, at either country's lane.
 
-from dataclasses import dataclass
+In a story, truck A is on the scale and truck B is behind it. `A.trailer` is one reading, and `A` alone is all of them.
+"""
+
 from itertools import permutations
 
 import pytest
 
+from comity._api.bridge.lane.core.readings import weighing
+from tests.border_day.outage import PassGate, PassLedger
 from tests.border_day.post import ENTRY, EXIT, Gate, Ledger
-from tests.border_day.single_trucks import BEHIND, PLATE, TRAILER, after, drives_in, opens, trip
+from tests.border_day.single_trucks import BEHIND, PLATE, TRAILER, after, trip
 from tests.border_day.stopped_truck import BAY
 from tests.contracts.escort.v4.post_support import CN, KZ, box, grams
 
 FLEETS = {
-    "kazakh": ((PLATE, TRAILER), (BEHIND, "KZ/99ZZZ02")),
-    "chinese": (("CN/新G12345", "CN/新G4321挂"), ("CN/新A67890", "CN/新A9876挂")),
+    "kazakh": {"A": (PLATE, TRAILER), "B": (BEHIND, "KZ/99ZZZ02")},
+    "chinese": {"A": ("CN/新G12345", "CN/新G4321挂"), "B": ("CN/新A67890", "CN/新A9876挂")},
 }
-POSTS = {"bakhty": (EXIT, "started"), "baketu": (ENTRY, "offered")}
+GAPS = ("restart", "disconnect", "fall")
 
 
-@dataclass
-class Truck:
-    mrn: str
-    marks: dict
+class Queue:
+    def __init__(self, folder, post, fleet):
+        self.is_offline = post == "offline"
+        self.ledger = PassLedger() if self.is_offline else Ledger()
+        signs, milestone = (ENTRY, "offered") if post == "baketu" else (EXIT, "started")
+        gate = PassGate if self.is_offline else Gate
+        self.lane = gate(self.ledger, folder, signs, cameras="best", required=("portal",), side_exit=BAY)
+        self.mass_g = grams(45)
+        self.mrns = {}
+        self.marks = {}
+        for number, (name, (plate, trailer)) in enumerate(FLEETS[fleet].items(), 1):
+            containers = [box(number)]
+            self.mrns[name] = trip(self.ledger, milestone, vehicle=plate, trailer=trailer, containers=containers)
+            seals = [*self.ledger.movement(self.mrns[name]).seals_in_force()]
+            self.marks[name] = {"plate": [plate], "trailer": [trailer], "containers": containers, "seals": seals}
 
-    def show(self, lane, *parts):
-        for part in parts or self.marks:
-            lane.see(**{part: self.marks[part]})
+    async def play(self, story):
+        """Return whether the barrier has opened."""
+        if self.is_offline and not self.ledger.is_down:
+            await self.lane.renew()
+            await self.lane.work()
+            self.ledger.is_down = True
+        for word in [*story.split(), "+1", "+6"]:
+            self.ledger.now_ms += 20
+            await self._act(word)
+        return self.lane.barrier.opened > 0
+
+    async def _act(self, word):
+        lane = self.lane
+        match word.split("."):
+            case ["on"]:
+                self.mass_g += 20_000
+                lane.enter(self.mass_g)
+            case ["off"]:
+                lane.leave()
+            case ["yes" | "alarm"]:
+                lane.hear("portal", answer=word)
+            case ["restart"]:
+                lane.start()
+            case ["disconnect"]:
+                lane.lane.core.tracker.lose_scale()
+            case ["fall"]:
+                lane.take(weighing(grams(9), is_stable=False))
+            case ["aside"]:
+                await self.play("+12 +30")
+                assert lane.side_exit.opened == 1
+            case ["A" | "B" as name]:
+                lane.see(**self.marks[name])
+            case [name, "named"]:
+                marks = self.marks[name]
+                seen = {"lane": lane.who, "vehicle": marks["plate"][0], "trailer": marks["trailer"][0]}
+                self.ledger.do("read", CN if lane.side == "cn" else KZ, self.mrns[name], seen)
+            case [name, "misread"]:
+                lane.see(trailer=[self.marks[name]["trailer"][0].replace("4", "7")])
+            case [name, part]:
+                lane.see(**{part: self.marks[name][part]})
+            case _:
+                await after(lane, int(word))
 
 
-@pytest.fixture(params=POSTS)
+@pytest.fixture(params=["bakhty", "baketu"])
 def post(request):
-    return POSTS[request.param]
-
-
-@pytest.fixture
-def lane(tmp_path, post):
-    return Gate(Ledger(), tmp_path, post[0], cameras="best", required=("portal",), side_exit=BAY)
+    return request.param
 
 
 @pytest.fixture(params=FLEETS)
-def queue(request, lane, post):
-    trucks = []
-    for number, (plate, trailer) in enumerate(FLEETS[request.param], 1):
-        containers = [box(number)]
-        mrn = trip(lane.ledger, post[1], vehicle=plate, trailer=trailer, containers=containers)
-        seals = [*lane.ledger.movement(mrn).seals_in_force()]
-        trucks.append(Truck(mrn, {"plate": [plate], "trailer": [trailer], "containers": containers, "seals": seals}))
-    return trucks
+def queue(request, tmp_path, post):
+    return Queue(tmp_path, post, request.param)
 
 
-@pytest.mark.parametrize("is_judged", [False, True])
-@pytest.mark.parametrize("order", [*permutations(("plate", "trailer")), *permutations(("plate", "containers"))])
-async def test_the_truck_behind_does_not_inherit_a_yes_over_a_restart(lane, queue, order, is_judged):
-    first, behind = queue
-    lane.enter(grams(45))
-    for part in order:
-        (behind if part == "plate" else first).show(lane, part)
-    lane.hear("portal", answer="yes")
-    if is_judged:
-        await after(lane, 1)
-    lane.start()
-    lane.enter(grams(45) + 20_000)
-    for part in behind.marks:
-        behind.show(lane, part)
-        assert not await after(lane, 1)
-    assert not await after(lane, 5)
-    lane.hear("portal", answer="yes", plate=behind.marks["plate"][0])
-    assert await drives_in(lane, behind.mrn)
-    assert lane.ledger.open(first.mrn) == lane.ledger.open(behind.mrn) == []
+@pytest.mark.parametrize("post", ["bakhty", "baketu", "offline"])
+@pytest.mark.parametrize("fleet", FLEETS)
+@pytest.mark.parametrize("rear", ["A.trailer", "A.containers"])
+async def test_the_truck_behind_inherits_no_yes_in_any_order_of_readings(tmp_path_factory, post, fleet, rear):
+    for number, order in enumerate(permutations(("B.plate", "B.seals", rear, "+1"))):
+        story = f"off on {' '.join(order)} yes {GAPS[number % len(GAPS)]} on B"
+        queue = Queue(tmp_path_factory.mktemp("lane"), post, fleet)
+        assert not await queue.play(story), story
 
 
-async def test_naming_the_lane_does_not_pass_on_the_yes_of_an_unread_truck(lane, queue):
-    behind = queue[1]
-    lane.enter(grams(45))
-    lane.hear("portal", answer="yes")
-    await after(lane, 1)
-    lane.start()
-    lane.enter(grams(45) + 20_000)
-    behind.show(lane, "containers", "seals")
-    seen = {"lane": lane.who, "vehicle": behind.marks["plate"][0], "trailer": behind.marks["trailer"][0]}
-    lane.ledger.do("read", CN if lane.side == "cn" else KZ, behind.mrn, seen)
-    assert not await after(lane, 5)
-    lane.hear("portal", answer="yes")
-    assert await opens(lane)
+@pytest.mark.parametrize(
+    "story",
+    [
+        "off on B.plate A.trailer yes +1 restart on B",
+        "off on B.plate A.trailer yes +1 restart on B +1 fall on B",
+        "B.plate +6 on A.trailer yes restart on B.named +1 B",
+        "off on B.plate yes +1 disconnect A.trailer +5 on B",
+        "off on B.plate yes +1 restart on A.trailer restart on B",
+        "off on yes +1 restart on B.containers B.seals B.named",
+    ],
+)
+async def test_the_truck_behind_passes_only_on_its_own_yes(queue, story):
+    assert not await queue.play(story)
+    assert await queue.play("yes B.named")
 
 
-@pytest.mark.parametrize("part", ["plate", "trailer", "containers"])
-async def test_one_reading_keeps_the_yes_of_a_truck_that_has_stayed(lane, queue, part):
-    truck = queue[0]
-    lane.enter(grams(45), **truck.marks)
-    lane.hear("portal", answer="yes")
-    lane.start()
-    lane.enter(grams(45))
-    assert not await after(lane, 1)
-    truck.show(lane, part)
-    assert await opens(lane)
+@pytest.mark.parametrize("gap", GAPS)
+@pytest.mark.parametrize("reading", ["A.plate", "A.trailer", "A.containers"])
+async def test_one_reading_keeps_the_yes_of_a_truck_that_has_stayed(queue, gap, reading):
+    assert not await queue.play(f"off on A A.misread B.plate yes {gap} on")
+    assert await queue.play(reading)
 
 
-@pytest.mark.parametrize("way_out", ["backwards", "aside", "aside before the alarm", "after a restart", None])
-async def test_the_alarm_of_a_truck_that_leaves_unread_stays_in_the_queue(lane, queue, way_out):
-    first, behind = queue
+@pytest.mark.parametrize(
+    "story",
+    [
+        "on alarm off +15 on B",
+        "on alarm aside off +15 on B",
+        "on aside alarm off +15 on B",
+        "on +5 off +2 alarm +15 on B",
+        "on A +1 restart on alarm off +15 on B",
+        "on alarm +1 fall on B.containers B.seals B.named",
+        "on B.plate A.containers alarm +1 off +15 on B",
+        "on B.plate +1 alarm +1 A.trailer restart on B",
+    ],
+)
+async def test_the_alarm_of_a_truck_that_leaves_unread_stays_in_the_queue(queue, story):
+    assert not await queue.play(f"off {story} yes +60")
+    assert "reported" in queue.ledger.open(queue.mrns["B"])
+    assert queue.lane.alerts_beside["1: unrecorded"] == "unrecorded"
 
-    async def wait_for_side_exit():
-        for seconds in (12, 30, 5):
-            await after(lane, seconds)
-        assert lane.side_exit.opened == 1
 
-    if way_out == "after a restart":
-        lane.enter(grams(45), **first.marks)
-        await after(lane, 1)
-        lane.start()
-    lane.enter(grams(45) + 100_000)
-    if way_out == "aside before the alarm":
-        await wait_for_side_exit()
-    lane.hear("portal", answer="alarm")
-    if way_out == "aside":
-        await wait_for_side_exit()
-    if way_out:
-        lane.leave()
-        await after(lane, 15)
-    lane.enter(grams(45), **behind.marks)
-    assert not await opens(lane)
-    await after(lane, 60)
-    assert lane.ledger.open(behind.mrn) == ["reported"]
-    assert bool(lane.alerts_beside.get("1: unrecorded")) == bool(way_out)
+@pytest.mark.parametrize("story", ["on alarm A", "on A alarm +1 restart on A", "on A +1 alarm off +15 on B"])
+async def test_the_alarm_of_an_identified_truck_is_only_on_its_record(queue, story):
+    assert not await queue.play(f"off {story} +60")
+    assert [queue.ledger.open(mrn) for mrn in queue.mrns.values()] == [["reported"], []]
+    assert not queue.lane.alerts_beside.get("1: unrecorded")

@@ -76,11 +76,6 @@ def _named(lane: LaneContext, visit: Visit, views: Sequence[View]) -> View | Non
     return latest if is_current else None
 
 
-def confirm_after_gap(lane: LaneContext, views: Sequence[View]) -> bool:
-    """End a gap if a record shows that the same vehicle is there. Its newer readings must then be looked up first."""
-    return any(lane.tracker.confirm_by_record([text for _, text in identifiers_of(view)]) for view in views)
-
-
 def choose(lane: LaneContext, known: Sequence[View]) -> View | Halt | None:
     """Return the waiting vehicle's movement, or why there is doubt. Return None if no record fits."""
     visit = cast(Visit, lane.state.waiting)
@@ -90,9 +85,8 @@ def choose(lane: LaneContext, known: Sequence[View]) -> View | Halt | None:
     if visit.gap_ms:
         if named is None:
             return Halt("incomplete", missing=("vehicle",))
-        if named["mrn"] != visit.movement:
-            notices.drop_approvals_before_gap(lane, visit)
-        lane.tracker.end_gap(is_same_vehicle=named["mrn"] == visit.movement or not visit.plates, is_by_officer=True)
+        is_same_vehicle = named["mrn"] == visit.movement if visit.movement else not visit.plates
+        lane.tracker.end_gap(is_same_vehicle=is_same_vehicle, is_by_officer=True)
         visit = cast(Visit, lane.state.waiting)
     undecided = _complete_plates(lane, visit, known)
     best = best_matches(lane.rules, lane.terminal, views, {*identifiers_read(visit)}, visit.ticket, lane.now_ms)

@@ -8,11 +8,12 @@ reader has `required = true`, the lane signs no step and opens no barrier before
 - An answer with a `plate` is for that vehicle, and may come up to 30 minutes before it. One without is for the vehicle
   in the lane, so a system that stands further up the queue must send the plate.
 - Of `yes` and `no`, the latest counts. A `yes` opens the barrier once, and must fit this truck alone. Without a plate,
-  it does not count until the next truck has stopped on the scale, or the last one has been gone for ten seconds.
+  it does not count until the next truck has stopped on the scale, or the last one has been gone for ten seconds. After
+  [a gap](#a-visit), it counts only if each trailer and container read before is the movement's, or is read again.
 - `alarm` becomes the finding `reported`, even if the truck backs out. No later `yes` removes it. Like `no`, it also
   counts if its plate is one character off, and is no other open movement's. If it fits no open movement, it stops the
   truck in the lane. Without a plate, it counts for each truck that it may be about,
-  and for the next one if a vehicle leaves unread. It is then in the officers' queue as well.
+  and for the next one if a vehicle leaves unread. If its truck is in doubt, it is in the officers' queue as well.
 - Silence is no yes. From `escort` 8 on, an officer can stand in for a silent system, or for one whose alarm has been
   answered or fits no open movement: `comity movement read MRN --lane TERMINAL --stands-in-for NAME`. That counts for
   ten minutes.
@@ -105,8 +106,17 @@ def _take_unnamed_answer(lane: LaneContext, notice: Notice) -> None:
         state.notices = [other for other in state.notices if (other.source, other.what) != (notice.source, YES)]
     elif notice.what == ALARM and is_unclear:
         add(lane, replace(notice, kind="next", subject=""))
+        _keep_in_queue(lane, notice)
     for visit in filter(None, visits):
-        add(lane, replace(notice, kind="visit", subject=visit.name))
+        add(lane, replace(notice, kind="visit", subject=visit.name, gaps_ended=visit.gaps_ended))
+
+
+def _keep_in_queue(lane: LaneContext, alarm: Notice) -> None:
+    """Show an alarm to the officers even after it is on a record, because that may be the wrong truck's."""
+    shown = (notice for notice in lane.state.notices if notice.kind == "unknown" and notice.source == alarm.source)
+    heard_ms = alarm.heard_ms or lane.now_ms
+    if all(notice.heard_ms < heard_ms for notice in shown):
+        add(lane, Notice("unknown", "", ALARM, alarm.source, heard_ms))
 
 
 def plates_of_alarm(lane: LaneContext, alarm: Notice) -> list[str]:
@@ -136,6 +146,8 @@ def claim_for(lane: LaneContext, visit: Visit) -> None:
         is_named = notice.kind == "plate" and notice.what == ALARM and visit.vehicle in plates_of_alarm(lane, notice)
         if is_named or (relation and notice.what == ALARM):
             claim(lane, notice, visit.movement)
+            if notice.kind == "visit" and (visit.was_unread or visit.foreign_rears(lane.in_use.plates)):
+                _keep_in_queue(lane, notice)
         elif is_present and notice.heard_during == visit.name and not plates_of_alarm(lane, notice):
             notice.heard_during = ""
             add(lane, Notice("mrn", visit.movement, ALARM, notice.source))
@@ -151,6 +163,8 @@ def hand_over(lane: LaneContext, visit: Visit) -> None:
     for notice in [*lane.state.notices]:
         if notice.subject != visit.name or notice.what == YES or notice.claimed_by:
             continue
+        if notice.what == ALARM:  # the truck was not identified, so a plate may be that of the truck behind
+            _keep_in_queue(lane, notice)
         if visit.movement or visit.plates:
             notice.kind = "plate"
             notice.subject = READING + (visit.vehicle if visit.movement else visit.plates[0].reported)
@@ -160,12 +174,6 @@ def hand_over(lane: LaneContext, visit: Visit) -> None:
             notice.kind = "next"
             notice.subject = ""
             lane.log(f"no vehicle was identified, so the alarm of {notice.source} counts for the next one")
-    may_be_unread = visit.gap_ms or not (visit.movement or visit.plates)
-    if visit.is_sensed and may_be_unread:
-        # The next truck may be innocent, so its finding must not take the alarm out of the officers' queue.
-        for notice in [*lane.state.notices]:
-            if notice.kind == "next":
-                add(lane, replace(notice, kind="unknown"))
 
 
 def _answers(lane: LaneContext, visit: Visit) -> list[Notice]:
@@ -176,8 +184,16 @@ def _answers(lane: LaneContext, visit: Visit) -> list[Notice]:
 
 def systems_saying(lane: LaneContext, visit: Visit, what: str) -> list[str]:
     """Return the required systems whose latest answer for this truck is `what`."""
-    latest = {answer.source: answer.what for answer in _answers(lane, visit)}
-    return [system for system in lane.rules.required if latest.get(system) == what]
+    latest = {answer.source: answer for answer in _answers(lane, visit)}
+    answers = (latest[system] for system in lane.rules.required if system in latest)
+    return [answer.source for answer in answers if answer.what == what and not _may_be_inherited(lane, visit, answer)]
+
+
+def _may_be_inherited(lane: LaneContext, visit: Visit, answer: Notice) -> bool:
+    """Return whether this is a yes for a truck that may have left during a gap."""
+    if answer.what != YES or answer.kind != "visit" or answer.gaps_ended == visit.gaps_ended:
+        return False
+    return visit.was_unread or not all(visit.rears[text] for text in visit.foreign_rears(lane.in_use.plates))
 
 
 def objection(lane: LaneContext, visit: Visit, stood_in_for: Collection[str] = ()) -> Halt | None:
@@ -193,13 +209,6 @@ def objection(lane: LaneContext, visit: Visit, stood_in_for: Collection[str] = (
     approved = (*systems_saying(lane, visit, YES), *stood_in_for)
     silent = [system for system in lane.rules.required if system not in approved]
     return Halt("no_approval", ", ".join(silent)) if silent else None
-
-
-def drop_approvals_before_gap(lane: LaneContext, visit: Visit) -> None:
-    """Forget each yes without a plate that may have been for an earlier truck."""
-    for answer in _answers(lane, visit):
-        if answer.what == YES and answer.kind == "visit" and answer.heard_ms <= visit.gap_ms:
-            lane.state.notices.remove(answer)
 
 
 def spend_approvals(lane: LaneContext, visit: Visit) -> None:

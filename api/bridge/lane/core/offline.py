@@ -30,7 +30,7 @@ from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.decisions import Case, Decision, not_ready
 from comity._api.bridge.lane.core.events import Action, KnownPass, LogPassage, Passes, Sign
 from comity._api.bridge.lane.core.holds import halt_by_officer
-from comity._api.bridge.lane.core.matching import NOTHING_READ, choose, confirm_after_gap, identify
+from comity._api.bridge.lane.core.matching import NOTHING_READ, choose, identify
 from comity._api.bridge.lane.core.movement_status import (
     READ,
     MovementStatus,
@@ -64,10 +64,7 @@ def decide(lane: LaneContext, visit: Visit, passes: Sequence[KnownPass], shown_f
     """Find the truck among the passes, by the rule that finds it on the ledger, and judge it."""
     if not visit.shows_vehicle:
         return NOTHING_READ
-    views = [movement_view(record_of(known.facts)) for known in passes]
-    if confirm_after_gap(lane, views):
-        return None
-    view = choose(lane, views)
+    view = choose(lane, [movement_view(record_of(known.facts)) for known in passes])
     if view is None:
         return Halt("bad_pass", shown_fault) if shown_fault else Halt("no_pass", missing=("pass",))
     if isinstance(view, Halt):

@@ -19,13 +19,7 @@ from comity._api.bridge.lane.core.identification import (
     plates_of,
     stood_in_for,
 )
-from comity._api.bridge.lane.core.matching import (
-    NOTHING_READ,
-    choose,
-    choose_by_plate,
-    confirm_after_gap,
-    identifiers_to_look_up,
-)
+from comity._api.bridge.lane.core.matching import NOTHING_READ, choose, choose_by_plate, identifiers_to_look_up
 from comity._api.bridge.lane.core.movement_status import MovementStatus, has_passed_lane
 from comity._api.bridge.lane.core.visit import READING, Visit
 
@@ -88,8 +82,7 @@ class OnlineJudge:
 
     def take_records(self, visit: Visit, found: Found) -> Decision:
         lane = self._lane
-        confirm_after_gap(lane, found.views)
-        if visit is not lane.state.waiting or self._is_outdated(visit):
+        if self._is_outdated(visit):
             return None
         is_current = any(is_expected(lane.rules, view) or has_ticket(view, visit.ticket) for view in found.views)
         if lane.has_clearances and not found.request.identifiers and not is_current:

@@ -4,7 +4,8 @@
 
 The lane corrects nothing. It reports an empty deck that shows 100 kg or more, a load of under 2 t, which it takes for
 no vehicle, and a `presence` sensor that contradicts the scale. It also reports a scale that has not moved although the
-next truck is known to stand on it. Have that truck drive off and on again.
+next truck is known to stand on it, as after a sensor has said `none` for a second. Have that truck drive off and on
+again.
 """
 
 from __future__ import annotations
@@ -39,6 +40,7 @@ class Sensors:
     stable: StableMass | None = None
     residual_g: int = 0
     changed_ms: int = 0
+    lowest_g: int | None = None  # the lowest load since `presence` last changed
 
     @property
     def is_occupied(self) -> bool:
@@ -47,6 +49,15 @@ class Sensors:
     @property
     def shows_vehicle(self) -> bool:
         return self.is_occupied if self.load_g is None else self.load_g > 0
+
+    @property
+    def has_load_risen(self) -> bool:
+        return self.lowest_g is not None and (self.load_g or 0) - self.lowest_g >= AXLE_G
+
+    def sense(self, presence: str, now_ms: int) -> None:
+        self.presence = presence
+        self.changed_ms = now_ms
+        self.lowest_g = self.load_g
 
     def weigh(self, read: DeviceReading, now_ms: int, *, is_net: bool) -> int:
         """Take a scale's message, and return the load."""
@@ -66,6 +77,7 @@ class Sensors:
         if bool(load_g) != bool(self.load_g):
             self.changed_ms = now_ms
         self.load_g = load_g
+        self.lowest_g = load_g if self.lowest_g is None else min(self.lowest_g, load_g)
         return load_g
 
     def contradict(self, now_ms: int) -> bool:

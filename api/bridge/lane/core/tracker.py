@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
 from dataclasses import replace
 from typing import Final, cast
 
-from comity._api.bridge.lane.core.plates import Relation, plates_are_alike, plates_are_similar
+from comity._api.bridge.lane.core.plates import Relation, has_province, plates_are_alike, plates_are_similar
 from comity._api.bridge.lane.core.readings import (
     NONE,
     OCCUPIED,
@@ -174,20 +173,22 @@ class VisitTracker:
         self._after_gap = []
         self._vouched = None
         if (front := self.front) is not None:
-            front.gap_ms = self.now_ms
+            front.begin_gap(self.now_ms)
 
     def _identify_after_gap(self, visit: Visit, read: DeviceReading) -> None:
         """Keep a reading apart until a camera shows whether this is still the same vehicle."""
         if read not in self._after_gap:
             self._after_gap = [*self._after_gap, read][-MAX_IDENTIFIERS:]
+        visit.note_rear(read)
         plate = read.as_reported(read.seen.vehicle)
         trailer = read.as_reported(read.seen.trailer)
         front = visit.concerns(READING + plate)
         rear = max((visit.concerns(READING + trailer), *map(visit.concerns, read.seen.containers)))
+        may_be_namesake = has_province(visit.vehicle) and not has_province(plate) and visit.seen.trailer
         # A similar plate decides nothing: it may be a misreading, or the next truck of a fleet.
         if (plate and not front) or (trailer and visit.seen.trailer and not rear):
             self.end_gap(is_same_vehicle=False)
-        elif rear is Relation.SAME or visit.is_confirmed_by(plate, visit.identity.names):
+        elif rear is Relation.SAME or (front is Relation.SAME and not may_be_namesake):
             if visit.outcome == "interrupted":
                 self._resume()
             if visit.outcome is None:
@@ -196,15 +197,6 @@ class VisitTracker:
                 visit.gap_ms = 0
                 self.has_moved = False
 
-    def confirm_by_record(self, names: Collection[str]) -> bool:
-        """End the waiting vehicle's gap if its front plate was read again, and this record links that to its rear."""
-        visit = cast(Visit, self._state.waiting)
-        plates = (read.as_reported(read.seen.vehicle) for read in self._after_gap)
-        if not visit.gap_ms or not any(visit.is_confirmed_by(plate, names) for plate in plates):
-            return False
-        self.end_gap(is_same_vehicle=True)
-        return True
-
     def end_gap(self, *, is_same_vehicle: bool, is_by_officer: bool = False) -> None:
         self._trusted_s = CLEARANCE_S if is_by_officer else _BLIND_S  # an officer cannot repeat it like a camera
         earlier = cast(Visit, self.front)
@@ -212,6 +204,7 @@ class VisitTracker:
         self._after_gap = []
         if is_same_vehicle:
             earlier.gap_ms = 0
+            earlier.gaps_ended += 1
             earlier.seen_ms = self.now_ms
         else:
             self._fire(Event.REPLACED)
@@ -247,8 +240,7 @@ class VisitTracker:
         )
         if presence == PARTIAL and has_stood and self.front is self._state.waiting and self._rules.weighed_until_open:
             self.require_reading()
-        sensors.presence = presence
-        sensors.changed_ms = self.now_ms
+        sensors.sense(presence, self.now_ms)
         self._vouched = None
         self.has_moved |= presence in (NONE, PARTIAL)
         if before in (PARTIAL, SEVERAL):
@@ -269,7 +261,7 @@ class VisitTracker:
         if sensors.presence == NONE:
             is_gap = presence == PARTIAL or self._has_lasted(sensors.changed_ms, _FLICKER_S)
             # A load that has just risen is the next vehicle's, which the sensor has reported late.
-            is_empty = (is_gap and state.position in _OFF_SCALE) or sensors.contradict(self.now_ms)
+            is_empty = (is_gap and not sensors.has_load_risen) or sensors.contradict(self.now_ms)
             if self._may_flicker and not is_gap:
                 state.used_mass = None
         else:
@@ -463,6 +455,7 @@ class VisitTracker:
             case Effect.BEGIN:
                 state.waiting = self._new_visit()
             case Effect.ADD:
+                visit.note_rear(read)
                 visit.add(read, self.now_ms, is_sealing="seal" in self._rules.signs)
             case Effect.END:
                 state.waiting = None

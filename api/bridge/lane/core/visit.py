@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field, replace
 from typing import Final, Literal, NamedTuple, TypeVar
 
-from comity._api.bridge.lane.core.plates import Relation, compare, fitting, has_province
+from comity._api.bridge.lane.core.plates import Relation, compare, fitting, plates_are_alike
 from comity._api.bridge.lane.core.readings import INTACT, DeviceReading, LaneReadings, merge_readings
 from comity._api.protocol.lanes import MAX_PHOTOS_PER_VISIT
 
@@ -92,6 +92,10 @@ class Visit:
     is_sensed: bool = False  # whether a scale or a loop has shown it
     next_in_queue: str = ""  # the plate that was read behind the vehicle before this one
     gap_ms: int = 0  # since when another vehicle may have taken its place; 0 once it has been read again
+    gaps_ended: int = 0  # how often it was taken for the same vehicle after a gap
+    was_unread: bool = False  # whether a gap began while nothing showed which vehicle this is
+    # Each trailer's plate and container that a camera has reported, and whether it has since the last gap began.
+    rears: dict[str, bool] = field(default_factory=dict)
     arrival: Literal["seen", "unseen", "in another's place"] = "seen"
     outcome: Outcome | None = None  # None while it waits
     released_ms: int = 0  # the time of the outcome
@@ -150,21 +154,27 @@ class Visit:
     def has_plate(self, reported: str) -> bool:
         return bool(reported) and self.concerns(READING + reported) >= Relation.LIKELY
 
-    def is_confirmed_by(self, plate: str, names: Collection[str]) -> bool:
-        """Return whether a front plate, read after a gap, shows that this vehicle is still there.
+    def foreign_rears(self, in_use: Collection[str]) -> list[str]:
+        """Return the trailers and containers that were read, and are not the movement's.
 
-        The plate may have been that of the truck behind all along. So if the rear was read, both ends must be among
-        `names`, the identifiers of one movement.
+        The front camera and the radios also reach the truck behind, so only these show whose load was in the lane.
         """
-        seen = self.seen
-        may_be_namesake = seen.trailer and has_province(self.vehicle) and not has_province(plate)
-        if may_be_namesake or self.concerns(READING + plate) is not Relation.SAME:
-            return False
-        if not (seen.trailer or seen.containers):
-            return True
-        has_trailer = any(fitting(reading.reported, names) for reading in self.plates if reading.is_trailer)
-        has_container = any(container in names for container in seen.containers)
-        return bool(fitting(plate, names)) and (has_trailer or has_container)
+        own = self.identity.plates
+
+        def is_own(text: str) -> bool:
+            is_misread = any(plates_are_alike(text, plate) for plate in own) and not fitting(text, in_use)
+            return text in self.identity.names or bool(fitting(text, own)) or is_misread
+
+        return [text for text in self.rears if not is_own(text)]
+
+    def note_rear(self, read: DeviceReading) -> None:
+        texts = filter(None, (read.as_reported(read.seen.trailer), *read.seen.containers))
+        self.rears = dict(_bounded((self.rears | dict.fromkeys(texts, True)).items()))
+
+    def begin_gap(self, now_ms: int) -> None:
+        self.gap_ms = now_ms
+        self.was_unread |= not (self.plates or self.rears or self.movement)
+        self.rears = dict.fromkeys(self.rears, False)
 
     def add(self, read: DeviceReading, now_ms: int, *, is_sealing: bool) -> None:
         """Add all but the mass. Every plate is kept, and `attribution` chooses among them."""

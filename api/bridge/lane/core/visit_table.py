@@ -9,9 +9,9 @@ A visit is one vehicle's stay in the lane. All that is read while one load is on
   a longer pause half on the scale is taken for the truck's mass, and so is the next truck's front axle.
 - **A mass counts for one visit.** The scale must move before it counts for another, even after a disconnection or an
   officer's word. Under a departing truck, or while a sensor says `none`, a stable step of up to 60 kg is no movement.
-- **A mass is no identity.** After a restart, a disconnection of the scale, or a fall of the load by 2 t, the lane fires
-  its `trigger`. It signs and opens nothing until a camera has read the truck again, or an officer has named the lane.
-  If its rear was read before, the front plate is enough only where one movement has both.
+- **A mass is no identity.** A restart, a disconnection of the scale, or a fall of the load by 2 t is a gap. The lane
+  fires its `trigger`, and signs and opens nothing until a camera has read the truck again, or an officer has named the
+  lane.
 - **A close follower** is weighed although the scale never shows zero, once the load has fallen and risen again by 2 t.
   If it has only fallen, a sensor or an officer must confirm that this is the next truck.
 - **The departure ends a visit**: the scale is empty, or a sensor says `none`. Where neither watches the vehicle, it has

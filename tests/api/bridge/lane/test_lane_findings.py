@@ -99,7 +99,6 @@ async def test_tare_and_trailer_are_signed_where_the_contract_takes_them(tmp_pat
     gate.see((REAR, {"plate": "12ABC02"}))
     gate.lane.weighed(c.MASS, 1000)
     gate.restart()
-    gate.see((REAR, {"plate": "12ABC02"}))  # the record names no trailer, so the front plate does not confirm it
     await gate.go()
     assert link.said == ["offer"]
     if version == 4:
