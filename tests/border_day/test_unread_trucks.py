@@ -56,7 +56,7 @@ class Queue:
                 lane.enter(self.mass_g)
             case ["off"]:
                 lane.leave()
-            case ["yes" | "alarm"]:
+            case ["yes" | "no" | "alarm"]:
                 lane.hear("portal", answer=word)
             case ["restart"]:
                 lane.start()
@@ -69,6 +69,8 @@ class Queue:
                 assert lane.side_exit.opened == 1
             case ["A" | "B" as name]:
                 lane.see(**self.marks[name])
+            case [name, "yes"]:
+                lane.hear("portal", answer="yes", plate=self.marks[name]["plate"][0])
             case [name, "named"]:
                 marks = self.marks[name]
                 seen = {"lane": lane.who, "vehicle": marks["plate"][0], "trailer": marks["trailer"][0]}
@@ -106,6 +108,7 @@ async def test_the_truck_behind_inherits_no_yes_in_any_order_of_readings(tmp_pat
     [
         "off on B.plate A.trailer yes +1 restart on B",
         "off on B.plate A.trailer yes +1 restart on B +1 fall on B",
+        "off on B.plate A.plate yes +1 restart on B",
         "B.plate +6 on A.trailer yes restart on B.named +1 B",
         "off on B.plate yes +1 disconnect A.trailer +5 on B",
         "off on B.plate yes +1 restart on A.trailer restart on B",
@@ -115,6 +118,22 @@ async def test_the_truck_behind_inherits_no_yes_in_any_order_of_readings(tmp_pat
 async def test_the_truck_behind_passes_only_on_its_own_yes(queue, story):
     assert not await queue.play(story)
     assert await queue.play("yes B.named")
+
+
+@pytest.mark.parametrize("story", ["no +6 restart", "no off +12", "B.plate A.trailer no +1 off +12"])
+async def test_a_no_for_an_unread_truck_takes_back_its_yes(queue, story):
+    assert not await queue.play(f"A.yes off on {story} on A")
+    assert await queue.play("A.yes")
+
+
+async def test_a_truck_that_was_unread_at_first_keeps_a_later_yes(queue):
+    assert await queue.play("off on restart on A.named +1 A yes restart on A")
+
+
+@pytest.mark.parametrize("reading", ["A", "A.plate", "A.trailer"])
+async def test_an_alarm_reaches_its_truck_after_the_truck_behind_has_got_it(queue, reading):
+    assert not await queue.play(f"off on B.plate +1 alarm +1 {reading} +6 off +15 +3600 on A yes")
+    assert queue.ledger.open(queue.mrns["A"]) == ["reported"]
 
 
 @pytest.mark.parametrize("gap", GAPS)
@@ -134,6 +153,7 @@ async def test_one_reading_keeps_the_yes_of_a_truck_that_has_stayed(queue, gap, 
         "on A +1 restart on alarm off +15 on B",
         "on alarm +1 fall on B.containers B.seals B.named",
         "on B.plate A.containers alarm +1 off +15 on B",
+        "on alarm B.plate +1 off +15 on B",
         "on B.plate +1 alarm +1 A.trailer restart on B",
     ],
 )
@@ -143,7 +163,7 @@ async def test_the_alarm_of_a_truck_that_leaves_unread_stays_in_the_queue(queue,
     assert queue.lane.alerts_beside["1: unrecorded"] == "unrecorded"
 
 
-@pytest.mark.parametrize("story", ["on alarm A", "on A alarm +1 restart on A", "on A +1 alarm off +15 on B"])
+@pytest.mark.parametrize("story", ["on alarm A.plate +1 A", "on A alarm +1 restart on A", "on A +1 alarm off +15 on B"])
 async def test_the_alarm_of_an_identified_truck_is_only_on_its_record(queue, story):
     assert not await queue.play(f"off {story} +60")
     assert [queue.ledger.open(mrn) for mrn in queue.mrns.values()] == [["reported"], []]

@@ -10,6 +10,7 @@ reader has `required = true`, the lane signs no step and opens no barrier before
 - Of `yes` and `no`, the latest counts. A `yes` opens the barrier once, and must fit this truck alone. Without a plate,
   it does not count until the next truck has stopped on the scale, or the last one has been gone for ten seconds. After
   [a gap](#a-visit), it counts only if each trailer and container read before is the movement's, or is read again.
+  A `no` without a plate takes back every earlier `yes` of its system.
 - `alarm` becomes the finding `reported`, even if the truck backs out. No later `yes` removes it. Like `no`, it also
   counts if its plate is one character off, and is no other open movement's. If it fits no open movement, it stops the
   truck in the lane. Without a plate, it counts for each truck that it may be about,
@@ -28,7 +29,7 @@ from typing import Final
 
 from comity._api.bridge.alerts import Halt
 from comity._api.bridge.lane.core.context import LaneContext
-from comity._api.bridge.lane.core.plates import Relation, fitting, is_part_of, plates_are_alike
+from comity._api.bridge.lane.core.plates import Relation, fitting, may_be_misread
 from comity._api.bridge.lane.core.readings import ALARM, NO, YES, DeviceReading, LaneReadings
 from comity._api.bridge.lane.core.state import Notice
 from comity._api.bridge.lane.core.visit import READING, Visit
@@ -102,7 +103,7 @@ def _take_unnamed_answer(lane: LaneContext, notice: Notice) -> None:
     is_unclear = state.waiting is None or state.waiting.gap_ms or state.is_opening
     if notice.what == YES and is_between:
         visits = [state.departed] if state.position is State.LEAVING else []
-    elif notice.what == NO and (is_between or is_unclear):  # it may take back the yes of any vehicle in the queue
+    elif notice.what == NO:  # it may take back the yes of any vehicle in the queue
         state.notices = [other for other in state.notices if (other.source, other.what) != (notice.source, YES)]
     elif notice.what == ALARM and is_unclear:
         add(lane, replace(notice, kind="next", subject=""))
@@ -123,9 +124,7 @@ def plates_of_alarm(lane: LaneContext, alarm: Notice) -> list[str]:
     """Return the plates of the open movements that an alarm names, or else those that it nearly names."""
     text = alarm.subject.removeprefix(READING)
     in_use = lane.in_use.plates
-    return sorted(
-        fitting(text, in_use) or (plate for plate in in_use if plates_are_alike(text, plate) or is_part_of(text, plate))
-    )
+    return sorted(fitting(text, in_use) or (plate for plate in in_use if may_be_misread(text, plate)))
 
 
 def claim(lane: LaneContext, alarm: Notice, mrn: str) -> None:
@@ -146,7 +145,7 @@ def claim_for(lane: LaneContext, visit: Visit) -> None:
         is_named = notice.kind == "plate" and notice.what == ALARM and visit.vehicle in plates_of_alarm(lane, notice)
         if is_named or (relation and notice.what == ALARM):
             claim(lane, notice, visit.movement)
-            if notice.kind == "visit" and (visit.was_unread or visit.foreign_rears(lane.in_use.plates)):
+            if notice.kind == "visit" and _may_be_misidentified(lane, visit):
                 _keep_in_queue(lane, notice)
         elif is_present and notice.heard_during == visit.name and not plates_of_alarm(lane, notice):
             notice.heard_during = ""
@@ -156,14 +155,21 @@ def claim_for(lane: LaneContext, visit: Visit) -> None:
             notice.subject = visit.movement
 
 
+def _may_be_misidentified(lane: LaneContext, visit: Visit) -> bool:
+    is_trailer_expected = lane.rules.reads_trailers and len(visit.identity.plates) > 1
+    has_left_unconfirmed = is_trailer_expected and not visit.rears and visit is not lane.state.waiting
+    return has_left_unconfirmed or visit.last_unread_gap > 0 or bool(visit.foreign_rears(lane.in_use.plates))
+
+
 def hand_over(lane: LaneContext, visit: Visit) -> None:
     """Keep what speaks against a truck that leaves, under a name by which it will be known again."""
     if visit.movement:
         claim_for(lane, visit)
     for notice in [*lane.state.notices]:
-        if notice.subject != visit.name or notice.what == YES or notice.claimed_by:
+        if notice.subject != visit.name or notice.what == YES or (notice.claimed_by and visit.movement):
             continue
         if notice.what == ALARM:  # the truck was not identified, so a plate may be that of the truck behind
+            notice.claimed_by = ()
             _keep_in_queue(lane, notice)
         if visit.movement or visit.plates:
             notice.kind = "plate"
@@ -191,9 +197,10 @@ def systems_saying(lane: LaneContext, visit: Visit, what: str) -> list[str]:
 
 def _may_be_inherited(lane: LaneContext, visit: Visit, answer: Notice) -> bool:
     """Return whether this is a yes for a truck that may have left during a gap."""
-    if answer.what != YES or answer.kind != "visit" or answer.gaps_ended == visit.gaps_ended:
+    if answer.what != YES or answer.gaps_ended is None or answer.gaps_ended == visit.gaps_ended:
         return False
-    return visit.was_unread or not all(visit.rears[text] for text in visit.foreign_rears(lane.in_use.plates))
+    was_unread = answer.gaps_ended < visit.last_unread_gap
+    return was_unread or not all(visit.rears[text] for text in visit.foreign_rears(lane.in_use.plates))
 
 
 def objection(lane: LaneContext, visit: Visit, stood_in_for: Collection[str] = ()) -> Halt | None:

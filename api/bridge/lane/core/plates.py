@@ -90,3 +90,8 @@ def plates_are_similar(one: str, other: str) -> bool:
 def plates_are_alike(one: str, other: str) -> bool:
     """Return whether two plates are similar, or differ in any one character."""
     return compare(one, other) >= Relation.NEAR
+
+
+def may_be_misread(reading: str, plate: str) -> bool:
+    """Return whether a reading may be this plate with a wrong character, or with an end cut off."""
+    return plates_are_alike(reading, plate) or is_part_of(reading, plate)

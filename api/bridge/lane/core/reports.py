@@ -144,4 +144,4 @@ def alert(lane: LaneContext) -> LaneAlert | None:
     for notice in shown:
         subject = "" if notice.kind == "visit" else notice.subject.removeprefix(READING)
         texts.append(f"{notice.source or notice.kind}: {notice.what} {subject}".strip())
-    return LaneAlert(shown[0].heard_ms, "unrecorded", ", ".join(texts), "", ())
+    return LaneAlert(shown[0].heard_ms, "unrecorded", ", ".join(dict.fromkeys(texts)), "", ())

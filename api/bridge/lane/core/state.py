@@ -27,7 +27,7 @@ class Notice:
     blocked_s: int = 0
     claimed_by: tuple[str, ...] = ()  # the movements that have got a copy of this alarm
     heard_during: str = ""  # the visit that an alarm stops if its plate fits no open movement
-    gaps_ended: int = 0  # that of its visit, when it was heard
+    gaps_ended: int | None = None  # for an answer without a plate, that of its visit when it was heard
     is_signed: bool = False
     looked_up_ms: int = 0
     unrecorded_ms: int = 0  # since when the officers are told that it is on no record

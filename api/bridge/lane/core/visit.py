@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field, replace
 from typing import Final, Literal, NamedTuple, TypeVar
 
-from comity._api.bridge.lane.core.plates import Relation, compare, fitting, plates_are_alike
+from comity._api.bridge.lane.core.plates import Relation, compare, fitting, may_be_misread, plates_are_alike
 from comity._api.bridge.lane.core.readings import INTACT, DeviceReading, LaneReadings, merge_readings
 from comity._api.protocol.lanes import MAX_PHOTOS_PER_VISIT
 
@@ -93,7 +93,7 @@ class Visit:
     next_in_queue: str = ""  # the plate that was read behind the vehicle before this one
     gap_ms: int = 0  # since when another vehicle may have taken its place; 0 once it has been read again
     gaps_ended: int = 0  # how often it was taken for the same vehicle after a gap
-    was_unread: bool = False  # whether a gap began while nothing showed which vehicle this is
+    last_unread_gap: int = 0  # the number of the last gap that began while nothing showed which vehicle this is
     # Each trailer's plate and container that a camera has reported, and whether it has since the last gap began.
     rears: dict[str, bool] = field(default_factory=dict)
     arrival: Literal["seen", "unseen", "in another's place"] = "seen"
@@ -162,7 +162,7 @@ class Visit:
         own = self.identity.plates
 
         def is_own(text: str) -> bool:
-            is_misread = any(plates_are_alike(text, plate) for plate in own) and not fitting(text, in_use)
+            is_misread = any(may_be_misread(text, plate) for plate in own) and not fitting(text, in_use)
             return text in self.identity.names or bool(fitting(text, own)) or is_misread
 
         return [text for text in self.rears if not is_own(text)]
@@ -173,7 +173,10 @@ class Visit:
 
     def begin_gap(self, now_ms: int) -> None:
         self.gap_ms = now_ms
-        self.was_unread |= not (self.plates or self.rears or self.movement)
+        fronts = self.front_plates
+        has_one_front = fronts and all(plates_are_alike(plate, fronts[0]) for plate in fronts)
+        if not (has_one_front or self.rears or self.movement):
+            self.last_unread_gap = self.gaps_ended + 1
         self.rears = dict.fromkeys(self.rears, False)
 
     def add(self, read: DeviceReading, now_ms: int, *, is_sealing: bool) -> None:
