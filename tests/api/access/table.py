@@ -128,6 +128,12 @@ async def found_in(gateway: GatewayProbe, question: Question | Call, token: str)
         if code is not grpc.StatusCode.OK or _is_unknown(written):
             return None
         return frozenset(question.found(written) if question.found else ())
+    if question.path.endswith(LANE_PHOTO):  # it is there only while its lane reports it
+        lane_token = gateway.token(s.GATE)
+        await gateway.ask(
+            "PUT", "/v1/lanes/status", lane_token, json.dumps(status_of(s.MRN)).encode(), "application/json"
+        )
+        await gateway.ask("PUT", question.path, lane_token, JPEG, "image/jpeg")
     answer: Answer = await gateway.ask(question.method, question.path, token, question.body, question.media_type)
     if answer.status in REFUSED:
         return None
@@ -159,10 +165,6 @@ async def _line(gateway: GatewayProbe, side: str, question: Question | Call, wha
 
     async def answered(person: str) -> frozenset[str] | None:
         who = _seen_from(side, person)
-        if getattr(question, "path", "").endswith(LANE_PHOTO):  # it is there only while its lane reports it
-            token, status = gateway.token(s.GATE), json.dumps(status_of(s.MRN)).encode()
-            await gateway.ask("PUT", "/v1/lanes/status", token, status, "application/json")
-            await gateway.ask("PUT", question.path, token, JPEG, "image/jpeg")
         return await found_in(gateway, question, gateway.token(who) if who else "")
 
     got: dict[str, frozenset[str] | None] = {}
