@@ -27,6 +27,7 @@ def show_plan(gateway: str, registrar: str | None, key: str, as_json: bool) -> N
     """Show each side's releases, the contract versions that could be activated, and your next step.
 
     Run it from the new release, with a gateway of your own authority, and again after each step. It changes nothing.
+    A restart can take a few seconds to show.
     With --json, `next.action` is install, propose, approve, wait or none.
 
     Exit status: 0 success, 2 usage error, 3 the gateway or its validators are unavailable.

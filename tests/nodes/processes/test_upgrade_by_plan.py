@@ -84,6 +84,8 @@ class Border:
         def step():
             text = run_command("upgrade", "plan", "--gateway", self.urls[side], status=0).stdout.partition("Next: ")[2]
             if node := re.match(r"Install release \S+ at (\S+),", text):
+                if taken[-1:] == [node[1]]:  # the gateway polls its validators, and has not seen the restart yet
+                    return False
                 taken.append(node[1])
                 self.start(node[1])
                 self.wait_ready(node[1])
