@@ -31,7 +31,7 @@ class Queue:
         self.mass_g = grams(45)
         self.mrns = {}
         self.marks = {}
-        for number, (name, (plate, trailer)) in enumerate(FLEETS[fleet].items(), 1):
+        for number, (name, (plate, trailer)) in enumerate(fleet.items(), 1):
             containers = [box(number)]
             self.mrns[name] = trip(self.ledger, milestone, vehicle=plate, trailer=trailer, containers=containers)
             seals = [*self.ledger.movement(self.mrns[name]).seals_in_force()]
@@ -90,7 +90,7 @@ def post(request):
 
 @pytest.fixture(params=FLEETS)
 def queue(request, tmp_path, post):
-    return Queue(tmp_path, post, request.param)
+    return Queue(tmp_path, post, FLEETS[request.param])
 
 
 @pytest.mark.parametrize("post", ["bakhty", "baketu", "offline"])
@@ -99,7 +99,7 @@ def queue(request, tmp_path, post):
 async def test_the_truck_behind_inherits_no_yes_in_any_order_of_readings(tmp_path_factory, post, fleet, rear):
     for number, order in enumerate(permutations(("B.plate", "B.seals", rear, "+1"))):
         story = f"off on {' '.join(order)} yes {GAPS[number % len(GAPS)]} on B"
-        queue = Queue(tmp_path_factory.mktemp("lane"), post, fleet)
+        queue = Queue(tmp_path_factory.mktemp("lane"), post, FLEETS[fleet])
         assert not await queue.play(story), story
 
 
@@ -109,6 +109,7 @@ async def test_the_truck_behind_inherits_no_yes_in_any_order_of_readings(tmp_pat
         "off on B.plate A.trailer yes +1 restart on B",
         "off on B.plate A.trailer yes +1 restart on B +1 fall on B",
         "off on B.plate A.plate yes +1 restart on B",
+        "off on A.named +1 yes restart on B.containers B.seals B.named",
         "B.plate +6 on A.trailer yes restart on B.named +1 B",
         "off on B.plate yes +1 disconnect A.trailer +5 on B",
         "off on B.plate yes +1 restart on A.trailer restart on B",
@@ -134,6 +135,17 @@ async def test_a_truck_that_was_unread_at_first_keeps_a_later_yes(queue):
 async def test_an_alarm_reaches_its_truck_after_the_truck_behind_has_got_it(queue, reading):
     assert not await queue.play(f"off on B.plate +1 alarm +1 {reading} +6 off +15 +3600 on A yes")
     assert queue.ledger.open(queue.mrns["A"]) == ["reported"]
+
+
+async def test_a_trailer_with_the_next_number_is_no_misreading(tmp_path, post):
+    fleet = FLEETS["chinese"] | {"B": ("CN/新A67890", "CN/新G4322挂")}
+    queue = Queue(tmp_path, post, fleet)
+    assert not await queue.play("off on B.plate A.trailer yes restart on B")
+    assert await queue.play("yes")
+
+
+async def test_a_foreign_container_that_is_read_again_does_not_void_a_yes(queue):
+    assert await queue.play("off on A B.containers yes restart on A B.containers")
 
 
 @pytest.mark.parametrize("gap", GAPS)
