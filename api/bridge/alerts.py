@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
+from enum import StrEnum, auto
 from typing import Any, Final, TypeVar
 
 from comity._api.client.exchange import Unreachable
@@ -48,35 +49,66 @@ class LaneAlert:
         return document | {"device": self.device[:_WORD_CHARS]} if self.device else document
 
 
-# The reasons why a lane is blocked. The console has translations for the same keys.
+class Reason(StrEnum):
+    """Why a lane is blocked. The values are stored and sent, and the console has a translation of each."""
+
+    UNKNOWN_VEHICLE = auto()
+    NO_MOVEMENT = auto()
+    AMBIGUOUS = auto()
+    POSITION = auto()
+    NO_APPROVAL = auto()
+    OBJECTION = auto()
+    ALREADY_PASSED = auto()
+    INCOMPLETE = auto()
+    TRUCK_SILENT = auto()
+    OTHER_STATE = auto()
+    REFUSED = auto()
+    REFUSED_LATER = auto()
+    NO_ANSWER = auto()
+    NO_PASS = auto()
+    BAD_PASS = auto()
+    USED_PASS = auto()
+    NO_OFFER = auto()
+    STOPPED = auto()
+    NO_KEY = auto()
+    BARRIER = auto()
+    NOT_PASSED = auto()
+    UNRECORDED = auto()
+    UNREAD_EQUIPMENT = auto()
+    SENT_OUT = auto()
+    NOT_LEFT = auto()
+    NOT_RETURNED = auto()
+    FINDING = auto()
+
+
 HALT_REASONS: Final[Mapping[str, str]] = {
-    "unknown_vehicle": "the vehicle is not known",
-    "no_movement": "no movement of the vehicle is expected at this gate",
-    "ambiguous": "what was read belongs to several movements",
-    "position": "the vehicle does not stand on the scale whole and alone",
-    "no_approval": "a system whose yes is required has not answered",
-    "objection": "another system objects",
-    "already_passed": "a vehicle with this movement has passed already",
-    "incomplete": "not everything could be read",
-    "truck_silent": "the truck has not reported the border",
-    "other_state": "the movement waits for something else",
-    "refused": "the ledger has refused what was read",
-    "refused_later": "the vehicle has passed without a connection, and the ledger has refused it since",
-    "no_answer": "the gateway gives no answer that helps",
-    "no_pass": "the ledger cannot be asked, and no crossing pass was read",
-    "bad_pass": "the ledger cannot be asked, and the crossing pass does not hold",
-    "used_pass": "the ledger cannot be asked, and a vehicle has passed with this crossing pass",
-    "no_offer": "the ledger cannot be asked, and no offer of the exit lane has come",
-    "stopped": "an officer has stopped the vehicle at this lane",
-    "no_key": "the token with the key of this lane cannot be reached",
-    "barrier": "the barrier does not open",
-    "not_passed": "the barrier was told to open, and the vehicle is still in the lane",
-    "unrecorded": "an alarm or a broken seal is on no movement's record",
-    "unread_equipment": "neither side's customs has read the vehicle's trailer or container",
-    "sent_out": "an officer has sent the vehicle out of the lane",
-    "not_left": "the vehicle was sent out of the lane, and still blocks it",
-    "not_returned": "the vehicle was sent out of the lane, and has not come back",
-    "finding": "a finding blocks the vehicle until an officer decides",
+    Reason.UNKNOWN_VEHICLE: "the vehicle is not known",
+    Reason.NO_MOVEMENT: "no movement of the vehicle is expected at this gate",
+    Reason.AMBIGUOUS: "what was read belongs to several movements",
+    Reason.POSITION: "the vehicle does not stand on the scale whole and alone",
+    Reason.NO_APPROVAL: "a system whose yes is required has not answered",
+    Reason.OBJECTION: "another system objects",
+    Reason.ALREADY_PASSED: "a vehicle with this movement has passed already",
+    Reason.INCOMPLETE: "not everything could be read",
+    Reason.TRUCK_SILENT: "the truck has not reported the border",
+    Reason.OTHER_STATE: "the movement waits for something else",
+    Reason.REFUSED: "the ledger has refused what was read",
+    Reason.REFUSED_LATER: "the vehicle has passed without a connection, and the ledger has refused it since",
+    Reason.NO_ANSWER: "the gateway gives no answer that helps",
+    Reason.NO_PASS: "the ledger cannot be asked, and no crossing pass was read",
+    Reason.BAD_PASS: "the ledger cannot be asked, and the crossing pass does not hold",
+    Reason.USED_PASS: "the ledger cannot be asked, and a vehicle has passed with this crossing pass",
+    Reason.NO_OFFER: "the ledger cannot be asked, and no offer of the exit lane has come",
+    Reason.STOPPED: "an officer has stopped the vehicle at this lane",
+    Reason.NO_KEY: "the token with the key of this lane cannot be reached",
+    Reason.BARRIER: "the barrier does not open",
+    Reason.NOT_PASSED: "the barrier was told to open, and the vehicle is still in the lane",
+    Reason.UNRECORDED: "an alarm or a broken seal is on no movement's record",
+    Reason.UNREAD_EQUIPMENT: "neither side's customs has read the vehicle's trailer or container",
+    Reason.SENT_OUT: "an officer has sent the vehicle out of the lane",
+    Reason.NOT_LEFT: "the vehicle was sent out of the lane, and still blocks it",
+    Reason.NOT_RETURNED: "the vehicle was sent out of the lane, and has not come back",
+    Reason.FINDING: "a finding blocks the vehicle until an officer decides",
 }
 # The reasons of an alert about a device.
 DEVICE_REASONS: Final[Mapping[str, str]] = {
@@ -88,11 +120,9 @@ DEVICE_REASONS: Final[Mapping[str, str]] = {
 
 @dataclass(frozen=True, slots=True)
 class Halt:
-    """The reason why a lane is blocked. `why` is a key of `HALT_REASONS`; `detail` is a state, outcome or error
-    text.
-    """
+    """Why a lane is blocked. `detail` is a state, an outcome or the text of an error."""
 
-    why: str
+    why: Reason
     detail: str = ""
     missing: tuple[str, ...] = ()
 

@@ -16,10 +16,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Final
 
-from comity._api.bridge.alerts import Halt, LaneAlert
+from comity._api.bridge.alerts import LaneAlert, Reason
 from comity._api.bridge.lane.core import notices
 from comity._api.bridge.lane.core.context import LaneContext
-from comity._api.bridge.lane.core.events import LookUp, View
+from comity._api.bridge.lane.core.events import LookUp
 from comity._api.bridge.lane.core.identification import (
     has_taken,
     identifiers_of,
@@ -35,9 +35,10 @@ from comity._api.bridge.lane.core.readings import YES
 from comity._api.bridge.lane.core.state import AsideTruck
 from comity._api.bridge.lane.core.visit import Visit
 from comity._contracts.escort.lane_steps import BLOCKING_FLAGS
+from comity._contracts.view_types.movement import MovementView
 
 # The movement's own truck may be elsewhere. It must neither get this one's instruction, nor cause its recall.
-_IN_DOUBT: Final = ("ambiguous", "already_passed", "used_pass")
+_IN_DOUBT: Final = (Reason.AMBIGUOUS, Reason.ALREADY_PASSED, Reason.USED_PASS)
 
 
 def addressee_of(visit: Visit) -> tuple[str, str]:
@@ -63,7 +64,7 @@ def is_same_truck(truck: AsideTruck, other: Visit) -> bool:
     return any(map(other.has_plate, (truck.vehicle, *plates))) or any(map(other.concerns, own.seen.containers))
 
 
-def reasons_to_pass(lane: LaneContext, visit: Visit, views: Iterable[View]) -> list[str]:
+def reasons_to_pass(lane: LaneContext, visit: Visit, views: Iterable[MovementView]) -> list[str]:
     """Describe what speaks for letting a truck through. Anything new in it is a reason to try again."""
     read = {*identifiers_read(visit)}
     revisions = []
@@ -82,13 +83,16 @@ def look_up(lane: LaneContext) -> None:
             lane.effects.append(LookUp(truck.visit.movement, identifiers, truck))
 
 
-def review(lane: LaneContext, truck: AsideTruck, views: Sequence[View]) -> None:
-    """Recall a truck that is settled, and forget one that has passed another lane."""
+def _has_passed_elsewhere(lane: LaneContext, view: MovementView) -> bool:
     step = lane.rules.signs[-1]
-    for view in views:
-        lanes = {clearance["lane"] for clearance in view.get("clearances", ()) if clearance["step"] == step}
-        if view["mrn"] == truck.movement and lanes - {lane.terminal} and has_taken(step, view):
-            lane.state.aside = [other for other in lane.state.aside if other is not truck]
+    lanes = {clearance["lane"] for clearance in view.get("clearances", ()) if clearance["step"] == step}
+    return bool(lanes - {lane.terminal}) and has_taken(step, view)
+
+
+def review(lane: LaneContext, truck: AsideTruck, views: Sequence[MovementView]) -> None:
+    """Recall a truck that is settled, and forget one that has passed another lane."""
+    if any(view["mrn"] == truck.movement and _has_passed_elsewhere(lane, view) for view in views):
+        lane.state.aside = [other for other in lane.state.aside if other is not truck]
     known = reasons_to_pass(lane, truck.visit, views)
     if truck.known is not None and {*known}.difference(truck.known):
         truck.is_recalled = True
@@ -103,11 +107,14 @@ def is_overdue(lane: LaneContext, truck: AsideTruck) -> bool:
 
 def alert(lane: LaneContext, truck: AsideTruck) -> LaneAlert | None:
     visit = truck.visit
-    halt = Halt(visit.stop.why, visit.stop.detail)
+    why = visit.stop.why
+    detail = visit.stop.detail
     if not truck.has_left and lane.has_lasted(truck.sent_ms, lane.rules.patience_s):
-        halt = Halt("not_left")
+        why = Reason.NOT_LEFT
+        detail = ""
     elif is_overdue(lane, truck):
-        halt = Halt("not_returned", truck.sent.place)
-    elif truck.is_recalled or halt.why == "sent_out" or (halt.why == "finding" and not lane.is_offline):
+        why = Reason.NOT_RETURNED
+        detail = truck.sent.place
+    elif truck.is_recalled or why == Reason.SENT_OUT or (why == Reason.FINDING and not lane.is_offline):
         return None  # a finding on the ledger is in the queue already
-    return LaneAlert(truck.sent_ms, halt.why, halt.detail, visit.movement, tuple(visit.seen.there()))
+    return LaneAlert(truck.sent_ms, why, detail, visit.movement, tuple(visit.seen.there()))

@@ -5,13 +5,14 @@
 One load on the scale belongs to one movement. In these cases the lane signs nothing for any truck, and calls an
 officer, who names the lane or has the truck back off the scale and come again:
 
-- It has read the plates of two vehicles, and no more identifiers speak for the movement than against it.
-- It has read a wholly different plate of another open movement before this one's, or in its place.
+- It has already signed this load for another movement.
 - It has heard a tag or a seal, but has seen no plate, container or pass. A radio also hears the truck behind.
 - It has not seen the load arrive, as after a restart, and no trailer or container confirms the plate.
-- [A partial plate](#partial-plates) fits several open movements, and nothing else decides. Or its province was not
-  read, and the movement has a trailer, container or seal that this lane could have read, and has not.
-- It has already signed this load for another movement.
+- It has read a wholly different plate of another open movement before this one's, or in its place.
+- It has read the plates of two vehicles, and no more identifiers speak for the movement than against it.
+- It has read two vehicles and a foreign trailer. A rear camera does not see the truck behind.
+- [A partial plate](#partial-plates) fits several open movements, and nothing else decides.
+- A plate's province was not read, nor the movement's trailer, container or seal, which this lane could have read.
 - A single reading names the truck, another open movement has a near plate, and the lane has a tag reader or a second
   camera. A lane with neither believes its one camera, and `comity bridge check` warns of that.
 
@@ -23,17 +24,20 @@ a sealed truck that it weighs, it does the same with containers.
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
+from typing import Final
 
-from comity._api.bridge.lane.core.events import Identifier, View
+from comity._api.bridge.alerts import Halt, Reason
+from comity._api.bridge.lane.core.events import Identifier
 from comity._api.bridge.lane.core.identification import identifiers_of, identifiers_read, nearly_read, plates_of
 from comity._api.bridge.lane.core.plates import fitting, has_province, plates_are_alike
 from comity._api.bridge.lane.core.readings import LaneReadings
 from comity._api.bridge.lane.core.rules import LaneRules
-from comity._api.bridge.lane.core.visit import Visit
+from comity._api.bridge.lane.core.visit import PlateReading, Visit
+from comity._contracts.view_types.movement import MovementView
 
 
-def _rests_on_one_reading(rules: LaneRules, visit: Visit, view: View) -> bool:
+def _rests_on_one_reading(rules: LaneRules, visit: Visit, view: MovementView) -> bool:
     """Return whether a single camera names the movement, although the lane has the means to confirm it."""
     own = plates_of(view)
     if not (rules.confirms_plates or (rules.reads_trailers and view.get("trailer"))):
@@ -43,83 +47,183 @@ def _rests_on_one_reading(rules: LaneRules, visit: Visit, view: View) -> bool:
     return len(matched) == 1 and sum(plate in own for plate in visit.plates_read()) == 1 and not is_tagged
 
 
-def needs_plates_in_use(rules: LaneRules, visit: Visit, view: View) -> bool:
+def needs_plates_in_use(rules: LaneRules, visit: Visit, view: MovementView) -> bool:
     own = plates_of(view)
     return any(reading.reported not in own for reading in visit.plates) or _rests_on_one_reading(rules, visit, view)
 
 
-def doubt(rules: LaneRules, visit: Visit, view: View, in_use: Collection[str]) -> str:
-    """Return why the load may not be this movement's, or "". `in_use` has the plates of all open movements."""
-    if visit.signing.movement not in ("", view["mrn"]):
-        return f"{visit.signing.movement}, {view['mrn']}"
-    own, read = plates_of(view), {*identifiers_read(visit)}
-    tagged = [*visit.identity.tagged.values()]
-    if "vehicle" in rules.devices and not (visit.plates or visit.seen.containers or visit.crossing_pass):
-        return f"no camera has read {view['vehicle']}"
-    fronts = visit.front_plates
-    if view.get("milestone") in ("planned", "loaded"):  # its new seals are on no record yet
-        read = {each for each in read if each[0] != "seal"}
+@dataclass(frozen=True, slots=True)
+class _Evidence:
+    """A visit's readings beside one movement. `in_use` has the plates of all open movements."""
 
-    def is_like_own(plate: str) -> bool:
-        return any(plates_are_alike(plate, each) for each in own)
+    rules: LaneRules
+    visit: Visit
+    view: MovementView
+    in_use: Collection[str]
 
-    if _lacks_rear_reading(rules, visit, view):
-        return f"no camera has read {view['vehicle']} with this load"
-    if is_like_own(visit.next_in_queue):  # it was first read before this visit began
-        fronts.sort(key=lambda each: not is_like_own(each))
-    for plate in (*fronts[:1], *tagged[:1]):
-        if plate in in_use and plate not in own and (plate in tagged or not is_like_own(plate)):
-            return f"{plate}, {view['vehicle']}"
-    against = {text for _, text in read - identifiers_of(view) if text in in_use or not is_like_own(text)}
-    plates = {*fronts, *tagged}
+    @property
+    def own(self) -> list[str]:
+        return plates_of(self.view)
+
+    @property
+    def tagged(self) -> list[str]:
+        return [*self.visit.identity.tagged.values()]
+
+    @property
+    def read(self) -> set[Identifier]:
+        has_new_seals = self.view.get("milestone") in ("planned", "loaded")  # they are on no record yet
+        return {(kind, text) for kind, text in identifiers_read(self.visit) if not (has_new_seals and kind == "seal")}
+
+    @property
+    def fronts(self) -> list[str]:
+        """The front plates in the order of their first reading, which may have been before this visit began."""
+        if self.is_like_own(self.visit.next_in_queue):
+            return sorted(self.visit.front_plates, key=lambda plate: not self.is_like_own(plate))
+        return self.visit.front_plates
+
+    @property
+    def against(self) -> set[str]:
+        """The identifiers that are neither the movement's nor misreadings of its plates."""
+        others = (text for _, text in self.read - identifiers_of(self.view))
+        return {text for text in others if text in self.in_use or not self.is_like_own(text)}
+
+    @property
+    def support(self) -> int:
+        """The number of identifiers that speak for the movement."""
+        read = self.read
+        return len(read & identifiers_of(self.view)) + nearly_read(self.view, read, {*self.in_use, *self.own})
+
+    def is_like_own(self, plate: str) -> bool:
+        return any(plates_are_alike(plate, each) for each in self.own)
+
+
+def _between(*candidates: str) -> Halt:
+    return Halt(Reason.AMBIGUOUS, ", ".join(candidates))
+
+
+def _signed_for_another(evidence: _Evidence) -> Halt | None:
+    signed_for = evidence.visit.signing.movement
+    mrn = evidence.view["mrn"]
+    return None if signed_for in ("", mrn) else _between(signed_for, mrn)
+
+
+def _only_heard(evidence: _Evidence) -> Halt | None:
+    visit = evidence.visit
+    was_seen = visit.plates or visit.seen.containers or visit.crossing_pass
+    if was_seen or "vehicle" not in evidence.rules.devices:
+        return None
+    return Halt(Reason.AMBIGUOUS, f"no camera has read {evidence.view['vehicle']}")
+
+
+def _arrived_unseen(evidence: _Evidence) -> Halt | None:
+    if not _lacks_rear_reading(evidence.rules, evidence.visit, evidence.view):
+        return None
+    return Halt(Reason.AMBIGUOUS, f"no camera has read {evidence.view['vehicle']} with this load")
+
+
+def _another_read_first(evidence: _Evidence) -> Halt | None:
+    for plate in (*evidence.fronts[:1], *evidence.tagged[:1]):
+        may_be_misread = plate not in evidence.tagged and evidence.is_like_own(plate)
+        if plate in evidence.in_use and plate not in evidence.own and not may_be_misread:
+            return _between(plate, evidence.view["vehicle"])
+    return None
+
+
+def _no_majority(evidence: _Evidence) -> Halt | None:
+    plates = {*evidence.fronts, *evidence.tagged}
+    against = evidence.against
     # What is read after the truck's own plate, and is on no movement, may be a badge or an unrecorded trailer.
-    competing = {each for each in against & plates if each in in_use or each in fronts[:1]}
-    support = len(read & identifiers_of(view)) + nearly_read(view, read, {*in_use, *own})
-    if competing and support <= (_count_unlike(against) if len(plates) > 1 else 0):
-        return ", ".join(sorted(plates))
-    rears = against.intersection(visit.plates_read(is_trailer=True)) - plates
-    if len(plates) > 1 and not all(map(is_like_own, plates)) and not all(map(is_like_own, rears)):
-        return ", ".join(sorted(plates | rears))  # a rear camera does not see the truck behind
-    is_confirmed = support > 1 or any(plate in own for plate in tagged)
-    if namesakes := _namesakes(rules, visit, view, in_use, is_confirmed=is_confirmed):
-        return ", ".join(namesakes)
-    if _rests_on_one_reading(rules, visit, view):
-        plate = next(plate for plate in visit.plates_read() if plate in own)
-        if near := sorted(each for each in in_use if each not in own and plates_are_alike(each, plate)):
-            return ", ".join((plate, *near[:3]))
-    return ""
+    if not any(plate in evidence.in_use or plate in evidence.fronts[:1] for plate in against & plates):
+        return None
+    opposition = _count_unlike(against) if len(plates) > 1 else 0
+    return _between(*sorted(plates)) if evidence.support <= opposition else None
 
 
-def _has_readable_rear(rules: LaneRules, view: View) -> bool:
+def _foreign_trailer(evidence: _Evidence) -> Halt | None:
+    plates = {*evidence.fronts, *evidence.tagged}
+    if len(plates) <= 1 or all(map(evidence.is_like_own, plates)):
+        return None
+    trailers = evidence.against.intersection(evidence.visit.plates_read(is_trailer=True)) - plates
+    return None if all(map(evidence.is_like_own, trailers)) else _between(*sorted(plates | trailers))
+
+
+def _fits_several(evidence: _Evidence) -> Halt | None:
+    reading = _unconfirmed_partial_plate(evidence)
+    plates = fitting(reading.reported, evidence.in_use) if reading else set()
+    return _between(*sorted(plates)) if len(plates) > 1 else None
+
+
+def _province_unread(evidence: _Evidence) -> Halt | None:
+    rules = evidence.rules
+    reading = _unconfirmed_partial_plate(evidence)
+    if reading is None or has_province(reading.reported) or not has_province(evidence.visit.plate_of(reading)):
+        return None
+    has_readable_seals = rules.has_seal_reader and evidence.view["seals"] and not rules.weighs_empty_vehicles
+    if has_readable_seals or _has_readable_rear(rules, evidence.view):
+        return _between(reading.reported, *fitting(reading.reported, evidence.in_use))
+    return None
+
+
+def _near_plate_in_use(evidence: _Evidence) -> Halt | None:
+    if not _rests_on_one_reading(evidence.rules, evidence.visit, evidence.view):
+        return None
+    own = evidence.own
+    plate = next(plate for plate in evidence.visit.plates_read() if plate in own)
+    near = sorted(each for each in evidence.in_use if each not in own and plates_are_alike(each, plate))
+    return _between(plate, *near[:3]) if near else None
+
+
+# One rule for each case in this module's documentation, in the same order.
+_DOUBTS: Final = (
+    _signed_for_another,
+    _only_heard,
+    _arrived_unseen,
+    _another_read_first,
+    _no_majority,
+    _foreign_trailer,
+    _fits_several,
+    _province_unread,
+    _near_plate_in_use,
+)
+
+
+def doubt(rules: LaneRules, visit: Visit, view: MovementView, in_use: Collection[str]) -> Halt | None:
+    """Return the first reason why the load may not be this movement's."""
+    evidence = _Evidence(rules, visit, view, in_use)
+    return next(filter(None, (rule(evidence) for rule in _DOUBTS)), None)
+
+
+def _has_readable_rear(rules: LaneRules, view: MovementView) -> bool:
     has_containers = rules.has_container_camera and view["containers"] and not view.get("by_crane")
     return bool(has_containers or (rules.reads_trailers and view.get("trailer")))
 
 
-def _has_own_trailer(visit: Visit, view: View) -> bool:
+def _has_own_trailer(visit: Visit, view: MovementView) -> bool:
     return any(plates_are_alike(plate, own) for plate in visit.plates_read(is_trailer=True) for own in plates_of(view))
 
 
-def _lacks_rear_reading(rules: LaneRules, visit: Visit, view: View) -> bool:
+def _lacks_rear_reading(rules: LaneRules, visit: Visit, view: MovementView) -> bool:
     """A front camera also sees the truck behind. Only a rear one shows whose load has come while nobody looked."""
     if visit.arrival == "seen" or (visit.arrival == "unseen" and not _has_readable_rear(rules, view)):
         return False
     return not (_has_own_trailer(visit, view) or {*visit.seen.containers}.intersection(view["containers"]))
 
 
-def _namesakes(rules: LaneRules, visit: Visit, view: View, in_use: Collection[str], *, is_confirmed: bool) -> list[str]:
-    """Return the plates that a partial reading may be, unless a second identifier shows that it is this movement's."""
-    readings = [reading for reading in visit.plates if visit.plate_of(reading) in plates_of(view)]
-    if not readings or any(reading.reported == view["vehicle"] for reading in readings):
-        return []
-    # A radio also hears the tag and the seal of the truck behind, so they do not outweigh a foreign trailer.
-    if is_confirmed and (_has_own_trailer(visit, view) or not (visit.seen.trailer and view.get("trailer"))):
-        return []
-    reading = readings[0]
-    if len(plates := fitting(reading.reported, in_use)) > 1:
-        return sorted(plates)
-    has_seals = rules.has_seal_reader and view["seals"] and not rules.weighs_empty_vehicles
-    lacks_province = has_province(visit.plate_of(reading)) and not has_province(reading.reported)
-    return [reading.reported, *plates] if lacks_province and (has_seals or _has_readable_rear(rules, view)) else []
+def _unconfirmed_partial_plate(evidence: _Evidence) -> PlateReading | None:
+    """Return the partial reading that names the movement, unless a second identifier confirms it."""
+    visit = evidence.visit
+    readings = [reading for reading in visit.plates if visit.plate_of(reading) in evidence.own]
+    if not readings or any(reading.reported == evidence.view["vehicle"] for reading in readings):
+        return None
+    return None if _has_second_identifier(evidence) else readings[0]
+
+
+def _has_second_identifier(evidence: _Evidence) -> bool:
+    """A radio also hears the tag and the seal of the truck behind, so they do not outweigh a foreign trailer."""
+    visit = evidence.visit
+    if visit.seen.trailer and evidence.view.get("trailer") and not _has_own_trailer(visit, evidence.view):
+        return False
+    return evidence.support > 1 or any(plate in evidence.own for plate in evidence.tagged)
 
 
 def _count_unlike(texts: Collection[str]) -> int:
@@ -130,7 +234,9 @@ def _count_unlike(texts: Collection[str]) -> int:
     )
 
 
-def foreign_identifiers(rules: LaneRules, visit: Visit, view: View, others: Sequence[View]) -> tuple[str, ...]:
+def foreign_identifiers(
+    rules: LaneRules, visit: Visit, view: MovementView, others: Sequence[MovementView]
+) -> tuple[str, ...]:
     """Return the seals, containers and tags that were read, and are known to be other trucks'."""
     own = identifiers_of(view)
     read = {*identifiers_read(visit)}
@@ -152,7 +258,7 @@ def attributed_plates(visit: Visit, vehicle: str, trailer: str) -> LaneReadings:
     return replace(visit.seen, vehicle=front, trailer=_best_plate(visit.plates_read(is_trailer=True), trailer))
 
 
-def _is_on_the_road(view: View) -> bool:
+def _is_on_the_road(view: MovementView) -> bool:
     return view["milestone"] in ("sealed", "started", "at_border", "offered", "handed_over", "arrived")
 
 

@@ -6,12 +6,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-from comity._api.bridge.lane.core.events import LaneEffect, Local, Log, PlatesInUse, View
+from comity._api.bridge.lane.core.events import LaneEffect, Local, Log, PlatesInUse
 from comity._api.bridge.lane.core.plates import Relation
 from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.core.state import LaneState
 from comity._api.bridge.lane.core.tracker import VisitTracker
 from comity._api.bridge.lane.core.visit import Visit, has_lasted
+from comity._contracts.view_types.movement import MovementView
 
 _ESCORT_WITH_CLEARANCES: Final = 7
 
@@ -26,7 +27,7 @@ class LaneContext:
     # The latest news from the shell, which it gives again after a restart.
     local: Local = field(default=Local({}, (), ()))
     in_use: PlatesInUse = field(default=PlatesInUse(frozenset(), {}))
-    candidates: Sequence[View] = ()  # the records that the waiting vehicle's readings last pointed to
+    candidates: Sequence[MovementView] = ()  # the records that the waiting vehicle's readings last pointed to
     is_offline: bool = False
     effects: list[LaneEffect] = field(default_factory=list)
 

@@ -28,7 +28,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import Final, cast
 
-from comity._api.bridge.alerts import Halt, LaneAlert
+from comity._api.bridge.alerts import Halt, LaneAlert, Reason
 from comity._api.bridge.lane.core import aside, notices, offline, reports
 from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.decisions import Decision
@@ -59,7 +59,7 @@ from comity._api.bridge.lane.core.events import (
     Signed,
     Version,
 )
-from comity._api.bridge.lane.core.holds import halt_by_officer
+from comity._api.bridge.lane.core.holds import halt_by_officer, take_holds
 from comity._api.bridge.lane.core.matching import identifiers_to_look_up
 from comity._api.bridge.lane.core.movement_status import READ
 from comity._api.bridge.lane.core.online import OnlineJudge
@@ -153,9 +153,7 @@ class LaneCore:
             case Signal.REVIEW_ASIDE:
                 aside.look_up(lane)
             case Found(LookUp(about=Notice() as notice)):
-                reports.take_records(lane, notice, event)
-                if notice not in state.notices:  # an older answer may lack the finding that has replaced it
-                    self._online.asked = None
+                self._take_records_of(notice, event)
             case Found(LookUp(about=AsideTruck() as truck), views):
                 aside.review(lane, truck, views)
             case PlatesInUse():
@@ -164,10 +162,9 @@ class LaneCore:
             case Version(escort):
                 state.escort_version = escort
             case OfficersOrder():
-                if event.id not in state.results:
-                    self.director.obey(event)
-            case SideHolds(holds, lifted):
-                state.holds = {name: hold for name, hold in {**state.holds, **holds}.items() if name not in lifted}
+                self.director.obey(event)
+            case SideHolds():
+                take_holds(lane, event)
             case PassRenewed(movement):
                 state.remember(movement, readings=(), opened_ticket=0)
             case Queued(opening):
@@ -177,39 +174,46 @@ class LaneCore:
             case Commanded():
                 self._take_commanded(event)
             case _:
-                if isinstance(event, Failed) and self._is_commanding:
-                    self._take_commanded(Commanded(None))
-                if state.waiting is not None:
-                    state.waiting.ticket = state.waiting.ticket or state.ticket
-                    self._act(self._judge(state.waiting, event))
+                self._advance(event)
+
+    def _take_records_of(self, notice: Notice, found: Found) -> None:
+        reports.take_records(self.lane, notice, found)
+        if notice not in self.state.notices:  # an older answer may lack the finding that has replaced it
+            self._online.asked = None
 
     # ---- readings and time
 
     def _take_reading(self, read: DeviceReading) -> None:
         lane = self.lane
-        is_late = (
-            read.time_ms is not None
-            and not read.is_stored
-            and self._clocks.is_late(read.device, read.time_ms, lane.now_ms)
-        )
-        is_old = read.is_stored or is_late
-        for seal, what in read.seen.seals.items():
-            if what != INTACT:
-                notices.add(lane, Notice("seal", seal, what))
-                if self.state.waiting is not None and lane.concerns(seal, self.state.waiting):
-                    self._online.asked = self._online.asked if self.state.waiting.seen.seals.get(seal) == what else None
+        is_old = self._is_old(read)
+        self._keep_broken_seals(read)
         if is_old or read.is_departing:
-            self.ignored[read.device] += 1
-            if lane.has_lasted(self._ignored_ms.get(read.device, 0), _IGNORED_LOG_INTERVAL_S):
-                self._ignored_ms[read.device] = lane.now_ms
-                why = "is stored or late" if is_old else "is of a departing vehicle"
-                lane.log(f"{read.device}: ignoring a message that {why}")
+            self._count_ignored(read.device, "is stored or late" if is_old else "is of a departing vehicle")
         if read.answer:
             notices.take_answer(lane, read, is_old=is_old)
             if read.answer == ALARM and self.state.waiting is not None and self.state.waiting.movement:
                 self._online.asked = None  # the truck must be matched with it before a proof counts
         elif not is_old:
             self._track(read)
+
+    def _is_old(self, read: DeviceReading) -> bool:
+        if read.is_stored or read.time_ms is None:
+            return read.is_stored
+        return self._clocks.is_late(read.device, read.time_ms, self.lane.now_ms)
+
+    def _keep_broken_seals(self, read: DeviceReading) -> None:
+        visit = self.state.waiting
+        for seal, what in read.seen.seals.items():
+            if what != INTACT:
+                notices.add(self.lane, Notice("seal", seal, what))
+                if visit is not None and self.lane.concerns(seal, visit) and visit.seen.seals.get(seal) != what:
+                    self._online.asked = None
+
+    def _count_ignored(self, device: str, why: str) -> None:
+        self.ignored[device] += 1
+        if self.lane.has_lasted(self._ignored_ms.get(device, 0), _IGNORED_LOG_INTERVAL_S):
+            self._ignored_ms[device] = self.lane.now_ms
+            self.lane.log(f"{device}: ignoring a message that {why}")
 
     def _track(self, event: DeviceReading | Signal) -> None:
         if self._is_commanding:
@@ -227,14 +231,18 @@ class LaneCore:
         self.halt = None
         if self.state.waiting is None:
             self.accounted_ms = lane.now_ms
+        if self._needs_reading() and lane.has_lasted(self._triggered_ms, _TRIGGER_INTERVAL_S):
+            self._triggered_ms = lane.now_ms
+            lane.effects.append(Action.TRIGGER)
+
+    def _needs_reading(self) -> bool:
+        """Return whether a vehicle stands in the lane, and the cameras have yet to show which it is."""
         front = self.tracker.front
         is_moving = self.tracker.sensors.load_g and self.tracker.sensors.stable is None
         if front is None or is_moving:
-            return
+            return False
         is_unread = front.is_sensed and not front.movement and (not front.seen.vehicle or front.arrival != "seen")
-        if (front.gap_ms or is_unread) and lane.has_lasted(self._triggered_ms, _TRIGGER_INTERVAL_S):
-            self._triggered_ms = lane.now_ms
-            lane.effects.append(Action.TRIGGER)
+        return bool(front.gap_ms) or is_unread
 
     def _report_kept_back(self) -> None:
         """Report the visits that ended behind a shut barrier. The contract decides whether the record is wrong."""
@@ -256,6 +264,13 @@ class LaneCore:
                 lane.effects.append(Sign(READ, mrn, {"passage": about}))
 
     # ---- the waiting vehicle
+
+    def _advance(self, event: LaneEvent) -> None:
+        if isinstance(event, Failed) and self._is_commanding:
+            self._take_commanded(Commanded(None))
+        if (visit := self.state.waiting) is not None:
+            visit.ticket = visit.ticket or self.state.ticket
+            self._act(self._judge(visit, event))
 
     def _judge(self, visit: Visit, event: LaneEvent) -> Decision:
         lane = self.lane
@@ -293,7 +308,7 @@ class LaneCore:
         if lane.now_ms - self._offline_since_ms < OFFLINE_AFTER_S * 1000:
             return None
         if not lane.rules.opens_offline:
-            return Halt("no_answer", outage.error)
+            return Halt(Reason.NO_ANSWER, outage.error)
         lane.in_use = outage.stored
         self._online.plates_ms = 0
         return ReadPasses(visit, identifiers_to_look_up(lane, visit))
@@ -310,23 +325,23 @@ class LaneCore:
             lane.effects.append(decision)
         elif lane.now_ms - max(self.accounted_ms, visit.began_ms) >= _STALLED_S * 1000:
             # Each step may expect progress that does not come: for example, a statement that never becomes final.
-            self.director.note_halt(visit, Halt("no_answer", "the movement's record is not final"))
+            self.director.note_halt(visit, Halt(Reason.NO_ANSWER, "the movement's record is not final"))
         for statement in (effect for effect in lane.effects if isinstance(effect, Sign)):
             visit.signing.movement = statement.movement
-            if "opened" not in statement.payload.get("passage", ()):  # a mere reading can obtain the clearance too
+            if "opened" not in statement.passage:  # a mere reading can obtain the clearance too
                 lane.expect_passage(visit)
 
     def _take_signed(self, request: Sign, statement: bytes) -> None:
         state = self.state
         visit = state.waiting
-        about = request.payload.get("passage", {})
+        about = request.passage
         if request.notice is not None:
             request.notice.is_signed = True
             request.notice.looked_up_ms = 0
             if request.notice.what in notices.FOR_FIGURES and request.notice in state.notices:
                 state.notices.remove(request.notice)
         elif "kept_back" in about:
-            state.pending.remove((request.movement, about["ticket"]))
+            state.pending.remove((request.movement, cast(int, about["ticket"])))
             self.lane.log(f"{request.movement}: reporting that the barrier stayed shut")
         elif about.get("opened") is False:
             state.remember(request.movement, readings=(*state.memory_of(request.movement).readings, statement))
@@ -352,7 +367,7 @@ class LaneCore:
         while self._deferred:
             self._track(self._deferred.pop(0))
         if has_failed and visit is self.state.waiting:
-            self._act(Halt("barrier", answer.error))
+            self._act(Halt(Reason.BARRIER, answer.error))
 
     def _finish_opening(self, answer: Commanded) -> None:
         lane = self.lane

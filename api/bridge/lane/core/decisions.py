@@ -40,12 +40,13 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import dataclass
-from typing import Final
+from enum import Enum, auto
+from typing import Final, NamedTuple
 
-from comity._api.bridge.alerts import Halt
+from comity._api.bridge.alerts import Halt, Reason
 from comity._api.bridge.lane.core import notices
 from comity._api.bridge.lane.core.context import LaneContext
-from comity._api.bridge.lane.core.events import Action, LaneEffect, Sign, View
+from comity._api.bridge.lane.core.events import Action, Identifier, LaneEffect, Sign
 from comity._api.bridge.lane.core.identification import (
     has_taken,
     identifiers_of,
@@ -68,6 +69,8 @@ from comity._contracts.escort.lane_steps import (
     expected_seals,
 )
 from comity._contracts.escort.summary.witnesses import BY_CUSTOMS, NOT_SHOWN
+from comity._contracts.view_types.movement import MovementView
+from comity._contracts.view_types.timeline import ClearanceView
 
 # A reader may report new seals one by one. Sign them together once no new one has arrived for this long.
 SEALS_SETTLE_S: Final = 3.0
@@ -77,15 +80,36 @@ _MARKS_WHILE_HELD: Final = 24
 
 # The next effect, or why the vehicle cannot go on. None means that the lane expects progress by itself.
 Decision = LaneEffect | Halt | None
+NO_MASS: Final = Halt(Reason.INCOMPLETE, missing=("mass",))
+
+
+class _Rule(Enum):
+    DOES_NOT_APPLY = auto()
+
+
+class _Turn(NamedTuple):
+    """The steps of a visit, and the one that the movement expects now, if any."""
+
+    steps: tuple[str, ...]
+    due: str
+
+    @property
+    def last(self) -> str:
+        return self.steps[-1]
+
+    @property
+    def precedes_offer(self) -> bool:
+        """Whether the offer follows in this visit, and will carry the readings."""
+        return self.due == "reach_border" and "offer" in self.steps
 
 
 def not_ready(lane: LaneContext, visit: Visit, stood_in_for: Collection[str] = ()) -> Halt | None:
     """Return why nothing may be signed or opened yet."""
     position = lane.state.position
     if position is State.FOLLOWING or lane.tracker.is_misplaced:
-        return Halt("position")
+        return Halt(Reason.POSITION)
     if position is State.SETTLING and not lane.has_lasted(lane.tracker.since_ms, lane.rules.patience_s):
-        return Halt("incomplete", missing=("mass",))
+        return NO_MASS
     return notices.objection(lane, visit, stood_in_for)
 
 
@@ -95,63 +119,111 @@ class Case:
 
     lane: LaneContext
     visit: Visit
-    view: View
+    view: MovementView
 
     def decide(self) -> Decision:
-        steps, view = self._steps(), self.view
-        if self._is_used(steps[-1]):
-            return Halt("already_passed", self._clearance(steps[-1])["lane"])
-        if self.may_open():
-            return Action.OPEN_BARRIER
-        step = next((each for each in steps if self._is_due(each)), "")
-        is_followed = step == "reach_border" and "offer" in steps
-        if not (is_followed and self._is_as_recorded(steps[-1])) and not self.has_finished_reading(steps):
-            return Halt("incomplete", missing=("mass",)) if self.lacks_mass() else None
-        findings = [*dict.fromkeys(each["kind"] for each in view["finding_details"] if each["open"])]
-        is_blocked = not BLOCKING_FLAGS.isdisjoint(view["flags"])
-        if step == "seal" and (not is_blocked or findings == ["seal_count"]):
-            return self._seal(steps[-1])
-        if is_blocked:
-            halt = Halt("finding", ", ".join(findings)) if findings else Halt("other_state", view["state"])
-            return self._report(steps[-1], halt)
-        if step and not is_followed and self.lacks_mass() and not self._is_vouched_weighing(step):
-            return self._report(steps[-1], Halt("incomplete", missing=("mass",)))
-        if step == "accept" and (unread := self._unread_equipment()):
-            return self._report(steps[-1], Halt("unread_equipment", ", ".join(unread)))
-        has_no_readings = step not in CARRY_READINGS and not is_followed
-        if not step or step in (WEIGH_IN, WEIGH_OUT) or (has_no_readings and not self._has_reported(steps[-1])):
-            step = READ
-        return self._once(step, steps[-1]) or Halt("other_state", view["state"])
+        """Return the decision of the first rule that applies."""
+        steps = self._steps()
+        turn = _Turn(steps, due=next(filter(self._is_due, steps), ""))
+        for rule in (
+            self._pass_only_once,
+            self._open_if_cleared,
+            self._finish_reading,
+            self._seal_the_load,
+            self._stop_if_blocked,
+            self._require_mass,
+            self._require_equipment_read,
+        ):
+            if (decision := rule(turn)) is not _Rule.DOES_NOT_APPLY:
+                return decision
+        return self._sign_due_step(turn)
+
+    def _pass_only_once(self, turn: _Turn) -> Decision | _Rule:
+        clearance = self._clearance(turn.last)
+        if clearance is not None and self._is_used(turn.last):
+            return Halt(Reason.ALREADY_PASSED, clearance["lane"])
+        return _Rule.DOES_NOT_APPLY
+
+    def _open_if_cleared(self, _: _Turn) -> Decision | _Rule:
+        return Action.OPEN_BARRIER if self.may_open() else _Rule.DOES_NOT_APPLY
+
+    def _finish_reading(self, turn: _Turn) -> Decision | _Rule:
+        may_report_border = turn.precedes_offer and self._is_as_recorded(turn.last)
+        if may_report_border or self.has_finished_reading(turn.steps):
+            return _Rule.DOES_NOT_APPLY
+        return NO_MASS if self.lacks_mass() else None
+
+    def _seal_the_load(self, turn: _Turn) -> Decision | _Rule:
+        if turn.due == "seal" and (not self._is_blocked() or self._open_findings() == ["seal_count"]):
+            return self._seal(turn.last)
+        return _Rule.DOES_NOT_APPLY
+
+    def _stop_if_blocked(self, turn: _Turn) -> Decision | _Rule:
+        if not self._is_blocked():
+            return _Rule.DOES_NOT_APPLY
+        findings = ", ".join(self._open_findings())
+        halt = Halt(Reason.FINDING, findings) if findings else Halt(Reason.OTHER_STATE, self.view["state"])
+        return self._report(turn.last, halt)
+
+    def _require_mass(self, turn: _Turn) -> Decision | _Rule:
+        needs_mass = turn.due and not turn.precedes_offer and not self._is_vouched_weighing(turn.due)
+        return self._report(turn.last, NO_MASS) if needs_mass and self.lacks_mass() else _Rule.DOES_NOT_APPLY
+
+    def _require_equipment_read(self, turn: _Turn) -> Decision | _Rule:
+        if turn.due == "accept" and (unread := self._unread_equipment()):
+            return self._report(turn.last, Halt(Reason.UNREAD_EQUIPMENT, ", ".join(unread)))
+        return _Rule.DOES_NOT_APPLY
+
+    def _sign_due_step(self, turn: _Turn) -> Decision:
+        carries_readings = turn.due in CARRY_READINGS or turn.precedes_offer
+        needs_reading_first = not (carries_readings or self._has_reported(turn.last))
+        event = READ if turn.due in ("", WEIGH_IN, WEIGH_OUT) or needs_reading_first else turn.due
+        return self._once(event, turn.last) or Halt(Reason.OTHER_STATE, self.view["state"])
+
+    def _is_blocked(self) -> bool:
+        return not BLOCKING_FLAGS.isdisjoint(self.view["flags"])
+
+    def _open_findings(self) -> list[str]:
+        return [*dict.fromkeys(each["kind"] for each in self.view["finding_details"] if each["open"])]
 
     def may_open(self) -> bool:
         """Return whether the record clears this very visit, and has all that the lane has read."""
         last = self._steps()[-1]
         is_cleared = bool(self._clearance(last)) and not self._is_used(last) and has_taken(last, self.view)
-        return is_cleared and BLOCKING_FLAGS.isdisjoint(self.view["flags"]) and self._has_reported(last)
+        return is_cleared and not self._is_blocked() and self._has_reported(last)
 
-    def _clearance(self, step: str) -> View:
-        return next((each for each in self.view["clearances"] if each["step"] == step), {})
+    def _clearance(self, step: str) -> ClearanceView | None:
+        return next((each for each in self.view["clearances"] if each["step"] == step), None)
 
     def _is_used(self, step: str) -> bool:
         """Return whether another visit was cleared for this step, and the movement has not gone back before it."""
         found = self._clearance(step)
-        is_other = bool(found) and (found["lane"], found["ticket"]) != (self.lane.terminal, self.visit.ticket)
+        is_other = found is not None and (found["lane"], found["ticket"]) != (self.lane.terminal, self.visit.ticket)
         return is_other and has_taken(step, self.view)
 
     def _steps(self) -> tuple[str, ...]:
         """Return the steps of this visit. The empty vehicle is weighed on a visit of its own."""
-        signs, view = self.lane.rules.signs, self.view
+        signs = self.lane.rules.signs
         loaded = tuple(each for each in signs if each not in (WEIGH_IN, WEIGH_OUT))
-        if WEIGH_IN in signs and view["empty"] and self._clearance(WEIGH_IN) and not self._is_used(WEIGH_IN):
+        if WEIGH_IN in signs and self._comes_to_weigh_in():
             return (WEIGH_IN,)
-        aboard = () if view.get("by_crane") else view["containers"]
-        is_light = could_be_empty(self.visit.seen.mass_g or 0, view["tare_g"], aboard)
-        if WEIGH_IN in signs and view["milestone"] == "planned" and is_light and not self._is_used(WEIGH_IN):
-            return (WEIGH_IN,)
-        has_driven_in = not loaded or self._is_used(loaded[-1]) or view["milestone"] != "arrived" or self._is_unloaded()
-        if WEIGH_OUT in signs and has_taken(WEIGH_OUT, view) and has_driven_in and not view["empty"]:
+        if WEIGH_OUT in signs and self._comes_to_weigh_out(loaded):
             return (WEIGH_OUT,)
         return loaded or signs[:1]
+
+    def _comes_to_weigh_in(self) -> bool:
+        view = self.view
+        if self._is_used(WEIGH_IN):
+            return False
+        if view["empty"] and self._clearance(WEIGH_IN):
+            return True
+        aboard = () if view.get("by_crane") else view["containers"]
+        return view["milestone"] == "planned" and could_be_empty(self.visit.seen.mass_g or 0, view["tare_g"], aboard)
+
+    def _comes_to_weigh_out(self, loaded: tuple[str, ...]) -> bool:
+        view = self.view
+        has_driven_in = not loaded or self._is_used(loaded[-1]) or view["milestone"] != "arrived" or self._is_unloaded()
+        return has_taken(WEIGH_OUT, view) and has_driven_in and not view["empty"]
 
     def _is_unloaded(self) -> bool:
         """Naming the lane removes the arrival's clearance, and then only the mass tells the two visits apart."""
@@ -171,7 +243,8 @@ class Case:
         # Before `escort` 8, which sets the basis, the record does not show the exit lane's role either.
         trusted = BY_CUSTOMS if self.view.get("tare_basis") else (*BY_CUSTOMS, NOT_SHOWN)
         facts = self.view.get("summary", {}).get("witnessed", ())  # an earlier gateway does not say
-        return [fact["subject"] for fact in facts if fact["subject"] in readable and fact["witness"] not in trusted]
+        unwitnessed = (fact["subject"] for fact in facts if fact["witness"] not in trusted)
+        return [subject for subject in unwitnessed if subject in readable]
 
     def _is_due(self, step: str) -> bool:
         return self.view["milestone"] in LANE_STEPS[step].due and not (
@@ -192,17 +265,24 @@ class Case:
 
     def _is_as_recorded(self, last: str) -> bool:
         """Return whether the lane's devices have read exactly what the record has."""
-        rules, seen = self.lane.rules, self.visit.seen
+        seen = self.visit.seen
         kinds = {"vehicle", "container"} | ({"seal"} if self._reads_seals(last) else set())
         expected = {each for each in identifiers_of(self.view) if each[0] in kinds}
         read = {each for each in identifiers_read(self.visit) if each[0] in kinds - {"vehicle"}}
         read |= {("vehicle", each) for each in (seen.vehicle, seen.trailer) if each}
-        is_bare = self.view.get("by_crane") and last in (WEIGH_IN, WEIGH_OUT)
-        sees_containers = rules.has_container_camera and not is_bare
-        unreadable = {each for each in expected if each[0] == "container" and not sees_containers}
-        unreadable |= set() if rules.reads_trailers else {("vehicle", self.view["trailer"])}
         is_garbled = bool(seen.garbled) and not seen.containers
-        return expected - unreadable <= read <= expected and not is_garbled
+        return expected - self._unreadable(last) <= read <= expected and not is_garbled
+
+    def _unreadable(self, last: str) -> set[Identifier]:
+        """Return the movement's identifiers that the lane has no camera for, or that are not aboard on this visit."""
+        rules = self.lane.rules
+        unreadable: set[Identifier] = set()
+        is_bare = self.view.get("by_crane") and last in (WEIGH_IN, WEIGH_OUT)
+        if is_bare or not rules.has_container_camera:
+            unreadable.update(("container", each) for each in self.view["containers"])
+        if self.view["trailer"] and not rules.reads_trailers:
+            unreadable.add(("vehicle", self.view["trailer"]))
+        return unreadable
 
     def has_finished_reading(self, steps: tuple[str, ...]) -> bool:
         visit, view = self.visit, self.view
@@ -223,11 +303,13 @@ class Case:
             return None
         if len(seals) != expected or {*seals.values()} != {INTACT}:
             if len(seals) <= expected and not self.lane.has_lasted(visit.began_ms, self.lane.rules.sealing_s):
-                return Halt("incomplete", missing=("seals",))  # somebody may still be closing them
-            return self._report(last, Halt("finding", "seal_count"), with_seals=True)
+                return Halt(Reason.INCOMPLETE, missing=("seals",))  # somebody may still be closing them
+            return self._report(last, Halt(Reason.FINDING, "seal_count"), with_seals=True)
         if visit.seen.photo_sha256 is None:
-            return Halt("incomplete", missing=("photo",))
-        return self._once("seal" if self._has_reported(last) else READ, last) or Halt("other_state", self.view["state"])
+            return Halt(Reason.INCOMPLETE, missing=("photo",))
+        return self._once("seal" if self._has_reported(last) else READ, last) or Halt(
+            Reason.OTHER_STATE, self.view["state"]
+        )
 
     def _marks(self, *, with_seals: bool) -> tuple[str, str]:
         """Describe the present readings: the identifiers alone, and with the mass."""

@@ -19,7 +19,7 @@ from copy import deepcopy
 from dataclasses import replace
 from typing import Final, NamedTuple, cast
 
-from comity._api.bridge.alerts import HALT_REASONS, Halt, LaneAlert
+from comity._api.bridge.alerts import HALT_REASONS, Halt, LaneAlert, Reason
 from comity._api.bridge.lane.core import aside, notices
 from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.events import Action, Commanded, OfficersOrder
@@ -35,18 +35,17 @@ from comity._api.runtime.redaction import redact
 from comity._contracts.escort.lane_steps import MAX_BLOCKED_S
 
 # Every truck causes these while it drives in.
-_WHILE_ENTERING: Final = ("incomplete", "position")
+_WHILE_ENTERING: Final = (Reason.INCOMPLETE, Reason.POSITION)
 # These may end with the next reading or answer.
 _WHILE_READING: Final = (
-    "unknown_vehicle",
-    "no_movement",
-    "ambiguous",
-    "no_pass",
-    "no_approval",
-    "no_offer",
-    "no_answer",
+    Reason.UNKNOWN_VEHICLE,
+    Reason.NO_MOVEMENT,
+    Reason.AMBIGUOUS,
+    Reason.NO_PASS,
+    Reason.NO_APPROVAL,
+    Reason.NO_OFFER,
+    Reason.NO_ANSWER,
 )
-_NOT_PASSED: Final = "not_passed"
 _SIDE_EXIT_RETRY_S: Final = 10.0
 # A truck that has just been sent aside may be about to move.
 _UNMOVED_S: Final = 20.0
@@ -121,7 +120,7 @@ class Director:
         lane = self._lane
         is_held = halt_by_officer(lane, visit) is not None
         is_watched = lane.state.position in BEHIND_OPEN_BARRIER
-        is_go = visit.outcome == "opened" and not (visit.gap_ms or visit.stop.why or is_held)
+        is_go = visit.is_told_to_go and not is_held
         if not (is_watched and lane.tracker.sensors.load_g):
             is_go &= not lane.has_lasted(visit.released_ms, CLEARANCE_S)
         situation = Situation(
@@ -186,7 +185,7 @@ class Director:
     def _count_call(self, visit: Visit, why: str) -> None:
         if not visit.stop.has_called:
             visit.stop.has_called = True
-            notices.add(self._lane, Notice("visit", visit.name, notices.CALLED, why))
+            notices.add(self._lane, Notice("visit", visit.name, notices.CALLED, str(why)))
             if visit.movement:
                 notices.claim_for(self._lane, visit)
 
@@ -203,12 +202,7 @@ class Director:
         state = lane.state
         is_watched = state.position in BEHIND_OPEN_BARRIER
         blocking = state.departed if is_watched else state.waiting
-        if (left := self._blocking) is not blocking and left is not None:
-            self._count_blockage(left, lane.now_ms if left.is_sensed else max(left.seen_ms, left.released_ms))
-            notices.hand_over(lane, left)
-        self._blocking = blocking
-        if self._call is not None and all(self._call[0] is not visit for visit in (blocking, state.waiting)):
-            self._call = None
+        self._note_blocking(blocking)
         entry = self._entry_of(lane.tracker.front)
         for truck in state.aside:
             truck.has_left |= truck is not entry or (not is_watched and lane.tracker.has_moved)
@@ -217,25 +211,47 @@ class Director:
         if blocking.is_let_through:
             self._watch_cleared(blocking)
         elif entry is None or entry.is_recalled:
-            may_be_unmoved = blocking.gap_ms or not lane.tracker.has_moved
-            if may_be_unmoved and lane.has_lasted(blocking.released_ms, _UNMOVED_S):
-                blocking.stop.retried_ms = lane.now_ms
-                lane.tracker.recall()
+            self._read_again_if_unmoved(blocking)
+
+    def _note_blocking(self, blocking: Visit | None) -> None:
+        """A truck that no longer blocks the lane takes its figures, its notices and its call along."""
+        lane = self._lane
+        if (left := self._blocking) is not blocking and left is not None:
+            self._count_blockage(left, lane.now_ms if left.is_sensed else max(left.seen_ms, left.released_ms))
+            notices.hand_over(lane, left)
+        self._blocking = blocking
+        if self._call is not None and all(self._call[0] is not visit for visit in (blocking, lane.state.waiting)):
+            self._call = None
+
+    def _read_again_if_unmoved(self, visit: Visit) -> None:
+        lane = self._lane
+        may_be_unmoved = visit.gap_ms or not lane.tracker.has_moved
+        if may_be_unmoved and lane.has_lasted(visit.released_ms, _UNMOVED_S):
+            visit.stop.retried_ms = lane.now_ms
+            lane.tracker.recall()
+
+    def _late_finding(self, visit: Visit) -> Halt | None:
+        lane = self._lane
+        for notice in lane.state.notices if lane.rules.border_step else ():
+            is_news = notice.kind == "seal" and visit.seen.seals.get(notice.subject) != notice.what
+            if is_news and visit.concerns(notice.subject):
+                return Halt(Reason.FINDING, "seal_broken")
+        findings = lane.state.memory_of(visit.movement).findings
+        return Halt(Reason.FINDING, findings) if findings else None
+
+    def _overstay(self, visit: Visit) -> Halt | None:
+        allowed_s = max(CLEARANCE_S, self._lane.rules.patience_s if visit.is_told_to_go else 0)
+        return Halt(Reason.NOT_PASSED) if self._lane.has_lasted(visit.released_ms, allowed_s) else None
 
     def _watch_cleared(self, visit: Visit) -> None:
         """Take back the `go` of a truck that has not passed, after bad news or in time."""
         lane = self._lane
-        halt = halt_by_officer(lane, visit) or notices.objection(lane, visit, lane.rules.required)
-        findings = lane.state.memory_of(visit.movement).findings
-        for notice in lane.state.notices if lane.rules.border_step else ():
-            is_news = notice.kind == "seal" and visit.seen.seals.get(notice.subject) != notice.what
-            if is_news and visit.concerns(notice.subject):
-                findings = "seal_broken"
-        if findings:
-            halt = halt or Halt("finding", findings)
-        is_told_to_go = visit.outcome == "opened" and not (visit.gap_ms or visit.stop.why)
-        if lane.has_lasted(visit.released_ms, max(CLEARANCE_S, lane.rules.patience_s if is_told_to_go else 0)):
-            halt = halt or Halt(_NOT_PASSED)
+        halt = (
+            halt_by_officer(lane, visit)
+            or notices.objection(lane, visit, lane.rules.required)
+            or self._late_finding(visit)
+            or self._overstay(visit)
+        )
         is_followers_call = self._call is not None and self._call[0] is not visit
         if halt is not None and (lane.tracker.sensors.load_g or lane.tracker.sensors.is_occupied):
             self._stop(visit, halt, visit.released_ms)
@@ -285,7 +301,7 @@ class Director:
             known = aside.reasons_to_pass(lane, visit, lane.candidates)
         lane.tracker.release("diverted")
         movement, vehicle = aside.addressee_of(visit)
-        visit.stop.why = visit.stop.why or "sent_out"
+        visit.stop.why = visit.stop.why or Reason.SENT_OUT
         self._count_call(visit, visit.stop.why)
         self._call = None
         notices.hand_over(lane, visit)
@@ -298,9 +314,9 @@ class Director:
     # ---- orders
 
     def obey(self, order: OfficersOrder) -> None:
-        # The movement may have been found since the officer looked, but it must not be another.
-        shown = (truck for truck in self.trucks() if truck.visit.began_ms == order.visit)
-        truck = next((truck for truck in shown if order.movement in ("", truck.movement)), None)
+        if order.id in self._lane.state.results:
+            return
+        truck = self._truck_of(order)
         if truck is None or not truck.orders or (truck.instruction == GO and order.order != "hold"):
             self._answer(order, "gone")
         elif order.order not in (*truck.orders, "hold", "release") or not self._carry_out(order, truck):
@@ -308,19 +324,28 @@ class Director:
         elif order.order != "aside":  # the side exit's answer decides that one
             self._answer(order, "done")
 
+    def _truck_of(self, order: OfficersOrder) -> DirectedTruck | None:
+        """The movement may have been found since the officer looked, but it must not be another."""
+        shown = (truck for truck in self.trucks() if truck.visit.began_ms == order.visit)
+        return next((truck for truck in shown if order.movement in ("", truck.movement)), None)
+
     def _answer(self, order: OfficersOrder, result: OrderResult) -> None:
         state = self._lane.state
         state.results = dict([*state.results.items(), (order.id, result)][-MAX_ORDERS_PER_LANE:])
         self._lane.log(f"{order.by} orders {order.order} for {order.movement or f'visit {order.visit}'}: {result}")
 
+    def _take_back_release(self, order: OfficersOrder, visit: Visit) -> None:
+        """Some orders make a truck wait again that was let through or sent out, and has not left."""
+        is_kept_back = order.order == "hold" and visit.is_let_through and visit.stop.why == Reason.NOT_PASSED
+        if is_kept_back or (order.order in ("aside", "read_again") and visit.outcome is not None):
+            if visit.is_let_through and order.order != "read_again":
+                self._lane.expect_passage(visit)
+            self._lane.tracker.recall()
+
     def _carry_out(self, order: OfficersOrder, truck: DirectedTruck) -> bool:
         lane = self._lane
         visit = truck.visit
-        is_kept_back = order.order == "hold" and visit.is_let_through and visit.stop.why == _NOT_PASSED
-        if is_kept_back or (order.order in ("aside", "read_again") and visit.outcome is not None):
-            if visit.is_let_through and order.order != "read_again":
-                lane.expect_passage(visit)
-            lane.tracker.recall()
+        self._take_back_release(order, visit)
         match order.order:
             case "hold":
                 for number, names in enumerate(names_to_hold(visit, truck.movement)):

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from enum import Enum, auto
-from typing import Any, Literal, NamedTuple
+from typing import Literal, NamedTuple, cast
 
 from comity._api.bridge.alerts import Halt
 from comity._api.bridge.lane.core.readings import DeviceReading
 from comity._api.bridge.lane.core.state import AsideTruck, Hold, Notice, Opening
 from comity._api.bridge.lane.core.visit import Outcome, Visit
 from comity._contracts.proofs.crossing_pass import PassFacts
+from comity._contracts.view_types.movement import MovementView
 
-View = Mapping[str, Any]
+Fields = Mapping[str, object]  # of a statement's payload
 Identifier = tuple[str, str]  # the kind under which it is looked up, and its text
 
 # ---- effects, which the shell carries out in order once it has saved the state
@@ -34,9 +35,13 @@ class Sign(NamedTuple):
 
     event: str
     movement: str
-    payload: Mapping[str, Any]
+    payload: Fields
     marks: tuple[str, ...] = ()
     notice: Notice | None = None  # the one that this statement reports
+
+    @property
+    def passage(self) -> Fields:
+        return cast(Fields, self.payload.get("passage", {}))
 
 
 class LookUp(NamedTuple):
@@ -106,12 +111,12 @@ class PlatesInUse(NamedTuple):
 
 class Found(NamedTuple):
     request: LookUp
-    views: Sequence[View]
+    views: Sequence[MovementView]
     suspended: Collection[str] = ()  # the movements with a suspended or withdrawn recognition
 
 
 class Proven(NamedTuple):
-    view: View | None  # None while the record is not final
+    view: MovementView | None  # None while the record is not final
 
 
 class Failed(NamedTuple):

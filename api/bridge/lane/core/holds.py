@@ -13,8 +13,9 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final
 
-from comity._api.bridge.alerts import Halt
+from comity._api.bridge.alerts import Halt, Reason
 from comity._api.bridge.lane.core.context import LaneContext
+from comity._api.bridge.lane.core.events import SideHolds
 from comity._api.bridge.lane.core.plates import Relation
 from comity._api.bridge.lane.core.state import Hold
 from comity._api.bridge.lane.core.visit import READING, Visit
@@ -22,6 +23,11 @@ from comity._api.protocol.lanes import MAX_HOLDS_PER_ORDER
 
 EVERY_TRUCK: Final = "all"
 HELD_BY: Final = "held in the console by "
+
+
+def take_holds(lane: LaneContext, news: SideHolds) -> None:
+    holds = {**lane.state.holds, **news.holds}
+    lane.state.holds = {name: hold for name, hold in holds.items() if name not in news.lifted}
 
 
 def relation_to(hold: Hold, visit: Visit, in_use: Collection[str] = ()) -> Relation:
@@ -40,8 +46,10 @@ def holds_on(lane: LaneContext, visit: Visit, at_least: Relation = Relation.NEAR
 def halt_by_officer(lane: LaneContext, visit: Visit) -> Halt | None:
     for name, reason in lane.local.stops.items():
         if name == EVERY_TRUCK or lane.concerns(name, visit):
-            return Halt("stopped", f"{name}: {reason}")
-    return next((Halt("stopped", HELD_BY + lane.state.holds[hold_id].by) for hold_id in holds_on(lane, visit)), None)
+            return Halt(Reason.STOPPED, f"{name}: {reason}")
+    return next(
+        (Halt(Reason.STOPPED, HELD_BY + lane.state.holds[hold_id].by) for hold_id in holds_on(lane, visit)), None
+    )
 
 
 def names_to_hold(visit: Visit, movement: str) -> list[tuple[str, ...]]:

@@ -23,10 +23,18 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
+from comity._api.bridge.alerts import Reason
 from comity._api.bridge.lane.core.rules import SideExit
 from comity._api.protocol.lanes import Action
 
-_NOT_THE_TRUCKS_FAULT: Final = ("incomplete", "position", "no_answer", "no_key", "barrier", "stopped")
+_NOT_THE_TRUCKS_FAULT: Final = (
+    Reason.INCOMPLETE,
+    Reason.POSITION,
+    Reason.NO_ANSWER,
+    Reason.NO_KEY,
+    Reason.BARRIER,
+    Reason.STOPPED,
+)
 
 
 class Instruction(NamedTuple):
@@ -42,7 +50,7 @@ class Situation:
     """All that a truck's instruction depends on."""
 
     is_barrier_open: bool = False
-    why: str = ""  # what stops it now, as a key of `HALT_REASONS`
+    why: str = ""  # what stops it now, as a `Reason`
     stopped_s: float = 0
     is_held: bool = False
     is_ordered_out: bool = False
@@ -53,11 +61,15 @@ class Situation:
     is_recalled: bool = False
 
 
+def _after_sending(now: Situation, sent: Instruction) -> Instruction:
+    if now.has_left and now.is_recalled and not now.is_held:
+        return RETURN
+    return WAIT if now.has_left and sent == BACK_OUT else sent
+
+
 def instruction_for(now: Situation) -> Instruction:
     if now.sent is not None:
-        if now.has_left and now.is_recalled and not now.is_held:
-            return RETURN
-        return WAIT if now.has_left and now.sent == BACK_OUT else now.sent
+        return _after_sending(now, now.sent)
     if now.is_barrier_open:
         return GO
     if now.side_exit is None:

@@ -6,11 +6,11 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Final, cast
 
-from comity._api.bridge.alerts import Halt
+from comity._api.bridge.alerts import Halt, Reason
 from comity._api.bridge.lane.core import notices
 from comity._api.bridge.lane.core.attribution import attributed_plates, doubt, foreign_identifiers
 from comity._api.bridge.lane.core.context import LaneContext
-from comity._api.bridge.lane.core.events import Identifier, View
+from comity._api.bridge.lane.core.events import Identifier
 from comity._api.bridge.lane.core.identification import (
     best_matches,
     identifiers_of,
@@ -25,8 +25,9 @@ from comity._api.bridge.lane.core.readings import worst_states
 from comity._api.bridge.lane.core.tracker import CLEARANCE_S
 from comity._api.bridge.lane.core.visit import Visit
 from comity._api.bridge.lane.core.visit_table import State
+from comity._contracts.view_types.movement import MovementView
 
-NOTHING_READ: Final = Halt("unknown_vehicle", missing=("vehicle",))
+NOTHING_READ: Final = Halt(Reason.UNKNOWN_VEHICLE, missing=("vehicle",))
 _IDENTIFIERS_LOOKED_UP: Final = 16
 _RECENT_PLATES: Final = 200
 
@@ -48,15 +49,26 @@ def identifiers_to_look_up(lane: LaneContext, visit: Visit) -> tuple[Identifier,
     return (*identifiers[:_IDENTIFIERS_LOOKED_UP], ("participant", lane.terminal))
 
 
-def _complete_plates(lane: LaneContext, visit: Visit, views: Sequence[View]) -> list[str]:
-    """Complete the partial plates. Return the plates between which nothing that was read decides."""
+def _possible_plates(lane: LaneContext, visit: Visit, views: Sequence[MovementView]) -> dict[str, set[str]]:
+    """Return the plates that fit each reading. Those of open movements go before those of closed ones."""
     recorded = [plate for view in views for plate in plates_of(view)]
-    texts = {reading.reported for reading in visit.plates}
-    fits = {text: fitting(text, lane.in_use.plates) or fitting(text, recorded) for text in sorted(texts)}
-    completed = visit.identity.completed = {text: min(plates) for text, plates in fits.items() if len(plates) == 1}
-    guesses = {("vehicle", reading.guess) for reading in visit.plates if reading.reported not in completed}
+    texts = sorted({reading.reported for reading in visit.plates})
+    return {text: fitting(text, lane.in_use.plates) or fitting(text, recorded) for text in texts}
+
+
+def _supported_plates(visit: Visit, views: Sequence[MovementView]) -> list[str]:
+    """Return the plates of the movements to which more than a guessed country points."""
+    guesses = {("vehicle", each.guess) for each in visit.plates if each.reported not in visit.identity.completed}
     read = {*identifiers_read(visit)} - guesses | {("vehicle", plate) for plate in visit.identity.tagged.values()}
-    supported = [plate for view in views if read & identifiers_of(view) for plate in plates_of(view)]
+    return [plate for view in views if read & identifiers_of(view) for plate in plates_of(view)]
+
+
+def _complete_plates(lane: LaneContext, visit: Visit, views: Sequence[MovementView]) -> list[str]:
+    """Complete the partial plates. Return the plates between which nothing that was read decides."""
+    fits = _possible_plates(lane, visit, views)
+    completed = {text: min(plates) for text, plates in fits.items() if len(plates) == 1}
+    visit.identity.completed = completed
+    supported = _supported_plates(visit, views)
     undecided = []
     for text, plates in fits.items():
         if len(chosen := plates.intersection(supported)) == 1:
@@ -68,7 +80,7 @@ def _complete_plates(lane: LaneContext, visit: Visit, views: Sequence[View]) -> 
     return undecided
 
 
-def _named(lane: LaneContext, visit: Visit, views: Sequence[View]) -> View | None:
+def _named(lane: LaneContext, visit: Visit, views: Sequence[MovementView]) -> MovementView | None:
     """Return the movement of which an officer has last said, during this visit, that its truck stands here."""
     named = [view for view in views if is_named(lane.terminal, view, visit.ticket, lane.now_ms)]
     latest = max(named, key=lambda view: view["assistance"][-1]["recorded_ms"], default=None)
@@ -76,7 +88,7 @@ def _named(lane: LaneContext, visit: Visit, views: Sequence[View]) -> View | Non
     return latest if is_current else None
 
 
-def choose(lane: LaneContext, known: Sequence[View]) -> View | Halt | None:
+def choose(lane: LaneContext, known: Sequence[MovementView]) -> MovementView | Halt | None:
     """Return the waiting vehicle's movement, or why there is doubt. Return None if no record fits."""
     visit = cast(Visit, lane.state.waiting)
     lane.candidates = known
@@ -84,42 +96,58 @@ def choose(lane: LaneContext, known: Sequence[View]) -> View | Halt | None:
     named = _named(lane, visit, views)
     if visit.gap_ms:
         if named is None:
-            return Halt("incomplete", missing=("vehicle",))
+            return Halt(Reason.INCOMPLETE, missing=("vehicle",))
         is_same_vehicle = named["mrn"] == visit.movement if visit.movement else not visit.plates
         lane.tracker.end_gap(is_same_vehicle=is_same_vehicle, is_by_officer=True)
         visit = cast(Visit, lane.state.waiting)
     undecided = _complete_plates(lane, visit, known)
     best = best_matches(lane.rules, lane.terminal, views, {*identifiers_read(visit)}, visit.ticket, lane.now_ms)
-    signed_for = [view["vehicle"] for view in known if view["mrn"] == visit.signing.movement]
-    if best and signed_for == [best[0]["vehicle"]]:  # the same truck was planned anew while it waited
-        visit.signing.movement = best[0]["mrn"]
-    if len(best) == 1:
-        why = doubt(lane.rules, visit, best[0], lane.in_use.plates)
-    else:
-        why = ", ".join(sorted(view["mrn"] for view in best) or undecided)
-    chosen = named if why else next(iter(best), None)
+    _follow_new_plan(visit, best, known)
+    halt = _doubt_about(lane, visit, best, undecided)
+    chosen = named if halt else next(iter(best), None)
     if chosen is None:
-        if why and visit.movement != visit.signing.movement:
-            visit.identity = replace(visit.identity, movement=visit.signing.movement, plates=(), names=())
-        if not visit.movement:
-            visit.seen = attributed_plates(visit, "", "")
-        return Halt("ambiguous", why) if why else None
+        _leave_unbound(visit, is_in_doubt=halt is not None)
+        return halt
     if chosen is named and (lane.state.position is not State.FOLLOWING or lane.has_lasted(visit.began_ms, CLEARANCE_S)):
         lane.tracker.vouch()
     return _bind(lane, visit, chosen, known)
 
 
-def choose_by_plate(lane: LaneContext, views: Sequence[View]) -> View | Halt | None:
+def _follow_new_plan(visit: Visit, best: Sequence[MovementView], known: Sequence[MovementView]) -> None:
+    """A truck that was planned anew while it waited is still the one that the lane has signed for."""
+    signed_for = [view["vehicle"] for view in known if view["mrn"] == visit.signing.movement]
+    if best and signed_for == [best[0]["vehicle"]]:
+        visit.signing.movement = best[0]["mrn"]
+
+
+def _doubt_about(
+    lane: LaneContext, visit: Visit, best: Sequence[MovementView], undecided: Sequence[str]
+) -> Halt | None:
+    if len(best) == 1:
+        return doubt(lane.rules, visit, best[0], lane.in_use.plates)
+    candidates = sorted(view["mrn"] for view in best) or undecided
+    return Halt(Reason.AMBIGUOUS, ", ".join(candidates)) if candidates else None
+
+
+def _leave_unbound(visit: Visit, *, is_in_doubt: bool) -> None:
+    """A doubt takes back the visit's movement, unless the lane has signed for it."""
+    if is_in_doubt and visit.movement != visit.signing.movement:
+        visit.identity = replace(visit.identity, movement=visit.signing.movement, plates=(), names=())
+    if not visit.movement:
+        visit.seen = attributed_plates(visit, "", "")
+
+
+def choose_by_plate(lane: LaneContext, views: Sequence[MovementView]) -> MovementView | Halt | None:
     """Do the same on a ledger that records no clearances, where only an exact front plate finds a movement."""
     visit = cast(Visit, lane.state.waiting)
     if visit.gap_ms:
-        return Halt("incomplete", missing=("vehicle",))
+        return Halt(Reason.INCOMPLETE, missing=("vehicle",))
     if not views:
         return None
     # These gateways may not list the plates in use, and hide a held truck. So a near plate may be another truck's.
     near = [plate for plate in visit.plates_read() if compare(plate, views[0]["vehicle"]) is Relation.NEAR]
-    if why := doubt(lane.rules, visit, views[0], [*(view["vehicle"] for view in views), *near]):
-        return Halt("ambiguous", why)
+    if halt := doubt(lane.rules, visit, views[0], [*(view["vehicle"] for view in views), *near]):
+        return halt
     return _bind(lane, visit, views[0], ())
 
 
@@ -136,11 +164,15 @@ def identify(lane: LaneContext, visit: Visit, mrn: str, plates: Sequence[str], n
     notices.claim_for(lane, visit)
 
 
-def _bind(lane: LaneContext, visit: Visit, view: View, known: Sequence[View]) -> View:
+def _complete_misread_plates(visit: Visit, view: MovementView) -> None:
     for reading in visit.plates:
         for plate in plates_of(view):
             if reading.reported not in visit.identity.completed and plates_are_alike(reading.reported, plate):
                 visit.identity.completed[reading.reported] = complete(reading.reported, plate)
+
+
+def _bind(lane: LaneContext, visit: Visit, view: MovementView, known: Sequence[MovementView]) -> MovementView:
+    _complete_misread_plates(visit, view)
     visit.identity.foreign = foreign_identifiers(lane.rules, visit, view, known)
     seen = attributed_plates(visit, view["vehicle"], view.get("trailer") or "").without(visit.identity.foreign)
     own = identifiers_of(view)

@@ -5,14 +5,15 @@ The functions serve a lane that has only a crossing pass to go by, or a ledger b
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
-from typing import Any, Final
+from typing import Final
 
 from comity._api.bridge.lane.core.readings import INTACT, LaneReadings
 from comity._contracts.escort import record as escort
 from comity._contracts.escort.base.fields import MAX_TARE_G
 from comity._contracts.escort.timeline import MISREAD
+from comity._contracts.view_types.movement import MovementView
 
 # The events that a gate may sign, each with the states in which the movement expects it.
 EXPECTING_STATES: Final[Mapping[str, tuple[str, ...]]] = {
@@ -78,7 +79,7 @@ class MovementStatus:
     doubted_mass: DoubtedMass | None = None
 
     @classmethod
-    def of_view(cls, view: Mapping[str, Any]) -> MovementStatus:
+    def of_view(cls, view: MovementView) -> MovementStatus:
         """Build the status from the gateway's JSON view of a movement."""
         seals = tuple(each["id"] for each in view["seals"] if each["state"] == INTACT)
         at_border = view["at_border"]["gate_ms"] is not None
@@ -89,7 +90,7 @@ class MovementStatus:
         return cls(view["mrn"], view["state"], seals, tuple(view["containers"]), at_border, came_from, *since_v4)
 
 
-def _misread(view: Mapping[str, Any]) -> LaneReadings | None:
+def _misread(view: MovementView) -> LaneReadings | None:
     rejected = {each["statement"] for each in view.get("finding_details", ()) if each["verdict"] == MISREAD}
     if not rejected or not view["readings"] or view["readings"][-1]["statement"] not in rejected:
         return None
@@ -98,7 +99,7 @@ def _misread(view: Mapping[str, Any]) -> LaneReadings | None:
     return LaneReadings(seals=seals, mass_g=last["mass_g"], tare_g=last["tare_g"], trailer=last["trailer"] or "")
 
 
-def _doubted_mass(view: Mapping[str, Any]) -> DoubtedMass | None:
+def _doubted_mass(view: MovementView) -> DoubtedMass | None:
     found = [each for each in view.get("finding_details", ()) if each["open"]]
     doubted = [each for each in found if each["kind"] in ("mass", "trailer")]
     kinds = {each["kind"] for each in found}
@@ -107,7 +108,7 @@ def _doubted_mass(view: Mapping[str, Any]) -> DoubtedMass | None:
     first = doubted[0]
     since = (each for each in view["readings"] if each["mass_g"] and each["recorded_ms"] >= first["recorded_ms"])
     side = "departure" if first["authority"] == view["departure"] else "destination"
-    return DoubtedMass(side, frozenset((first["by"], *(each["by"] for each in since))), "trailer" in kinds)
+    return DoubtedMass(side, frozenset((first["by"] or "", *(each["by"] for each in since))), "trailer" in kinds)
 
 
 def can_weigh_again(signs: tuple[str, ...], terminal: str, standing: MovementStatus) -> bool:
@@ -162,28 +163,29 @@ def reads_seals(signs: tuple[str, ...]) -> bool:
 
 def missing_readings(event: str, seen: LaneReadings, standing: MovementStatus, *, weighs: bool = True) -> list[str]:
     """Return descriptions of the readings that the event requires and that are still missing."""
-    found = []
-    for part in _NEEDS[event]:
-        if part == "seals" and event != "seal":
-            unread = [number for number in standing.seals if number not in seen.seals]
-            found += [f"seal {number}" for number in unread]
-        elif part == "seals":  # new seals must all be intact
-            opened = [f"seal {number}" for number, state in sorted(seen.seals.items()) if state != INTACT]
-            found += opened if seen.seals else ["seals"]
-        elif part == "containers":
-            found += [f"container {each}" for each in standing.containers if each not in seen.containers]
-        elif part == "mass" and weighs and seen.mass_g is None:
-            found.append("mass")
-        elif part == "photo" and seen.photo_sha256 is None:
-            found.append("photo")
-    return found
+    missing = {
+        "seals": _unclosed_seals(seen) if event == "seal" else _unread("seal", standing.seals, seen.seals),
+        "containers": _unread("container", standing.containers, seen.containers),
+        "mass": ["mass"] if weighs and seen.mass_g is None else [],
+        "photo": ["photo"] if seen.photo_sha256 is None else [],
+    }
+    return [text for part in _NEEDS[event] for text in missing[part]]
 
 
-def payload(event: str, seen: LaneReadings, seal_class: str, not_weighed: str = "") -> dict[str, Any]:
+def _unread(kind: str, recorded: Collection[str], read: Collection[str]) -> list[str]:
+    return [f"{kind} {number}" for number in recorded if number not in read]
+
+
+def _unclosed_seals(seen: LaneReadings) -> list[str]:
+    opened = [f"seal {number}" for number, state in sorted(seen.seals.items()) if state != INTACT]
+    return opened if seen.seals else ["seals"]
+
+
+def payload(event: str, seen: LaneReadings, seal_class: str, not_weighed: str = "") -> dict[str, object]:
     """Build an event's payload from the readings, without validating it. `not_weighed` is why there is no mass."""
-    photo = {} if seen.photo_sha256 is None else {"photo_sha256": seen.photo_sha256}
+    photo: dict[str, object] = {} if seen.photo_sha256 is None else {"photo_sha256": seen.photo_sha256}
     unweighed = {"not_weighed": not_weighed} if not_weighed else {}
-    mass: Mapping[str, Any] = unweighed if seen.mass_g is None else {"mass_g": seen.mass_g}
+    mass: Mapping[str, object] = unweighed if seen.mass_g is None else {"mass_g": seen.mass_g}
     read = [{"id": number, "state": state} for number, state in sorted(seen.seals.items())]
     match event:
         case "load":
@@ -197,11 +199,11 @@ def payload(event: str, seen: LaneReadings, seal_class: str, not_weighed: str = 
     return photo
 
 
-def further_readings(event: str, seen: LaneReadings, escort_version: int) -> dict[str, Any]:
+def further_readings(event: str, seen: LaneReadings, escort_version: int) -> dict[str, object]:
     """Return the payload fields for tare and trailer, as far as they were read and this version accepts them."""
     if event not in ("load", "offer", "accept", DIFFERS, READ):
         return {}
-    fields: dict[str, Any] = {}
+    fields: dict[str, object] = {}
     takes_tare = escort_version >= (3 if event == "load" else 4)
     if takes_tare and seen.tare_g is not None and 0 < seen.tare_g <= MAX_TARE_G:
         fields["tare_g"] = seen.tare_g

@@ -27,7 +27,7 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import Final
 
-from comity._api.bridge.alerts import Halt
+from comity._api.bridge.alerts import Halt, Reason
 from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.plates import Relation, fitting, may_be_misread
 from comity._api.bridge.lane.core.readings import ALARM, NO, YES, DeviceReading, LaneReadings
@@ -212,10 +212,10 @@ def objection(lane: LaneContext, visit: Visit, stood_in_for: Collection[str] = (
         if notice.what == ALARM and is_unrecorded(notice) and lane.concerns(notice.subject, visit) and not is_overruled:
             against.append(f"{notice.source}: {ALARM}")
     if against:
-        return Halt("objection", ", ".join(against))
+        return Halt(Reason.OBJECTION, ", ".join(against))
     approved = (*systems_saying(lane, visit, YES), *stood_in_for)
     silent = [system for system in lane.rules.required if system not in approved]
-    return Halt("no_approval", ", ".join(silent)) if silent else None
+    return Halt(Reason.NO_APPROVAL, ", ".join(silent)) if silent else None
 
 
 def spend_approvals(lane: LaneContext, visit: Visit) -> None:

@@ -22,13 +22,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import Any, Final
+from typing import Final
 
-from comity._api.bridge.alerts import Halt
+from comity._api.bridge.alerts import Halt, Reason
 from comity._api.bridge.lane.core import superseded
 from comity._api.bridge.lane.core.context import LaneContext
-from comity._api.bridge.lane.core.decisions import Case, Decision, not_ready
-from comity._api.bridge.lane.core.events import Action, KnownPass, LogPassage, Passes, Sign
+from comity._api.bridge.lane.core.decisions import NO_MASS, Case, Decision, not_ready
+from comity._api.bridge.lane.core.events import Action, Fields, KnownPass, LogPassage, Passes, Sign
 from comity._api.bridge.lane.core.holds import halt_by_officer
 from comity._api.bridge.lane.core.matching import NOTHING_READ, choose, identify
 from comity._api.bridge.lane.core.movement_status import (
@@ -66,7 +66,7 @@ def decide(lane: LaneContext, visit: Visit, passes: Sequence[KnownPass], shown_f
         return NOTHING_READ
     view = choose(lane, [movement_view(record_of(known.facts)) for known in passes])
     if view is None:
-        return Halt("bad_pass", shown_fault) if shown_fault else Halt("no_pass", missing=("pass",))
+        return Halt(Reason.BAD_PASS, shown_fault) if shown_fault else Halt(Reason.NO_PASS, missing=("pass",))
     if isinstance(view, Halt):
         return view
     known = next(known for known in passes if known.facts.mrn == view["mrn"])
@@ -76,7 +76,22 @@ def decide(lane: LaneContext, visit: Visit, passes: Sequence[KnownPass], shown_f
 def _known_obstacle(lane: LaneContext, visit: Visit) -> Halt | None:
     """A pass from before a finding still verifies, so only the lane's memory keeps the barrier shut then."""
     findings = lane.state.memory_of(visit.movement).findings
-    return halt_by_officer(lane, visit) or (Halt("finding", findings) if findings else None)
+    return halt_by_officer(lane, visit) or (Halt(Reason.FINDING, findings) if findings else None)
+
+
+def _is_pass_used(case: Case) -> bool:
+    """Return whether the record or the lane's memory shows that another visit has passed with this movement."""
+    lane = case.lane
+    ticket = case.visit.ticket
+    cleared = {(row["lane"], row["ticket"]) for row in case.view["clearances"] if row["step"] == lane.rules.border_step}
+    opened_ticket = lane.state.memory_of(case.visit.movement).opened_ticket
+    return opened_ticket not in (0, ticket) or bool(cleared - {(lane.terminal, ticket)})
+
+
+def _fault_of_pass(lane: LaneContext, known: KnownPass) -> Halt | None:
+    if known.fault or known.facts.as_of_s <= lane.state.lost_s:
+        return Halt(Reason.BAD_PASS, known.fault or "the lane's memory was lost after it was issued")
+    return None
 
 
 def _judge(case: Case, known: KnownPass) -> Decision:
@@ -84,33 +99,29 @@ def _judge(case: Case, known: KnownPass) -> Decision:
     visit = case.visit
     step = lane.rules.border_step
     memory = lane.state.memory_of(visit.movement)
-    cleared = {(row["lane"], row["ticket"]) for row in case.view["clearances"] if row["step"] == step}
-    if memory.opened_ticket not in (0, visit.ticket) or cleared - {(lane.terminal, visit.ticket)}:
-        return Halt("used_pass", visit.movement)
-    unweighed = Halt("incomplete", missing=("mass",)) if case.lacks_mass() else None
+    if _is_pass_used(case):
+        return Halt(Reason.USED_PASS, visit.movement)
+    unweighed = NO_MASS if case.lacks_mass() else None
     if not case.has_finished_reading((step,)):
         return unweighed
-    halt = _known_obstacle(lane, visit)
-    if known.fault or known.facts.as_of_s <= lane.state.lost_s:
-        halt = halt or Halt("bad_pass", known.fault or "the lane's memory was lost after it was issued")
+    halt = _known_obstacle(lane, visit) or _fault_of_pass(lane, known)
     if step == "accept" and not known.offer:
-        halt = halt or Halt("no_offer", visit.movement)
+        halt = halt or Halt(Reason.NO_OFFER, visit.movement)
         if not lane.has_lasted(visit.began_ms, lane.rules.patience_s):
             return halt  # the offer may be on its way, and the ledger should get it before these readings
     payload = _payload(lane, visit, step, opened=True, **({"offer": known.offer} if known.offer else {}))
     earlier = map(_reading, (*known.at_exit, *memory.readings))
     readings = [*earlier, LaneReading(step, lane.terminal, lane.now_ms // 1000, payload)]
     found = ", ".join(findings_on_pass(known.facts, readings, lane.in_use.plates))
-    if halt := halt or unweighed or (Halt("finding", found) if found else None):
+    if halt := halt or unweighed or (Halt(Reason.FINDING, found) if found else None):
         report_shut(lane, visit, f"{halt.why} {found}")
         return halt
     # The lane signs first, so that no truck passes without a statement. Behind a stuck arm, it has done so already.
     return Action.OPEN_BARRIER if memory.opened_ticket else Sign(step, visit.movement, payload)
 
 
-def _payload(lane: LaneContext, visit: Visit, event: str, **about: Any) -> dict[str, Any]:
-    payload = lane_payload(lane, visit, event, lane.rules.border_step, with_seals=True)
-    return payload | {"passage": payload["passage"] | about}
+def _payload(lane: LaneContext, visit: Visit, event: str, **outage: object) -> Fields:
+    return lane_payload(lane, visit, event, lane.rules.border_step, with_seals=True, outage=outage)
 
 
 def report_shut(lane: LaneContext, visit: Visit, why: str) -> None:
@@ -127,7 +138,7 @@ def decide_on_shown_pass(lane: LaneContext, visit: Visit, passes: Passes, error:
     if not visit.seen.vehicle or visit.gap_ms:
         return NOTHING_READ
     if not visit.crossing_pass or lane.rules.weighs_empty_vehicles:
-        return Halt("no_pass", error, ("pass",))
+        return Halt(Reason.NO_PASS, error, ("pass",))
     signed_for = visit.signing.movement
     status = _check_shown_pass(lane, visit, passes.policy)
     if isinstance(status, Halt):
@@ -135,12 +146,12 @@ def decide_on_shown_pass(lane: LaneContext, visit: Visit, passes: Passes, error:
     if halt := _known_obstacle(lane, visit) or not_ready(lane, visit):
         return halt
     if any(notice.kind == "seal" and notice.subject in status.seals for notice in lane.state.notices):
-        return Halt("finding", "seal_broken")
+        return Halt(Reason.FINDING, "seal_broken")
     first = next_event(lane.rules.signs, status)
     if first is None and not (signed_for == status.mrn and has_passed_lane(lane.rules.signs, status)):
-        return Halt("other_state", status.state)
+        return Halt(Reason.OTHER_STATE, status.state)
     if passes.logged_for == "another":
-        return Halt("used_pass", status.mrn)
+        return Halt(Reason.USED_PASS, status.mrn)
     if passes.logged_for == "nobody":  # otherwise this is a retry after the barrier failed to open
         steps = _steps_on_shown_pass(lane, visit, status, first) if first else ()
         lane.effects += [step for step in steps if (status.mrn, step.event) not in lane.local.unsent]
@@ -152,7 +163,7 @@ def _check_shown_pass(lane: LaneContext, visit: Visit, policy: bytes) -> Movemen
     """Compare plate, containers and seals with the pass that a truck shows."""
     plates = [reading.reported for reading in visit.plates if not reading.is_trailer]
     if not all(plates_are_alike(plate, plates[0]) for plate in plates) or visit.arrival == "in another's place":
-        return Halt("ambiguous", ", ".join(plates))
+        return Halt(Reason.AMBIGUOUS, ", ".join(plates))
     expected = parse_pass(visit.crossing_pass).facts.vehicle
     if any(fitting(plate, [expected]) for plate in plates):
         visit.seen = replace(visit.seen, vehicle=expected)
@@ -164,7 +175,9 @@ def _check_shown_pass(lane: LaneContext, visit: Visit, policy: bytes) -> Movemen
     )
     found = check_pass(visit.crossing_pass, context)
     if not found.holds:
-        return Halt("bad_pass", "; ".join(check.detail for check in found.checks if check.verdict is Verdict.FAILS))
+        return Halt(
+            Reason.BAD_PASS, "; ".join(check.detail for check in found.checks if check.verdict is Verdict.FAILS)
+        )
     facts = found.facts
     ucrs = (declaration["ucr"] for declaration in facts["declarations"])
     identify(lane, visit, facts["mrn"], [expected], (expected, *facts["containers"], *facts["seals"], *ucrs))

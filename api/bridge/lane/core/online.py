@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import Final
 
-from comity._api.bridge.alerts import Halt
+from comity._api.bridge.alerts import Halt, Reason
 from comity._api.bridge.lane.core import superseded
 from comity._api.bridge.lane.core.attribution import needs_plates_in_use
 from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.decisions import Case, Decision, not_ready
-from comity._api.bridge.lane.core.events import Action, FetchProof, Found, Identifier, LookUp, Poll, Sign, View
+from comity._api.bridge.lane.core.events import Action, FetchProof, Found, Identifier, LookUp, Poll, Sign
 from comity._api.bridge.lane.core.holds import halt_by_officer
 from comity._api.bridge.lane.core.identification import (
     has_ticket,
@@ -22,10 +22,27 @@ from comity._api.bridge.lane.core.identification import (
 from comity._api.bridge.lane.core.matching import NOTHING_READ, choose, choose_by_plate, identifiers_to_look_up
 from comity._api.bridge.lane.core.movement_status import MovementStatus, has_passed_lane
 from comity._api.bridge.lane.core.visit import READING, Visit
+from comity._contracts.view_types.movement import MovementView
 
 # Retry a refused statement after this time, since an officer may have fixed the cause.
 REFUSAL_RETRY_S: Final = 60.0
 _PLATES_VALID_S: Final = 30.0
+
+
+def _needs_completion(visit: Visit) -> bool:
+    """Return whether a partial plate or a new tag was read, which only the plates in use can explain."""
+    is_partial = any("/" not in reading.reported for reading in visit.plates)
+    return is_partial or any(tag not in visit.identity.tagged for tag in visit.seen.tags)
+
+
+def _is_settled(visit: Visit, identifiers: Sequence[Identifier]) -> bool:
+    """Return whether all that was read is the movement's, so that no other record matters."""
+    read = {text for kind, text in identifiers if kind != "participant"}
+    return bool(read) and read.issubset(visit.identity.names) and not visit.gap_ms and not visit.stop.why
+
+
+def _lets_out(decision: Decision) -> bool:
+    return decision is Action.OPEN_BARRIER or (isinstance(decision, Sign) and decision.event == "offer")
 
 
 class OnlineJudge:
@@ -47,24 +64,21 @@ class OnlineJudge:
     def look_up(self, visit: Visit) -> Decision:
         lane = self._lane
         if not lane.has_clearances and lane.rules.weighs_empty_vehicles:
-            return Halt("refused", "weighing in or out needs version 7 of escort")
+            return Halt(Reason.REFUSED, "weighing in or out needs version 7 of escort")
         if not visit.shows_vehicle:
             return NOTHING_READ
-        is_partial = any("/" not in reading.reported for reading in visit.plates)
-        if self._has_old_plates(visit) and (is_partial or {*visit.seen.tags}.difference(visit.identity.tagged)):
+        if self._has_old_plates(visit) and _needs_completion(visit):
             return Action.FETCH_PLATES
         identifiers = identifiers_to_look_up(lane, visit)
         self.asked = (visit.name, identifiers)
         if not lane.has_clearances:
             return LookUp(visit.movement, tuple(("vehicle", plate) for plate in visit.front_plates))
-        read = {text for kind, text in identifiers if kind != "participant"}
-        is_settled = read and read.issubset(visit.identity.names) and not visit.gap_ms and not visit.stop.why
-        return LookUp(visit.movement, () if is_settled else identifiers)
+        return LookUp(visit.movement, () if _is_settled(visit, identifiers) else identifiers)
 
     def _is_outdated(self, visit: Visit) -> bool:
         return self.asked != (visit.name, identifiers_to_look_up(self._lane, visit))
 
-    def _needs_plates(self, visit: Visit, views: Sequence[View]) -> bool:
+    def _needs_plates(self, visit: Visit, views: Sequence[MovementView]) -> bool:
         """Return whether it matters which other trucks are under way."""
         state = self._lane.state
         names = [
@@ -84,27 +98,35 @@ class OnlineJudge:
         lane = self._lane
         if self._is_outdated(visit):
             return None
-        is_current = any(is_expected(lane.rules, view) or has_ticket(view, visit.ticket) for view in found.views)
-        if lane.has_clearances and not found.request.identifiers and not is_current:
-            return LookUp(visit.movement, identifiers_to_look_up(lane, visit))  # it may have been planned anew
+        if self._may_be_planned_anew(visit, found):
+            return LookUp(visit.movement, identifiers_to_look_up(lane, visit))
         if self._has_old_plates(visit) and self._needs_plates(visit, found.views):
             return Action.FETCH_PLATES
         view = (choose if lane.has_clearances else choose_by_plate)(lane, found.views)
         if visit is not lane.state.waiting:
             return None
         if view is None:
-            view = Halt("no_movement", visit.seen.vehicle) if identifiers_read(visit) else NOTHING_READ
+            view = Halt(Reason.NO_MOVEMENT, visit.seen.vehicle) if identifiers_read(visit) else NOTHING_READ
         decision = view if isinstance(view, Halt) else self._decide(visit, view, found.suspended)
-        is_in_doubt = isinstance(view, Halt) and view.why == "ambiguous"
+        is_in_doubt = isinstance(view, Halt) and view.why == Reason.AMBIGUOUS
         if not is_in_doubt and (halt := halt_by_officer(lane, visit)):
             return halt
+        return self._next_effect(visit, decision)
+
+    def _may_be_planned_anew(self, visit: Visit, found: Found) -> bool:
+        lane = self._lane
+        is_current = any(is_expected(lane.rules, view) or has_ticket(view, visit.ticket) for view in found.views)
+        return lane.has_clearances and not found.request.identifiers and not is_current
+
+    def _next_effect(self, visit: Visit, decision: Decision) -> Decision:
+        """Nothing is signed twice, and nothing opens without a proof or while the outbox is stuck."""
         if isinstance(decision, Sign):
             return self._unless_signed(visit, decision)
         if self.poll.send_error and not self.poll.is_too_early:
-            return Halt("no_answer", self.poll.send_error)
+            return Halt(Reason.NO_ANSWER, self.poll.send_error)
         return FetchProof(visit.movement) if decision is Action.OPEN_BARRIER else decision
 
-    def _decide(self, visit: Visit, view: View, suspended: Collection[str]) -> Decision:
+    def _decide(self, visit: Visit, view: MovementView, suspended: Collection[str]) -> Decision:
         lane = self._lane
         status = MovementStatus.of_view(view)
         findings = ", ".join(status.findings)
@@ -112,28 +134,27 @@ class OnlineJudge:
         if findings or not has_backlog:
             lane.state.remember(visit.movement, findings=findings)
         if halt := not_ready(lane, visit, stood_in_for(lane.terminal, view, lane.now_ms)):
-            return Halt("finding", findings) if findings else halt
+            return Halt(Reason.FINDING, findings) if findings else halt
         if not lane.has_clearances:
             return superseded.decide(lane, visit, status)
         if has_backlog:
             return None  # the record does not show yet what the contract makes of it
         decision = Case(lane, visit, view).decide()
-        lets_out = decision is Action.OPEN_BARRIER or (isinstance(decision, Sign) and decision.event == "offer")
         # The contract checks the recognition only at the entry, where the truck would stand between the gates.
-        if lets_out and visit.movement in suspended:
-            return Halt("other_state", "the recognition of a declaration is suspended or withdrawn")
+        if _lets_out(decision) and visit.movement in suspended:
+            return Halt(Reason.OTHER_STATE, "the recognition of a declaration is suspended or withdrawn")
         return decision
 
     def _unless_signed(self, visit: Visit, statement: Sign) -> Decision:
         signing = visit.signing
         is_paused = signing.refused and not self._lane.has_lasted(signing.refused_ms, REFUSAL_RETRY_S)
         if is_paused and statement.event == signing.refused_event:
-            return Halt("refused", signing.refused)
+            return Halt(Reason.REFUSED, signing.refused)
         if (statement.movement, statement.event) in self._lane.local.unsent:
-            return Halt("no_answer", self.poll.send_error) if self.poll.send_error else None
+            return Halt(Reason.NO_ANSWER, self.poll.send_error) if self.poll.send_error else None
         return statement
 
-    def take_proof(self, visit: Visit, view: View | None) -> Decision:
+    def take_proof(self, visit: Visit, view: MovementView | None) -> Decision:
         lane = self._lane
         if not view or self._is_outdated(visit) or visit.gap_ms:
             return None

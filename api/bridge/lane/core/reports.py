@@ -12,13 +12,13 @@ lane runs. Lanes that seal loads or weigh empty trucks leave out the seals of no
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import Any, Final
+from collections.abc import Sequence
+from typing import Final
 
-from comity._api.bridge.alerts import LaneAlert
+from comity._api.bridge.alerts import LaneAlert, Reason
 from comity._api.bridge.lane.core import notices
 from comity._api.bridge.lane.core.context import LaneContext
-from comity._api.bridge.lane.core.events import Found, LookUp, Sign, View
+from comity._api.bridge.lane.core.events import Fields, Found, LookUp, Sign
 from comity._api.bridge.lane.core.identification import identifiers_of, is_closed, is_expected, was_sealed
 from comity._api.bridge.lane.core.matching import plates_to_look_up
 from comity._api.bridge.lane.core.movement_status import READ
@@ -26,6 +26,8 @@ from comity._api.bridge.lane.core.readings import ALARM
 from comity._api.bridge.lane.core.rules import ESCORT_WITH_TAGS
 from comity._api.bridge.lane.core.state import Notice
 from comity._api.bridge.lane.core.visit import READING
+from comity._contracts.view_types.movement import MovementView
+from comity._contracts.view_types.timeline import FindingView
 
 _ESCORT_WITH_READINGS: Final = 4
 # How long bad news is left to the visit, which may yet be identified, and signs it with the mass and the photo.
@@ -78,25 +80,34 @@ def take_records(lane: LaneContext, notice: Notice, found: Found) -> None:
     if notice.kind == "seal":
         _report_seal(lane, notice, found.views)
     elif notice.kind == "mrn":
-        text = f"alarm of {notice.source}"
-        findings = [finding for view in found.views for finding in _own_findings(lane, view, text)]
-        if any(finding["open"] or notice.is_signed for finding in findings):
-            lane.state.notices.remove(notice)
-        else:
-            _sign_or_alert(lane, notice, notice.subject, {"found": [text]})
+        _report_alarm(lane, notice, found.views)
     else:
-        named = (view for view in found.views if identifiers_of(view).intersection(found.request.identifiers))
-        owners = [view for view in named if not is_closed(view)]
-        for view in [view for view in owners if is_expected(lane.rules, view)] or owners[:1]:
-            notices.claim(lane, notice, view["mrn"])
-        notice.unrecorded_ms = notice.unrecorded_ms or lane.now_ms
+        _find_owners(lane, notice, found)
 
 
-def _own_findings(lane: LaneContext, view: View, text: str) -> list[View]:
+def _report_alarm(lane: LaneContext, alarm: Notice, views: Sequence[MovementView]) -> None:
+    text = f"alarm of {alarm.source}"
+    findings = [finding for view in views for finding in _own_findings(lane, view, text)]
+    if any(finding["open"] or alarm.is_signed for finding in findings):
+        lane.state.notices.remove(alarm)
+    else:
+        _sign_or_alert(lane, alarm, alarm.subject, {"found": [text]})
+
+
+def _find_owners(lane: LaneContext, alarm: Notice, found: Found) -> None:
+    """Give an alarm to the open movements that have its plate, and prefer those that are expected here."""
+    named = (view for view in found.views if identifiers_of(view).intersection(found.request.identifiers))
+    owners = [view for view in named if not is_closed(view)]
+    for view in [view for view in owners if is_expected(lane.rules, view)] or owners[:1]:
+        notices.claim(lane, alarm, view["mrn"])
+    alarm.unrecorded_ms = alarm.unrecorded_ms or lane.now_ms
+
+
+def _own_findings(lane: LaneContext, view: MovementView, text: str) -> list[FindingView]:
     return [row for row in view.get("finding_details", ()) if (row["by"], row["seen"]) == (lane.terminal, text)]
 
 
-def _sign_or_alert(lane: LaneContext, notice: Notice, mrn: str, payload: Mapping[str, Any]) -> None:
+def _sign_or_alert(lane: LaneContext, notice: Notice, mrn: str, payload: Fields) -> None:
     if notice.is_signed or lane.state.escort_version < _ESCORT_WITH_READINGS:
         notice.unrecorded_ms = notice.unrecorded_ms or lane.now_ms
     else:
@@ -104,7 +115,7 @@ def _sign_or_alert(lane: LaneContext, notice: Notice, mrn: str, payload: Mapping
         lane.effects.append(Sign(READ, mrn, payload, notice=notice))
 
 
-def _report_seal(lane: LaneContext, notice: Notice, views: Sequence[View]) -> None:
+def _report_seal(lane: LaneContext, notice: Notice, views: Sequence[MovementView]) -> None:
     owners = [view for view in views if any(seal["id"] == notice.subject for seal in view["seals"])]
     if not owners:
         if "seal" not in lane.rules.signs and not lane.rules.weighs_empty_vehicles:
@@ -144,4 +155,4 @@ def alert(lane: LaneContext) -> LaneAlert | None:
     for notice in shown:
         subject = "" if notice.kind == "visit" else notice.subject.removeprefix(READING)
         texts.append(f"{notice.source or notice.kind}: {notice.what} {subject}".strip())
-    return LaneAlert(shown[0].heard_ms, "unrecorded", ", ".join(dict.fromkeys(texts)), "", ())
+    return LaneAlert(shown[0].heard_ms, Reason.UNRECORDED, ", ".join(dict.fromkeys(texts)), "", ())

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from typing import Any, Final
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from typing import Final
 
 from comity._api.bridge.lane.core import notices
 from comity._api.bridge.lane.core.context import LaneContext
+from comity._api.bridge.lane.core.events import Fields
 from comity._api.bridge.lane.core.movement_status import READ
 from comity._api.bridge.lane.core.readings import INTACT, YES
-from comity._api.bridge.lane.core.rules import ESCORT_WITH_TAGS, LaneRules
+from comity._api.bridge.lane.core.rules import ESCORT_WITH_TAGS
 from comity._api.bridge.lane.core.visit import Visit
 from comity._contracts.escort.base.fields import MAX_CONTAINERS, MAX_SEALS, MAX_TARE_G
 from comity._contracts.escort.lane_steps import NORMAL, WEIGH_IN, WEIGH_OUT
@@ -18,49 +21,101 @@ from comity._contracts.escort.rules.lane_payloads import MAX_TAGS
 CARRY_READINGS: Final = ("load", "offer", "accept", READ)
 
 
-def lane_payload(lane: LaneContext, visit: Visit, event: str, last_step: str, *, with_seals: bool) -> dict[str, Any]:
-    """Return the payload of an event, for a visit that ends with `last_step`."""
-    rules = lane.rules
-    seen = visit.seen
-    about: dict[str, Any] = {"step": last_step, "ticket": visit.ticket}
-    fields: dict[str, Any] = {"photo_sha256": None if event == "load" else seen.photo_sha256}
-    if "seal" in rules.signs and rules.seals_per_container != 1:
-        about["seals_per_container"] = rules.seals_per_container
-    if event == "seal":
-        fields["seals"] = [{"id": each, "class": rules.seal_class} for each in sorted(seen.seals)]
-    if event in CARRY_READINGS:
-        # Seals that are not intact come first, so that a flood of stray tags cannot push one out.
-        seals = sorted(seen.seals.items(), key=lambda each: (each[1] == INTACT, each[0]))[:MAX_SEALS]
-        has_containers = rules.has_container_camera or seen.containers or seen.garbled
-        expected = {"vehicle": True, "trailer": rules.reads_trailers, "mass": rules.weighs}
-        read = {"vehicle": seen.vehicle, "trailer": seen.trailer, "mass": seen.mass_g}
-        fields |= {
-            "vehicle": seen.vehicle or None,
-            "trailer": seen.trailer or None,
-            "containers": sorted(seen.containers[:MAX_CONTAINERS]) if has_containers else None,
-            "seals": [{"id": number, "state": state} for number, state in seals] if with_seals else None,
-            **_weighing(event, last_step, rules, visit),
-        }
-        about |= {
-            "strictness": None if rules.strictness == NORMAL else rules.strictness,
-            "unread": [part for part in expected if expected[part] and not read[part]] or None,
-            "garbled": [*seen.garbled[-MAX_CONTAINERS:]] or None,
-            "net": rules.weighs_net or None,
-        }
-        if lane.state.escort_version >= ESCORT_WITH_TAGS:
-            about["tags"] = [each for each in seen.tags if each in visit.identity.tagged][:MAX_TAGS] or None
-            about["approved_by"] = notices.systems_saying(lane, visit, YES) or None
-    return _present({**fields, "passage": _present(about)})
+@dataclass(frozen=True, slots=True)
+class _Draft:
+    """A statement that is being written. Each rule below returns some of its fields, with None for an absent one."""
+
+    lane: LaneContext
+    visit: Visit
+    event: str
+    last_step: str
+    with_seals: bool
 
 
-def _weighing(event: str, last_step: str, rules: LaneRules, visit: Visit) -> dict[str, Any]:
-    mass_g, tare_g = visit.seen.mass_g, visit.seen.tare_g
+def _photo(draft: _Draft) -> Fields:
+    return {} if draft.event == "load" else {"photo_sha256": draft.visit.seen.photo_sha256}
+
+
+def _new_seals(draft: _Draft) -> Fields:
+    if draft.event != "seal":
+        return {}
+    return {"seals": [{"id": each, "class": draft.lane.rules.seal_class} for each in sorted(draft.visit.seen.seals)]}
+
+
+def _plates(draft: _Draft) -> Fields:
+    return {"vehicle": draft.visit.seen.vehicle or None, "trailer": draft.visit.seen.trailer or None}
+
+
+def _containers(draft: _Draft) -> Fields:
+    seen = draft.visit.seen
+    has_looked = draft.lane.rules.has_container_camera or seen.containers or seen.garbled
+    return {"containers": sorted(seen.containers[:MAX_CONTAINERS])} if has_looked else {}
+
+
+def _seals(draft: _Draft) -> Fields:
+    # Seals that are not intact come first, so that a flood of stray tags cannot push one out.
+    seals = sorted(draft.visit.seen.seals.items(), key=lambda each: (each[1] == INTACT, each[0]))[:MAX_SEALS]
+    return {"seals": [{"id": number, "state": state} for number, state in seals]} if draft.with_seals else {}
+
+
+def _mass(draft: _Draft) -> Fields:
+    mass_g = draft.visit.seen.mass_g
+    tare_g = draft.visit.seen.tare_g
     if mass_g is None:
-        return {"not_weighed": rules.not_weighed} if rules.not_weighed and event != READ else {}
-    if last_step in (WEIGH_IN, WEIGH_OUT):
+        return {} if draft.event == READ else {"not_weighed": draft.lane.rules.not_weighed or None}
+    if draft.last_step in (WEIGH_IN, WEIGH_OUT):
         return {"tare_g": mass_g}
     return {"mass_g": mass_g, "tare_g": tare_g if tare_g and 0 < tare_g <= MAX_TARE_G else None}
 
 
-def _present(fields: dict[str, Any]) -> dict[str, Any]:
-    return {name: value for name, value in fields.items() if value is not None}
+def _clearance_sought(draft: _Draft) -> Fields:
+    return {"step": draft.last_step, "ticket": draft.visit.ticket}
+
+
+def _seals_expected(draft: _Draft) -> Fields:
+    rules = draft.lane.rules
+    is_unusual = "seal" in rules.signs and rules.seals_per_container != 1
+    return {"seals_per_container": rules.seals_per_container} if is_unusual else {}
+
+
+def _how_to_judge(draft: _Draft) -> Fields:
+    rules = draft.lane.rules
+    return {"strictness": None if rules.strictness == NORMAL else rules.strictness, "net": rules.weighs_net or None}
+
+
+def _what_was_not_read(draft: _Draft) -> Fields:
+    rules = draft.lane.rules
+    seen = draft.visit.seen
+    expected = {"vehicle": True, "trailer": rules.reads_trailers, "mass": rules.weighs}
+    read = {"vehicle": seen.vehicle, "trailer": seen.trailer, "mass": seen.mass_g}
+    return {
+        "unread": [part for part in expected if expected[part] and not read[part]] or None,
+        "garbled": [*seen.garbled[-MAX_CONTAINERS:]] or None,
+    }
+
+
+def _tags_and_approvals(draft: _Draft) -> Fields:
+    visit = draft.visit
+    if draft.lane.state.escort_version < ESCORT_WITH_TAGS:
+        return {}
+    return {
+        "tags": [each for each in visit.seen.tags if each in visit.identity.tagged][:MAX_TAGS] or None,
+        "approved_by": notices.systems_saying(draft.lane, visit, YES) or None,
+    }
+
+
+def lane_payload(
+    lane: LaneContext, visit: Visit, event: str, last_step: str, *, with_seals: bool, outage: Fields | None = None
+) -> Fields:
+    """Return the payload of an event, for a visit that ends with `last_step`. `outage` adds to its `passage`."""
+    draft = _Draft(lane, visit, event, last_step, with_seals)
+    fields = [_photo, _new_seals]
+    passage = [_clearance_sought, _seals_expected]
+    if event in CARRY_READINGS:
+        fields += [_plates, _containers, _seals, _mass]
+        passage += [_how_to_judge, _what_was_not_read, _tags_and_approvals]
+    return {**_collect(fields, draft), "passage": {**_collect(passage, draft), **(outage or {})}}
+
+
+def _collect(rules: Iterable[Callable[[_Draft], Fields]], draft: _Draft) -> Fields:
+    return {name: value for rule in rules for name, value in rule(draft).items() if value is not None}

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final, cast
 
+from comity._api.bridge.alerts import Reason
 from comity._api.bridge.lane.core.plates import Relation, has_province, plates_are_alike, plates_are_similar
 from comity._api.bridge.lane.core.readings import (
     NONE,
@@ -143,7 +144,7 @@ class VisitTracker:
             return read.seen
         plate = read.as_reported(read.seen.vehicle)
         # If the lane was in doubt, any of the plates may be that truck's, until the next load is on the scale.
-        is_known = gone.movement and gone.stop.why != "ambiguous"
+        is_known = gone.movement and gone.stop.why != Reason.AMBIGUOUS
         may_be_any = gone.outcome == "diverted" and self._state.position not in _ON_SCALE
         doubted = [own for own in gone.plates if may_be_any and (not is_known or gone.concerns(READING + own.reported))]
         if gone.has_plate(plate) or any(plates_are_similar(plate, own.reported) for own in doubted):

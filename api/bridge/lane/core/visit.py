@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final, Literal, NamedTuple, TypeVar
 
@@ -114,6 +114,11 @@ class Visit:
         return self.outcome not in (None, "diverted")
 
     @property
+    def is_told_to_go(self) -> bool:
+        """Whether the barrier has confirmed its opening, and nothing has put that in question since."""
+        return self.outcome == "opened" and not (self.gap_ms or self.stop.why)
+
+    @property
     def shows_vehicle(self) -> bool:
         """Whether more than seals was read. The reader of an empty lane also hears the seals in the next one."""
         seen = self.seen
@@ -143,7 +148,9 @@ class Visit:
             names = (self.name, self.movement, *self.identity.names, *own, *seen.containers)
             is_own_plate = name.startswith("CN/") and fitting(name, self.identity.plates)
             return Relation.SAME if is_own_plate or (name and name in names) else Relation.OTHER
-        text = name.removeprefix(READING)
+        return self._relation_to_reading(name.removeprefix(READING), own, in_use)
+
+    def _relation_to_reading(self, text: str, own: tuple[str, str], in_use: Collection[str]) -> Relation:
         reported = (reading.reported for reading in self.plates if self.plate_of(reading) in own)
         plates = (*self.identity.plates, *(own if self.movement else reported))
         relation = max((compare(text, plate) for plate in plates), default=Relation.OTHER)
@@ -183,14 +190,9 @@ class Visit:
         """Add all but the mass. Every plate is kept, and `attribution` chooses among them."""
         before = self.seen
         more = read.seen.without(self.identity.foreign)
-        for is_trailer, plate in ((False, more.vehicle), (True, more.trailer)):
-            if plate:
-                reading = PlateReading(read.device, is_trailer, read.as_reported(plate), plate)
-                self.plates = _bounded((*self.plates, reading))
+        self._add_plates(read, more)
         self.unclear_seals = _bounded((*self.unclear_seals, *read.unclear_seals))
         merged = merge_readings(before, more)
-        seals = {**before.seals, **more.seals} if is_sealing else merged.seals
-        kept = ((seal, state) for seal, state in seals.items() if state != INTACT or seal not in self.unclear_seals)
         is_of_another = before.vehicle and more.vehicle and not self.has_plate(read.as_reported(more.vehicle))
         self.seen = replace(
             merged,
@@ -198,7 +200,7 @@ class Visit:
             trailer=before.trailer or more.trailer,
             containers=_bounded(merged.containers),
             tags=_bounded(merged.tags),
-            seals=dict(_bounded(sorted(kept, key=lambda seal: seal[1] == INTACT))),
+            seals=self._believed_seals({**before.seals, **more.seals} if is_sealing else merged.seals),
             photo_sha256=(before if is_of_another and before.photo_sha256 else merged).photo_sha256,
         )
         if (more.vehicle and not is_of_another) or before.seals.keys() & more.seals.keys():
@@ -210,6 +212,17 @@ class Visit:
         self.crossing_pass = read.crossing_pass or self.crossing_pass
         if self.signing.refused and replace(self.seen, photo_sha256=before.photo_sha256) != before:
             self.signing.refused = ""  # only for a real change: devices repeat readings, and every photo differs
+
+    def _add_plates(self, read: DeviceReading, seen: LaneReadings) -> None:
+        for is_trailer, plate in ((False, seen.vehicle), (True, seen.trailer)):
+            if plate:
+                reading = PlateReading(read.device, is_trailer, read.as_reported(plate), plate)
+                self.plates = _bounded((*self.plates, reading))
+
+    def _believed_seals(self, seals: Mapping[str, str]) -> dict[str, str]:
+        """A seal whose state was once unclear is not believed intact, and the limit drops intact seals first."""
+        kept = ((seal, state) for seal, state in seals.items() if state != INTACT or seal not in self.unclear_seals)
+        return dict(_bounded(sorted(kept, key=lambda seal: seal[1] == INTACT)))
 
     def _add_photo(self, device: str, seen: LaneReadings, sha256: str) -> None:
         """Keep one photo for each reading. Once the truck is stopped, it no longer changes before the officer."""

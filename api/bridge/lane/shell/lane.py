@@ -11,7 +11,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, Protocol, cast
 
-from comity._api.bridge.alerts import ALERT_INTERVAL_S, AlertPublisher, Halt, with_timeout
+from comity._api.bridge.alerts import ALERT_INTERVAL_S, AlertPublisher, Halt, Reason, with_timeout
 from comity._api.bridge.drivers.command_errors import AnswerLost, BarrierFailed
 from comity._api.bridge.lane.core import reports
 from comity._api.bridge.lane.core.controller import OFFLINE_AFTER_S, LaneCore
@@ -39,7 +39,6 @@ from comity._api.bridge.lane.core.events import (
     Signal,
     Signed,
     Version,
-    View,
 )
 from comity._api.bridge.lane.core.identification import identifiers_read
 from comity._api.bridge.lane.core.movement_status import DIFFERENCES, DIFFERS, READ, MovementStatus, has_passed_lane
@@ -68,6 +67,7 @@ from comity._contracts.escort.lane_steps import BEFORE_HANDOVER
 from comity._contracts.escort.record import OVERDUE
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.queries.lists import OVER, phase_of
+from comity._contracts.view_types.movement import MovementView
 from comity._ledger.keys.token import KeyUnavailable
 from comity._ledger.statement import parse_statement
 
@@ -204,7 +204,7 @@ class Lane:
         events = (*self.rules.signs, READ, DIFFERS) if self._device.waiting else ()
         return {(mrn, event) for mrn in {*mrns} for event in events if self._device.waits(f"escort.{event}", mrn)}
 
-    def _local(self, views: Iterable[View] = ()) -> Local:
+    def _local(self, views: Iterable[MovementView] = ()) -> Local:
         state = self.core.state
         mrns = [*(view["mrn"] for view in views), *(mrn for mrn, _ in state.pending)]
         mrns += [notice.subject for notice in state.notices if notice.kind == "mrn"]
@@ -249,10 +249,10 @@ class Lane:
             self.apply(Failed(None))
             raise
         except KeyUnavailable as error:
-            await self._handle(Failed(Halt("no_key", str(error))))
+            await self._handle(Failed(Halt(Reason.NO_KEY, str(error))))
         except Exception as error:  # one unusual vehicle or response must not stop the lane
             detail = str(error) if isinstance(error, ClientError) else f"{type(error).__name__}: {error}"
-            await self._handle(Failed(Halt("no_answer", detail)))
+            await self._handle(Failed(Halt(Reason.NO_ANSWER, detail)))
         await self._start_background_work()
         if is_idle and self._device.waiting:  # statements about vehicles that were let through offline
             await self._send_backlog()
@@ -342,12 +342,12 @@ class Lane:
         except ClientError:
             return Proven(None)  # not final yet, or no response: retry on the next step
         if not proven.holds or proven.facts["key"] != f"escort/{mrn}":
-            return Failed(Halt("no_answer", "the proof of the movement is invalid"))
+            return Failed(Halt(Reason.NO_ANSWER, "the proof of the movement is invalid"))
         return Proven(proven.facts["record"])
 
     def _sign(self, request: Sign) -> Signed | Failed:
-        arguments = f"escort.{request.event}", request.movement, request.payload
-        about = request.payload.get("passage", {})
+        arguments = f"escort.{request.event}", request.movement, cast(Mapping[str, Any], request.payload)
+        about = request.passage
         if "opened" in about and "kept_back" not in about:  # the lane keeps its own copy of these
             statement = cast(OnboardDevice, self._device).make(*arguments)
             if not about["opened"]:
@@ -357,7 +357,7 @@ class Lane:
             self._pictures.sign(*arguments)
         except PayloadError as error:
             if request.notice is None and not self.core.state.is_opening:
-                return Failed(Halt("refused", f"{request.event}: {error}"))
+                return Failed(Halt(Reason.REFUSED, f"{request.event}: {error}"))
             self._log(f"{request.movement}: cannot sign {request.event}: {error}")
         self._changed.set()  # send it at once
         return Signed(request)

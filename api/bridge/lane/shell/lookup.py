@@ -6,16 +6,17 @@ import asyncio
 from collections.abc import Awaitable, Sequence
 from contextlib import suppress
 from itertools import chain
-from typing import Final
+from typing import Final, cast
 
 from comity._api.bridge.alerts import T
 from comity._api.bridge.lane.core import superseded
-from comity._api.bridge.lane.core.events import LookUp, PlatesInUse, View
+from comity._api.bridge.lane.core.events import LookUp, PlatesInUse
 from comity._api.bridge.lane.core.identification import CLOSED_STATES
 from comity._api.bridge.lane.core.movement_status import EXPECTING_STATES
 from comity._api.client.errors import NotFound
 from comity._api.client.http import AsyncClient
 from comity._contracts.escort.record import DISPUTED, HELD
+from comity._contracts.view_types.movement import MovementView
 
 # A gateway of an earlier release returns every movement that a truck has ever made, newest first.
 _RESULTS_READ: Final = 20
@@ -26,7 +27,7 @@ async def plates_in_use(link: AsyncClient) -> PlatesInUse:
     return PlatesInUse(frozenset(row["id"] for row in rows), {row["tag"]: row["id"] for row in rows if row.get("tag")})
 
 
-async def find_views(link: AsyncClient, request: LookUp) -> list[View]:
+async def find_views(link: AsyncClient, request: LookUp) -> list[MovementView]:
     found = await _together([_movements(link, *identifier) for identifier in request.identifiers])
     mrns = dict.fromkeys((request.movement, *chain.from_iterable(found)))
     return [view for view in await _together([_view(link, mrn) for mrn in mrns if mrn]) if view is not None]
@@ -48,15 +49,15 @@ async def _movements(link: AsyncClient, kind: str, text: str) -> list[str]:
     return [*(mrn for mrn in states if mrn not in closed), *closed[:1]]
 
 
-async def _view(link: AsyncClient, mrn: str) -> View | None:
+async def _view(link: AsyncClient, mrn: str) -> MovementView | None:
     with suppress(NotFound):  # it has moved on, and this lane may not read it any more
-        return dict((await link.movement(mrn))["record"])
+        return cast(MovementView, (await link.movement(mrn))["record"])
     return None
 
 
-async def find_by_plate(link: AsyncClient, signs: tuple[str, ...], request: LookUp) -> list[View]:
+async def find_by_plate(link: AsyncClient, signs: tuple[str, ...], request: LookUp) -> list[MovementView]:
     """Before `escort` 7: return the movement of each front plate, in the order in which they were read."""
-    known: View | None = (await link.movement(request.movement))["record"] if request.movement else None
+    known: MovementView | None = (await link.movement(request.movement))["record"] if request.movement else None
     views = []
     for _, plate in request.identifiers:
         view = known if known and known["vehicle"] == plate else None
@@ -66,13 +67,13 @@ async def find_by_plate(link: AsyncClient, signs: tuple[str, ...], request: Look
     return views
 
 
-async def _movement_of(link: AsyncClient, signs: tuple[str, ...], vehicle: str) -> View | None:
+async def _movement_of(link: AsyncClient, signs: tuple[str, ...], vehicle: str) -> MovementView | None:
     """Return the vehicle's newest movement that waits for this lane, or else a held one."""
     states = {state for event in signs for state in EXPECTING_STATES[event]} | {DISPUTED, HELD}
     held = None
     async for found in link.find(vehicle, kind="vehicle"):
         if found["contract"] == "escort" and found["state"] in states:
-            view: View = (await link.movement(found["subject"]))["record"]
+            view: MovementView = (await link.movement(found["subject"]))["record"]
             if view["vehicle"] != vehicle:  # the search also finds movements that have changed vehicle
                 continue
             if found["state"] != HELD:

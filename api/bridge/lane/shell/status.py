@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Any, Final
 
-from comity._api.bridge.alerts import with_timeout
+from comity._api.bridge.alerts import Reason, with_timeout
 from comity._api.bridge.health import DEVICE_FAULT, DeviceHealth
 from comity._api.bridge.lane.core import aside
 from comity._api.bridge.lane.core.context import LaneContext
@@ -42,13 +42,13 @@ _TEXT_CHARS, _ENTRIES = 200, 16
 def _truck_status(lane: LaneContext, truck: DirectedTruck) -> dict[str, Any]:
     visit = truck.visit
     seen = visit.seen
-    why = (visit.stop.why or ("stopped" if truck.is_held else "")) if truck.instruction else ""
+    why = (visit.stop.why or (Reason.STOPPED if truck.is_held else "")) if truck.instruction else ""
     photos = visit.photos if why else ()
     seals = sorted(seen.seals.items(), key=lambda each: each[1] == "intact")
     return {
         "visit": visit.began_ms,
         "movement": truck.movement,
-        "claimed_movement": "" if why == "ambiguous" else visit.movement,
+        "claimed_movement": "" if why == Reason.AMBIGUOUS else visit.movement,
         "vehicle": truck.vehicle,
         "in_lane": truck.is_in_lane,
         "since_ms": truck.aside.sent_ms
