@@ -3,7 +3,7 @@
 from typing import Final, Literal
 
 Action = Literal["go", "wait", "aside", "back_out", "return"]
-Order = Literal["read_again", "aside", "hold", "release", "recall", "dismiss"]
+Order = Literal["read_again", "aside", "hold", "release", "recall", "dismiss", "close_alarm"]
 # `gone`: that visit is over. `not_now`: the order does not fit where the truck is.
 OrderResult = Literal["done", "gone", "not_now"]
 # The incident by which an officer holds a truck, and the obstacle that a gateway shows for its own side's hold.

@@ -13,6 +13,7 @@ the terminal's private key.
 | `signs`, `seal_class`, `seals_per_container` | see [what a lane signs](#what-a-lane-signs) |
 | `reread_s`, `patience_s`, `unseen_s` | how long it reads again, waits to call a person, and remembers a vehicle |
 | `settle_s` | how long a stable mass must last before [it counts](#a-visit) |
+| `zero_between_trucks` | true if an entry signal admits one truck at a time, so that [the scale shows zero](#a-visit) |
 | `strictness` | `normal`, `strict` or `lenient` about [poor readings](docs/reference/border-rules.md#poor-readings) |
 | `listen` | where devices post to `/NAME`. **It is unauthenticated:** keep it on the gate's own network |
 | `opens_offline` | false keeps the barrier shut in [an outage](#offline) |
@@ -24,6 +25,7 @@ the terminal's private key.
 | `readings.preset`, `map` | instead of `kind`: a [known reader](#drivers), or [its paths](#mapping-a-reader) |
 | `readings.reads` | the fields of [the lane's message](#the-lanes-message) that it sends, such as `["plate", "tags"]` |
 | `readings.required` | true for [another system](#other-systems) whose yes the lane needs |
+| `readings.yes_needs_plate` | true to ignore its `yes` without a plate |
 | `readings.direction` | what it reports of an arriving truck: `forward`, `reverse` or `any` (a rear camera's default) |
 | `readings.field` | the JSON path of the value, such as `result.0.plate` |
 | `readings.country` | the country under which an unknown plate is shown, or a list to choose from by its shape |
@@ -200,6 +202,7 @@ def _rules(
         devices=devices,
         signs=signs,
         required=required,
+        yes_needs_plate=tuple(each.name for each in readings if each.yes_needs_plate),
         weighs_net=weighbridge is not None and weighbridge.value == "Net",
         reads_trailers="trailer" in devices,
     )
@@ -209,6 +212,8 @@ def _rules(
         )
     if rules.weighs_empty_vehicles and ("weighbridge" not in devices or rules.weighs_net):
         raise table.fault("signs", "weigh_in and weigh_out need a [weighbridge] that shows the gross mass")
+    if rules.zero_between_trucks and "weighbridge" not in devices:
+        raise table.fault("zero_between_trucks", "expected it only in a lane with a scale")
     if len(rules.name) > MAX_NAME_CHARS:
         raise table.fault("lane", f"expected at most {MAX_NAME_CHARS} characters, got {len(rules.name)}")
     return rules
@@ -271,6 +276,8 @@ def _check_reads(table: ConfigTable, reader: ReaderConfig) -> None:
         raise table.fault("name", f"expected at most {MAX_NAME_CHARS} characters, since it goes on record")
     if reader.required and "answer" not in reads:
         raise table.fault("required", 'expected it only with kind = "message" and "answer" in reads')
+    if reader.yes_needs_plate and reads != {"answer", "plate"}:
+        raise table.fault("yes_needs_plate", 'expected it only with "answer" and "plate" in reads')
 
 
 def _countries(table: ConfigTable) -> list[str]:

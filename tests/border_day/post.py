@@ -214,5 +214,8 @@ class Gate:
         self.lane.weighed(0)
         self._opened_before, self.alert = self.barrier.opened, None
 
+    def open_alarms(self):
+        return [*self.alerts_beside.values()].count("alarm")
+
     def why(self):
         return self.alert and " ".join(filter(None, (self.alert.why, self.alert.detail, *self.alert.missing)))

@@ -63,7 +63,8 @@ async def test_the_latest_answer_counts_however_long_the_truck_waits(lane, earli
     lane.enter(grams(15), plate=[PLATE])
     lane.hear("portal", answer=answers[0], **earlier)
     lane.hear("portal", answer=answers[1], **later)
-    assert await after(lane, 3600) == (answers[1] == "yes")
+    named_no_stands = earlier and not later
+    assert await after(lane, 3600) == (answers[1] == "yes" and not named_no_stands)
 
 
 @pytest.mark.parametrize("is_renewed", [False, True])
@@ -90,7 +91,7 @@ async def test_an_alarm_of_no_movement_reaches_the_queue_also_after_a_restart(la
     lane.hear("portal", answer="alarm", **alarm)
     lane.start()
     await after(lane, 60)
-    assert lane.alerts_beside == {"1: unrecorded": "unrecorded"}
+    assert [*lane.alerts_beside.values()] == ["alarm"]
 
 
 async def test_an_alarm_for_an_empty_truck_whose_movement_has_just_closed_is_not_lost(tmp_path):
@@ -103,7 +104,7 @@ async def test_an_alarm_for_an_empty_truck_whose_movement_has_just_closed_is_not
     assert lane.lane.director.sign().action == "wait"
     lane.leave()
     await after(lane, 5)
-    assert p.open(mrn) == ["reported"] or lane.alerts_beside == {"1: unrecorded": "unrecorded"}
+    assert [*lane.alerts_beside.values()] == ["alarm"]
 
 
 async def test_an_alarm_does_not_wait_for_an_upload(lane):
@@ -174,7 +175,7 @@ async def test_an_alarm_with_a_partial_plate_is_shown_in_a_long_outage_and_signe
     lane.ledger.is_down = True
     lane.hear("portal", answer="alarm", plate="CN/新G12345")
     await after(lane, 4 * 86_400)
-    assert lane.alerts_beside == {"1: unrecorded": "unrecorded"}
+    assert [*lane.alerts_beside.values()] == ["alarm"]
     lane.ledger.is_down = False
     await after(lane, 1)
     assert "reported" in lane.ledger.open(mrn)

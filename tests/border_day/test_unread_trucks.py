@@ -127,10 +127,6 @@ async def test_a_no_for_an_unread_truck_takes_back_its_yes(queue, story):
     assert await queue.play("A.yes")
 
 
-async def test_a_truck_that_was_unread_at_first_keeps_a_later_yes(queue):
-    assert await queue.play("off on restart on A.named +1 A yes restart on A")
-
-
 @pytest.mark.parametrize("reading", ["A", "A.plate", "A.trailer"])
 async def test_an_alarm_reaches_its_truck_after_the_truck_behind_has_got_it(queue, reading):
     assert not await queue.play(f"off on B.plate +1 alarm +1 {reading} +6 off +15 +3600 on A yes")
@@ -144,14 +140,16 @@ async def test_a_trailer_with_the_next_number_is_no_misreading(tmp_path, post):
     assert await queue.play("yes")
 
 
-async def test_a_foreign_container_that_is_read_again_does_not_void_a_yes(queue):
-    assert await queue.play("off on A B.containers yes restart on A B.containers")
+@pytest.mark.parametrize("gap", GAPS)
+async def test_a_yes_without_a_plate_ends_at_any_gap(queue, gap):
+    assert not await queue.play(f"off on A yes {gap} on A")
+    assert await queue.play("yes")
 
 
 @pytest.mark.parametrize("gap", GAPS)
 @pytest.mark.parametrize("reading", ["A.plate", "A.trailer", "A.containers"])
-async def test_one_reading_keeps_the_yes_of_a_truck_that_has_stayed(queue, gap, reading):
-    assert not await queue.play(f"off on A A.misread B.plate yes {gap} on")
+async def test_one_reading_keeps_the_named_yes_of_a_truck_that_has_stayed(queue, gap, reading):
+    assert not await queue.play(f"off on A A.misread B.plate A.yes {gap} on")
     assert await queue.play(reading)
 
 
@@ -172,11 +170,11 @@ async def test_one_reading_keeps_the_yes_of_a_truck_that_has_stayed(queue, gap, 
 async def test_the_alarm_of_a_truck_that_leaves_unread_stays_in_the_queue(queue, story):
     assert not await queue.play(f"off {story} yes +60")
     assert "reported" in queue.ledger.open(queue.mrns["B"])
-    assert queue.lane.alerts_beside["1: unrecorded"] == "unrecorded"
+    assert queue.lane.open_alarms() == 1
 
 
 @pytest.mark.parametrize("story", ["on alarm A.plate +1 A", "on A alarm +1 restart on A", "on A +1 alarm off +15 on B"])
-async def test_the_alarm_of_an_identified_truck_is_only_on_its_record(queue, story):
+async def test_the_alarm_of_an_identified_truck_is_on_its_record_and_one_task(queue, story):
     assert not await queue.play(f"off {story} +60")
     assert [queue.ledger.open(mrn) for mrn in queue.mrns.values()] == [["reported"], []]
-    assert not queue.lane.alerts_beside.get("1: unrecorded")
+    assert [*filter(None, queue.lane.alerts_beside.values())] == ["alarm"]

@@ -68,6 +68,8 @@ async def test_the_truck_on_the_scale_the_one_aside_and_the_unsent_statements_ar
     lane.lane.weighed(grams(45))
     assert not await opens(lane)
     lane.see(plate=[PLATES[2]])
+    assert (await opens(lane), lane.why()) == (False, "no_approval guard")  # a yes without a plate ends at a restart
+    lane.hear("guard", answer="yes")
     assert await opens(lane)
     for plate in PLATES:
         lane.hear("guard", answer="yes", plate=plate)

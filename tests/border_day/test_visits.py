@@ -188,6 +188,8 @@ async def test_a_lane_signs_its_step_only_after_every_yes(p, gate, named):
     lane.hear("portal", answer="yes", **named)
     lane.start()
     lane.see(plate=[PLATE])
+    assert await opens(lane) == bool(named)
+    lane.hear("portal", answer="yes", **named)
     assert await opens(lane)
     p.do("read", KZ, mrn, {"lane": lane.who})
     assert (await drives_in(lane, mrn), lane.why()) == (False, "no_approval portal, guard")

@@ -110,3 +110,24 @@ def test_a_listed_scale_shows_on_the_card_in_the_queue_and_in_the_overview(offli
     expect(first_row.locator("td")).to_have_text(
         ["kz/lane/c", "120", "15.8 %", "\N{MINUS SIGN}0.61 %: have it checked"]
     )
+
+
+def test_an_officer_closes_an_alarm_with_the_movement_of_its_truck(offline, post):
+    mrn = post.border.trip(post.border.declare(), "at_border")
+    status = status_of(mrn) | {"trucks": []}
+    post.report(status)
+    alarm = {"since_ms": 77, "why": "alarm", "detail": "portal", "missing": ["vehicle"]}
+    post.ask("gates/1: alarm 77", GATE, method="PUT", json=alarm)
+    enter(offline, post, KZ, "#/decide")
+    expect(offline.locator("#gates")).to_contain_text("may be on the wrong truck")
+    offline.fill("[name=alarm-mrn]", "26KZ000009000900J4")
+    offline.click("[data-order=close_alarm]")
+    expect(offline.locator("#gates [role=alert]")).to_be_visible()
+    offline.screenshot(path="/tmp/ln/alarm.png")
+    offline.fill("[name=alarm-mrn]", mrn.lower())
+    with offline.expect_response("**/orders"):
+        offline.click("[data-order=close_alarm]")
+    (order,) = post.report(status)["orders"]
+    assert (order["order"], order["visit"], order["movement"]) == ("close_alarm", 77, mrn)
+    post.report(status | {"results": {order["id"]: "done"}})
+    expect(offline.locator("#gates [role=status]")).to_contain_text("done")

@@ -88,7 +88,8 @@ def check(file: Path, as_json: bool, listen_s: float | None = None, open_barrier
     marked with --. Exit status: 0 it can run, 1 a check failed, 2 FILE or a key, certificate or password file is
     invalid, 3 a service or device cannot be reached.
     """
-    from comity._nodes.cli.bridges.check import SINGLE_CAMERA, try_commands
+    from comity._api.bridge.lane.needs import lacking, to_check_on_site
+    from comity._nodes.cli.bridges.check import try_commands
     from comity._nodes.cli.bridges.observation import check_readers
 
     async def listen(readers: LaneDevices) -> list[BridgeCheckResult]:
@@ -101,8 +102,10 @@ def check(file: Path, as_json: bool, listen_s: float | None = None, open_barrier
         found += try_commands(devices)
     _print_checks(found, as_json)
     if devices is not None:
-        if not devices.rules.confirms_plates:
-            click.echo(f"warning: {SINGLE_CAMERA}", err=True)
+        for need in lacking(devices.rules, devices.readings, has_trigger=devices.trigger is not None):
+            click.echo(f"warning: {need.value}", err=True)
+        for need in to_check_on_site(devices.readings):
+            click.echo(f"not checked: {need.value}", err=True)
         if devices.barrier is not None and not open_barrier:
             click.echo("not checked: that the barrier opens; --open-barrier tries that", err=True)
         if devices.readings and not listen_s:

@@ -34,10 +34,6 @@ if TYPE_CHECKING:
 LISTED_NAMES = 5
 LEARN_LEDGER_TIMEOUT_S = 3.0
 LANE_LOCK = "lane.lock"
-SINGLE_CAMERA = (
-    "nothing confirms the front plate, so an empty truck can be taken for one with a near plate: add a tag reader or a "
-    "second camera"
-)
 UNCONFIRMED_BARRIER = (
     "with MQTT 3.1.1 a broker acknowledges even a message that it denies, so the lane cannot know whether the barrier "
     "got its command: use a broker with MQTT 5"

@@ -15,11 +15,15 @@ BUGS = {
     "a restart needs no new reading": (VisitTracker.restart, "self.require_reading()", "pass"),
     "a fall of the load needs no new reading": (VisitTracker._watch_for_exchange, "self.require_reading()", "pass"),
     "a frozen mass counts again": (VisitTracker._has_settled, "self._is_mass_stale", "False"),
-    "a yes between two trucks is the follower's": (notices._take_unnamed_answer, "YES and is_between", "None"),
+    "a yes between two trucks is the follower's": (
+        notices._take_unnamed_yes,
+        "not lane.tracker.is_between_vehicles",
+        "True",
+    ),
     "an alarm needs the recorded plate": (
-        notices.take_answer,
-        "add(lane, notice)",
-        "any(plate in own for own in lane.in_use.plates) and add(lane, notice)",
+        notices._take_alarm,
+        "add(lane, alarm)",
+        "any(plate in own for own in lane.in_use.plates) and add(lane, alarm)",
     ),
     "a restart forgets the notices": (
         LaneCore.__init__,

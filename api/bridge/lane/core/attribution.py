@@ -18,7 +18,8 @@ officer, who names the lane or has the truck back off the scale and come again:
 
 Otherwise readers of one kind back each other up: the lane signs the plate that agrees with the record, if any camera
 has read it. Once it has read all of the truck's own seals, it leaves out those that it knows to be another truck's. On
-a sealed truck that it weighs, it does the same with containers.
+a sealed truck that it weighs, it does the same with containers. If an officer has named the lane, a front plate of
+another open movement is signed as unread.
 """
 
 from __future__ import annotations
@@ -116,7 +117,7 @@ def _only_heard(evidence: _Evidence) -> Halt | None:
 
 
 def _arrived_unseen(evidence: _Evidence) -> Halt | None:
-    if not _lacks_rear_reading(evidence.rules, evidence.visit, evidence.view):
+    if not _lacks_rear_reading(evidence):
         return None
     return Halt(Reason.AMBIGUOUS, f"no camera has read {evidence.view['vehicle']} with this load")
 
@@ -198,15 +199,18 @@ def _has_readable_rear(rules: LaneRules, view: MovementView) -> bool:
     return bool(has_containers or (rules.reads_trailers and view.get("trailer")))
 
 
-def _has_own_trailer(visit: Visit, view: MovementView) -> bool:
-    return any(plates_are_alike(plate, own) for plate in visit.plates_read(is_trailer=True) for own in plates_of(view))
+def _has_own_trailer(evidence: _Evidence) -> bool:
+    """The trailer of another open movement is no misreading, however near its plate is."""
+    return any(plate not in evidence.against for plate in evidence.visit.plates_read(is_trailer=True))
 
 
-def _lacks_rear_reading(rules: LaneRules, visit: Visit, view: MovementView) -> bool:
+def _lacks_rear_reading(evidence: _Evidence) -> bool:
     """A front camera also sees the truck behind. Only a rear one shows whose load has come while nobody looked."""
-    if visit.arrival == "seen" or (visit.arrival == "unseen" and not _has_readable_rear(rules, view)):
+    visit = evidence.visit
+    view = evidence.view
+    if visit.arrival == "seen" or (visit.arrival == "unseen" and not _has_readable_rear(evidence.rules, view)):
         return False
-    return not (_has_own_trailer(visit, view) or {*visit.seen.containers}.intersection(view["containers"]))
+    return not (_has_own_trailer(evidence) or {*visit.seen.containers}.intersection(view["containers"]))
 
 
 def _unconfirmed_partial_plate(evidence: _Evidence) -> PlateReading | None:
@@ -221,7 +225,7 @@ def _unconfirmed_partial_plate(evidence: _Evidence) -> PlateReading | None:
 def _has_second_identifier(evidence: _Evidence) -> bool:
     """A radio also hears the tag and the seal of the truck behind, so they do not outweigh a foreign trailer."""
     visit = evidence.visit
-    if visit.seen.trailer and evidence.view.get("trailer") and not _has_own_trailer(visit, evidence.view):
+    if visit.seen.trailer and evidence.view.get("trailer") and not _has_own_trailer(evidence):
         return False
     return evidence.support > 1 or any(plate in evidence.own for plate in evidence.tagged)
 

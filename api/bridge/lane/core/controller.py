@@ -29,7 +29,7 @@ from collections import Counter
 from typing import Final, cast
 
 from comity._api.bridge.alerts import Halt, LaneAlert, Reason
-from comity._api.bridge.lane.core import aside, notices, offline, reports
+from comity._api.bridge.lane.core import alarms, aside, notices, offline, reports
 from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.decisions import Decision
 from comity._api.bridge.lane.core.device_clocks import DeviceClocks
@@ -134,7 +134,7 @@ class LaneCore:
     def alerts(self) -> dict[str, LaneAlert]:
         """Return what the officers' queue should show of this lane now."""
         unrecorded = reports.alert(self.lane)
-        return self.director.alerts() | ({unrecorded.why: unrecorded} if unrecorded else {})
+        return self.director.alerts() | alarms.alerts(self.lane) | ({unrecorded.why: unrecorded} if unrecorded else {})
 
     def _dispatch(self, event: LaneEvent) -> None:
         lane = self.lane
@@ -227,6 +227,8 @@ class LaneCore:
         lane = self.lane
         lane.effects += [opening for opening in self.state.openings if opening not in lane.effects]
         notices.expire(lane)
+        if not self._is_commanding:
+            self.tracker.review_gap(lane.in_use.plates)
         self._report_kept_back()
         self.halt = None
         if self.state.waiting is None:

@@ -11,6 +11,7 @@ the main barrier for a truck that may not pass. The lane's log has each order wi
 | `aside` | sends the truck aside, or has it back out. This does not hold it: it may pass when it comes again |
 | `hold`, `release` | places or lifts [this side's hold](#holds) |
 | `recall`, `dismiss` | calls a truck back, or removes it from the list of those that stand aside, unless it is held |
+| `close_alarm` | closes [an alarm](#an-alarm-in-the-queue), whose `since_ms` stands for the visit |
 """
 
 from __future__ import annotations
@@ -316,6 +317,12 @@ class Director:
     def obey(self, order: OfficersOrder) -> None:
         if order.id in self._lane.state.results:
             return
+        if order.order == "close_alarm":
+            self._answer(order, "done" if notices.close_alarm(self._lane, order.visit, order.movement) else "gone")
+        else:
+            self._direct(order)
+
+    def _direct(self, order: OfficersOrder) -> None:
         truck = self._truck_of(order)
         if truck is None or not truck.orders or (truck.instruction == GO and order.order != "hold"):
             self._answer(order, "gone")

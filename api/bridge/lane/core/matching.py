@@ -110,6 +110,8 @@ def choose(lane: LaneContext, known: Sequence[MovementView]) -> MovementView | H
         return halt
     if chosen is named and (lane.state.position is not State.FOLLOWING or lane.has_lasted(visit.began_ms, CLEARANCE_S)):
         lane.tracker.vouch()
+    if chosen is named:  # any other movement's plate is that of the truck behind; `_bind` keeps its own
+        visit.identity.foreign += tuple(plate for plate in visit.front_plates if plate in lane.in_use.plates)
     return _bind(lane, visit, chosen, known)
 
 

@@ -7,14 +7,15 @@ reader has `required = true`, the lane signs no step and opens no barrier before
 
 - An answer with a `plate` is for that vehicle, and may come up to 30 minutes before it. One without is for the vehicle
   in the lane, so a system that stands further up the queue must send the plate.
-- Of `yes` and `no`, the latest counts. A `yes` opens the barrier once, and must fit this truck alone. Without a plate,
-  it does not count until the next truck has stopped on the scale, or the last one has been gone for ten seconds. After
-  [a gap](#a-visit), it counts only if each trailer and container read before is the movement's, or is read again.
-  A `no` without a plate takes back every earlier `yes` of its system.
+- Of `yes` and `no`, the latest counts, but a `no` with a plate yields only to a `yes` with that truck's plate. A `no`
+  without a plate takes back every earlier `yes` of its system.
+- A `yes` opens the barrier once, and must fit this truck alone. Without a plate, it ends at any [gap](#a-visit). It is
+  discarded if its reader has `yes_needs_plate`, or if the last truck has not been gone for ten seconds and the next has
+  not stopped on the scale.
 - `alarm` becomes the finding `reported`, even if the truck backs out. No later `yes` removes it. Like `no`, it also
   counts if its plate is one character off, and is no other open movement's. If it fits no open movement, it stops the
-  truck in the lane. Without a plate, it counts for each truck that it may be about,
-  and for the next one if a vehicle leaves unread. If its truck is in doubt, it is in the officers' queue as well.
+  truck in the lane. Without a plate, it counts for each truck that may be in the lane, and for the next one if a
+  vehicle leaves unread.
 - Silence is no yes. From `escort` 8 on, an officer can stand in for a silent system, or for one whose alarm has been
   answered or fits no open movement: `comity movement read MRN --lane TERMINAL --stands-in-for NAME`. That counts for
   ten minutes.
@@ -28,6 +29,7 @@ from operator import attrgetter
 from typing import Final
 
 from comity._api.bridge.alerts import Halt, Reason
+from comity._api.bridge.lane.core import alarms
 from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.plates import Relation, fitting, may_be_misread
 from comity._api.bridge.lane.core.readings import ALARM, NO, YES, DeviceReading, LaneReadings
@@ -50,9 +52,9 @@ def add(lane: LaneContext, notice: Notice) -> None:
     """Keep a notice. It replaces an earlier one that says the same, unless that is still on its way to a record."""
     notices = lane.state.notices
     notice.heard_ms = notice.heard_ms or lane.now_ms
-    key = attrgetter("kind", "subject", "what", "source", "blocked_s")
+    key = attrgetter("kind", "subject", "what", "source", "blocked_s", "had_plate", "alarm_ms")
     if earlier := next((other for other in notices if key(other) == key(notice)), None):
-        if is_unrecorded(earlier) and earlier.kind != "unknown":
+        if is_unrecorded(earlier):
             return
         notices.remove(earlier)
     notices.append(notice)
@@ -74,50 +76,87 @@ def expire(lane: LaneContext) -> None:
 def take_answer(lane: LaneContext, read: DeviceReading, *, is_old: bool) -> None:
     """The plate of an answer says whom it is for. It does not show that this vehicle is in the lane."""
     plate = read.as_reported(read.seen.vehicle)
-    notice = Notice("plate", READING + plate, read.answer, read.device)
+    notice = Notice("plate", READING + plate, read.answer, read.device, had_plate=bool(plate))
     gone = lane.tracker.just_departed
+    is_current = not (is_old or read.is_departing)
     if read.answer == ALARM:
-        lane.log(f"{read.device}: alarm for {plate or 'a vehicle that it does not name'}")
-    elif (is_old or read.is_departing) and not (plate and read.answer == NO):
-        return
-    if not plate and is_old:
-        add(lane, replace(notice, kind="unknown", subject=""))
-    elif not plate:
-        _take_unnamed_answer(lane, notice)
-    elif read.answer == YES and gone is not None and gone.is_let_through and gone.has_plate(plate):
-        add(lane, replace(notice, kind="visit", subject=gone.name))  # a repeat must not open the barrier twice
-    else:
-        if read.answer == ALARM and not is_old and lane.state.waiting is not None:
-            notice.heard_during = lane.state.waiting.name
-        add(lane, notice)
+        _take_alarm(lane, notice, plate, is_old=is_old)
+    elif read.answer == NO and (plate or is_current):
+        _take_no(lane, notice)
+    elif is_current:
+        (_take_named_yes if plate else _take_unnamed_yes)(lane, notice)
     if gone is not None:
         hand_over(lane, gone)
 
 
-def _take_unnamed_answer(lane: LaneContext, notice: Notice) -> None:
+def _take_named_yes(lane: LaneContext, yes: Notice) -> None:
+    gone = lane.tracker.just_departed
+    if gone is not None and gone.is_let_through and gone.has_plate(yes.subject.removeprefix(READING)):
+        _add_for(lane, yes, [gone])  # a repeat must not open the barrier twice
+    else:
+        add(lane, yes)
+
+
+def _take_unnamed_yes(lane: LaneContext, yes: Notice) -> None:
+    if yes.source in lane.rules.yes_needs_plate:
+        lane.log(f"{yes.source}: ignoring a yes without a plate")
+    elif not lane.tracker.is_between_vehicles or lane.state.position is State.LEAVING:
+        _add_for(lane, yes, [visit for visit in _possible_subjects(lane, yes) if not visit.gap_ms])
+
+
+def _take_no(lane: LaneContext, no: Notice) -> None:
     state = lane.state
-    is_between = lane.tracker.is_between_vehicles
-    if state.waiting is None and not is_between:  # it comes just before the vehicle is read
-        lane.tracker.take(DeviceReading(LaneReadings(), answer=notice.what))
-    visits = [lane.tracker.just_departed, state.waiting] if is_between else [state.waiting]
-    is_unclear = state.waiting is None or state.waiting.gap_ms or state.is_opening
-    if notice.what == YES and is_between:
-        visits = [state.departed] if state.position is State.LEAVING else []
-    elif notice.what == NO:  # it may take back the yes of any vehicle in the queue
-        state.notices = [other for other in state.notices if (other.source, other.what) != (notice.source, YES)]
-    elif notice.what == ALARM and is_unclear:
-        add(lane, replace(notice, kind="next", subject=""))
-        _keep_in_queue(lane, notice)
-    for visit in filter(None, visits):
-        add(lane, replace(notice, kind="visit", subject=visit.name, gaps_ended=visit.gaps_ended))
+    if no.had_plate:
+        add(lane, no)
+    else:  # it may take back the yes of any vehicle in the queue
+        state.notices = [other for other in state.notices if (other.source, other.what) != (no.source, YES)]
+        _add_for(lane, no, _possible_subjects(lane, no))
 
 
-def _keep_in_queue(lane: LaneContext, alarm: Notice) -> None:
-    """Show an alarm to the officers even after it is on a record, because that may be the wrong truck's."""
-    shown = (notice for notice in lane.state.notices if notice.kind == "unknown" and notice.source == alarm.source)
-    heard_ms = alarm.heard_ms or lane.now_ms
-    if all(notice.heard_ms < heard_ms for notice in shown):
-        add(lane, Notice("unknown", "", ALARM, alarm.source, heard_ms))
+def _take_alarm(lane: LaneContext, alarm: Notice, plate: str, *, is_old: bool) -> None:
+    state = lane.state
+    lane.log(f"{alarm.source}: alarm for {plate or 'a vehicle that it does not name'}")
+    visits = [] if plate or is_old else _possible_subjects(lane, alarm)
+    alarm.alarm_ms = alarms.note(lane, alarm.source, plate).heard_ms
+    if plate:
+        alarm.heard_during = state.waiting.name if state.waiting and not is_old else ""
+        add(lane, alarm)
+    elif not is_old and _may_concern_next(lane):
+        add(lane, replace(alarm, kind="next", subject=""))
+    _add_for(lane, alarm, visits)
+
+
+def _may_concern_next(lane: LaneContext) -> bool:
+    visit = lane.state.waiting
+    return visit is None or bool(visit.gap_ms) or lane.state.is_opening
+
+
+def _possible_subjects(lane: LaneContext, answer: Notice) -> list[Visit]:
+    """Return the visits that an answer without a plate may be about. In an empty lane, it begins one."""
+    if lane.tracker.is_between_vehicles:
+        return [visit for visit in (lane.tracker.just_departed, lane.state.waiting) if visit]
+    if lane.state.waiting is None:  # it comes just before the vehicle is read
+        lane.tracker.take(DeviceReading(LaneReadings(), answer=answer.what))
+    return [lane.state.waiting] if lane.state.waiting else []
+
+
+def _add_for(lane: LaneContext, answer: Notice, visits: Collection[Visit]) -> None:
+    for visit in visits:
+        add(lane, replace(answer, kind="visit", subject=visit.name))
+
+
+def close_alarm(lane: LaneContext, heard_ms: int, mrn: str) -> bool:
+    """Take an officer's word on an alarm, with its movement if that is known. Return whether it was open."""
+    state = lane.state
+    alarm = alarms.find(lane, heard_ms)
+    if alarm is None:
+        return False
+    state.alarms.remove(alarm)
+    if mrn:
+        state.notices = [notice for notice in state.notices if (notice.kind, notice.alarm_ms) != ("next", heard_ms)]
+        if mrn not in alarm.movements:
+            add(lane, Notice("mrn", mrn, ALARM, alarm.source))
+    return True
 
 
 def plates_of_alarm(lane: LaneContext, alarm: Notice) -> list[str]:
@@ -131,7 +170,13 @@ def claim(lane: LaneContext, alarm: Notice, mrn: str) -> None:
     """Give a movement its copy of an alarm. The original stays for a while, because it may be about another truck."""
     if mrn not in alarm.claimed_by:
         alarm.claimed_by += (mrn,)
-        add(lane, Notice("mrn", mrn, ALARM, alarm.source))
+        _copy_to(lane, alarm, mrn)
+
+
+def _copy_to(lane: LaneContext, alarm: Notice, mrn: str) -> None:
+    add(lane, Notice("mrn", mrn, ALARM, alarm.source, alarm_ms=alarm.alarm_ms))
+    if (task := alarms.find(lane, alarm.alarm_ms)) and mrn not in task.movements:
+        task.movements += (mrn,)
 
 
 def claim_for(lane: LaneContext, visit: Visit) -> None:
@@ -141,24 +186,22 @@ def claim_for(lane: LaneContext, visit: Visit) -> None:
         if notice.kind == "next" and is_present:
             notice.kind = "visit"
             notice.subject = visit.name
-        relation = lane.concerns(notice.subject, visit) if notice.kind in ("plate", "visit") else Relation.OTHER
-        is_named = notice.kind == "plate" and notice.what == ALARM and visit.vehicle in plates_of_alarm(lane, notice)
-        if is_named or (relation and notice.what == ALARM):
-            claim(lane, notice, visit.movement)
-            if notice.kind == "visit" and _may_be_misidentified(lane, visit):
-                _keep_in_queue(lane, notice)
-        elif is_present and notice.heard_during == visit.name and not plates_of_alarm(lane, notice):
-            notice.heard_during = ""
-            add(lane, Notice("mrn", visit.movement, ALARM, notice.source))
-        elif relation is Relation.SAME and notice.what in FOR_FIGURES:
+        if notice.kind not in ("plate", "visit"):
+            continue
+        if notice.what == ALARM:
+            _claim_if_concerned(lane, notice, visit, is_present=is_present)
+        elif notice.what in FOR_FIGURES and lane.concerns(notice.subject, visit) is Relation.SAME:
             notice.kind = "mrn"
             notice.subject = visit.movement
 
 
-def _may_be_misidentified(lane: LaneContext, visit: Visit) -> bool:
-    is_trailer_expected = lane.rules.reads_trailers and len(visit.identity.plates) > 1
-    has_left_unconfirmed = is_trailer_expected and not visit.rears and visit is not lane.state.waiting
-    return has_left_unconfirmed or visit.last_unread_gap > 0 or bool(visit.foreign_rears(lane.in_use.plates))
+def _claim_if_concerned(lane: LaneContext, alarm: Notice, visit: Visit, *, is_present: bool) -> None:
+    is_named = alarm.kind == "plate" and visit.vehicle in plates_of_alarm(lane, alarm)
+    if is_named or lane.concerns(alarm.subject, visit):
+        claim(lane, alarm, visit.movement)
+    elif is_present and alarm.heard_during == visit.name and not plates_of_alarm(lane, alarm):
+        alarm.heard_during = ""
+        _copy_to(lane, alarm, visit.movement)
 
 
 def hand_over(lane: LaneContext, visit: Visit) -> None:
@@ -166,20 +209,21 @@ def hand_over(lane: LaneContext, visit: Visit) -> None:
     if visit.movement:
         claim_for(lane, visit)
     for notice in [*lane.state.notices]:
-        if notice.subject != visit.name or notice.what == YES or (notice.claimed_by and visit.movement):
-            continue
-        if notice.what == ALARM:  # the truck was not identified, so a plate may be that of the truck behind
-            notice.claimed_by = ()
-            _keep_in_queue(lane, notice)
-        if visit.movement or visit.plates:
-            notice.kind = "plate"
-            notice.subject = READING + (visit.vehicle if visit.movement else visit.plates[0].reported)
-            for reading in visit.plates[1:] if notice.what == ALARM else ():  # any of them may be the truck's
-                add(lane, replace(notice, subject=READING + reading.reported))
-        elif notice.what == ALARM:
-            notice.kind = "next"
-            notice.subject = ""
-            lane.log(f"no vehicle was identified, so the alarm of {notice.source} counts for the next one")
+        if notice.subject == visit.name and notice.what != YES and not (notice.claimed_by and visit.movement):
+            _keep_for_return(lane, notice, visit)
+
+
+def _keep_for_return(lane: LaneContext, notice: Notice, visit: Visit) -> None:
+    notice.claimed_by = ()  # a doubt has taken back the movement that claimed it
+    if visit.movement or visit.plates:
+        notice.kind = "plate"
+        notice.subject = READING + (visit.vehicle if visit.movement else visit.plates[0].reported)
+        for reading in visit.plates[1:] if notice.what == ALARM else ():  # any of them may be the truck's
+            add(lane, replace(notice, subject=READING + reading.reported))
+    elif notice.what == ALARM:
+        notice.kind = "next"
+        notice.subject = ""
+        lane.log(f"no vehicle was identified, so the alarm of {notice.source} counts for the next one")
 
 
 def _answers(lane: LaneContext, visit: Visit) -> list[Notice]:
@@ -189,18 +233,12 @@ def _answers(lane: LaneContext, visit: Visit) -> list[Notice]:
 
 
 def systems_saying(lane: LaneContext, visit: Visit, what: str) -> list[str]:
-    """Return the required systems whose latest answer for this truck is `what`."""
-    latest = {answer.source: answer for answer in _answers(lane, visit)}
-    answers = (latest[system] for system in lane.rules.required if system in latest)
-    return [answer.source for answer in answers if answer.what == what and not _may_be_inherited(lane, visit, answer)]
-
-
-def _may_be_inherited(lane: LaneContext, visit: Visit, answer: Notice) -> bool:
-    """Return whether this is a yes for a truck that may have left during a gap."""
-    if answer.what != YES or answer.gaps_ended is None or answer.gaps_ended == visit.gaps_ended:
-        return False
-    was_unread = answer.gaps_ended < visit.last_unread_gap
-    return was_unread or not all(visit.rears[text] for text in visit.foreign_rears(lane.in_use.plates))
+    """Return the required systems whose answer for this truck is `what`."""
+    answers = _answers(lane, visit)
+    latest = {answer.source: answer.what for answer in answers}
+    named = {answer.source: answer.what for answer in answers if answer.had_plate}
+    latest |= {system: NO for system, answer in named.items() if answer == NO}
+    return [system for system in lane.rules.required if latest.get(system) == what]
 
 
 def objection(lane: LaneContext, visit: Visit, stood_in_for: Collection[str] = ()) -> Halt | None:

@@ -67,7 +67,7 @@ class OnlineJudge:
             return Halt(Reason.REFUSED, "weighing in or out needs version 7 of escort")
         if not visit.shows_vehicle:
             return NOTHING_READ
-        if self._has_old_plates(visit) and _needs_completion(visit):
+        if self._has_old_plates(visit) and (visit.gap_ms or _needs_completion(visit)):
             return Action.FETCH_PLATES
         identifiers = identifiers_to_look_up(lane, visit)
         self.asked = (visit.name, identifiers)

@@ -6,8 +6,8 @@ A seal that was reported broken or missing stays so for the visit, whatever is r
 an open seal be closed. If the truck backs out, stands behind another one or is in doubt, the lane signs the report by
 itself, for the movement that has this seal. It keeps trying for three days, also after a restart.
 
-An alarm or a broken seal that the lane cannot see on any record is in the officers' queue for eight hours, while the
-lane runs. Lanes that seal loads or weigh empty trucks leave out the seals of no movement, which lie about there.
+A broken seal that the lane cannot see on any record is in the officers' queue for eight hours, while the lane runs.
+Lanes that seal loads or weigh empty trucks leave out the seals of no movement, which lie about there.
 """
 
 from __future__ import annotations
@@ -138,6 +138,8 @@ def _report_seal(lane: LaneContext, notice: Notice, views: Sequence[MovementView
 
 
 def _needs_officer(lane: LaneContext, notice: Notice) -> bool:
+    if notice.alarm_ms:  # it has a task of its own
+        return False
     if notice.unrecorded_ms:
         return lane.now_ms - notice.unrecorded_ms < _ALERT_MS
     # In an outage, the lane's own gateway may still take an alert.

@@ -59,6 +59,10 @@ class LaneRules:
     side_exit: SideExit | None = None
     # A truck that was sent out of the lane reaches the officers' queue if it is not back after this long.
     return_s: Annotated[float, Range(10, 86_400, whole=True)] = 900.0
+    # Whether an entry signal lets one truck at a time onto the scale, which must then show zero between two visits.
+    zero_between_trucks: bool = False
+    # The systems whose yes counts only with a plate.
+    yes_needs_plate: tuple[str, ...] = ()
 
     @property
     def sealing_s(self) -> float:

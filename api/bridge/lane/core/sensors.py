@@ -4,8 +4,8 @@
 
 The lane corrects nothing. It reports an empty deck that shows 100 kg or more, a load of under 2 t, which it takes for
 no vehicle, and a `presence` sensor that contradicts the scale. It also reports a scale that has not moved although the
-next truck is known to stand on it, as after a sensor has said `none` for a second. Have that truck drive off and on
-again.
+next truck is known to stand on it, as after a sensor has said `none` for five seconds. Have that truck drive off and
+on again.
 """
 
 from __future__ import annotations

@@ -27,10 +27,33 @@ class Notice:
     blocked_s: int = 0
     claimed_by: tuple[str, ...] = ()  # the movements that have got a copy of this alarm
     heard_during: str = ""  # the visit that an alarm stops if its plate fits no open movement
-    gaps_ended: int | None = None  # for an answer without a plate, that of its visit when it was heard
+    had_plate: bool | None = None  # whether an answer came with a plate; by default, its first `kind` decides
+    alarm_ms: int = 0  # the `Alarm` under which the officers see it, if any
     is_signed: bool = False
     looked_up_ms: int = 0
     unrecorded_ms: int = 0  # since when the officers are told that it is on no record
+
+    def __post_init__(self) -> None:
+        if self.had_plate is None:
+            self.had_plate = self.kind == "plate"
+
+
+@dataclass(slots=True)
+class Alarm:
+    """An alarm with its repeats, until an officer closes it."""
+
+    heard_ms: int  # an order names it by this, so no two have the same
+    source: str
+    plate: str  # as the system has reported it
+    visit: str  # without a plate: the visit during which it came
+    repeated_ms: int
+    count: int = 1
+    movements: tuple[str, ...] = ()  # those to which the lane has given it
+
+
+class UsedMass(NamedTuple):
+    mass_g: int
+    visit: str  # the only one for which it may count
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,7 +99,8 @@ class LaneState:
     waiting: Visit | None = None
     departed: Visit | None = None
     # What the scale has shown ever since that counted for the named visit, or since a sensor saw an empty deck.
-    used_mass: tuple[int, str] | None = None
+    used_mass: UsedMass | None = None
+    loaded_by: str | None = None  # the first visit since the scale showed zero, or "" if a sensor has seen it leave
     # It changes only when the barrier opens, so a truck that backs off a stuck barrier keeps its clearance.
     ticket: int = 0
     is_opening: bool = False  # whether the barrier's command is under way
@@ -87,6 +111,7 @@ class LaneState:
     aside: list[AsideTruck] = field(default_factory=list)
     holds: dict[str, Hold] = field(default_factory=dict)
     notices: list[Notice] = field(default_factory=list)  # oldest first
+    alarms: list[Alarm] = field(default_factory=list)  # oldest first
     memory: dict[str, Memory] = field(default_factory=dict)
     lost_s: int = 0  # when a damaged file took that memory. No older pass counts.
     recent_plates: list[str] = field(default_factory=list)  # to complete the plate of a movement that has closed

@@ -42,8 +42,13 @@ def _new_seals(draft: _Draft) -> Fields:
     return {"seals": [{"id": each, "class": draft.lane.rules.seal_class} for each in sorted(draft.visit.seen.seals)]}
 
 
+def _front_plate(visit: Visit) -> str:
+    """Another truck's plate stays among the readings, so that a hold on it still counts, but is not signed."""
+    return "" if visit.seen.vehicle in visit.identity.foreign else visit.seen.vehicle
+
+
 def _plates(draft: _Draft) -> Fields:
-    return {"vehicle": draft.visit.seen.vehicle or None, "trailer": draft.visit.seen.trailer or None}
+    return {"vehicle": _front_plate(draft.visit) or None, "trailer": draft.visit.seen.trailer or None}
 
 
 def _containers(draft: _Draft) -> Fields:
@@ -87,7 +92,7 @@ def _what_was_not_read(draft: _Draft) -> Fields:
     rules = draft.lane.rules
     seen = draft.visit.seen
     expected = {"vehicle": True, "trailer": rules.reads_trailers, "mass": rules.weighs}
-    read = {"vehicle": seen.vehicle, "trailer": seen.trailer, "mass": seen.mass_g}
+    read = {"vehicle": _front_plate(draft.visit), "trailer": seen.trailer, "mass": seen.mass_g}
     return {
         "unread": [part for part in expected if expected[part] and not read[part]] or None,
         "garbled": [*seen.garbled[-MAX_CONTAINERS:]] or None,

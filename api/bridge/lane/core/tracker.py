@@ -2,24 +2,26 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import replace
 from typing import Final, cast
 
 from comity._api.bridge.alerts import Reason
-from comity._api.bridge.lane.core.plates import Relation, has_province, plates_are_alike, plates_are_similar
+from comity._api.bridge.lane.core.plates import Relation, fitting, has_province, plates_are_alike, plates_are_similar
 from comity._api.bridge.lane.core.readings import (
     NONE,
     OCCUPIED,
     PARTIAL,
     SEVERAL,
     WHOLE,
+    YES,
     DeviceReading,
     LaneReadings,
     weighing,
 )
 from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.core.sensors import AXLE_G, WAVERING_G, Sensors, StableMass
-from comity._api.bridge.lane.core.state import LaneState
+from comity._api.bridge.lane.core.state import LaneState, UsedMass
 from comity._api.bridge.lane.core.visit import MAX_IDENTIFIERS, READING, Outcome, Visit, has_lasted
 from comity._api.bridge.lane.core.visit_table import TRANSITIONS, Effect, Event, State
 
@@ -31,8 +33,8 @@ APPROACH_S: Final = 30.0
 PRESENCE_REFRESH_MS: Final = 60_000
 # How long a reading shows that the vehicle is there, while the scale is disconnected.
 _BLIND_S: Final = 3.0
-# A vehicle that is not weighed yet cannot make way for another in this time.
-_FLICKER_S: Final = 1.0
+# A vehicle cannot make way for another in this time.
+_FLICKER_S: Final = 2.0
 BEHIND_OPEN_BARRIER: Final = (State.LEAVING, State.FOLLOWING)
 _ON_SCALE: Final = (State.SETTLING, State.WEIGHED)
 _OFF_SCALE: Final = (State.EMPTY, State.APPROACHING, State.CLEARING)
@@ -56,7 +58,8 @@ class VisitTracker:
         self.has_moved = True
         self._left_ms = now_ms if self.front else 0  # when any vehicle last left
         self._senses_departed = False  # whether the presence sensor has not been free since the release
-        self._may_flicker = False  # whether it has suddenly lost a vehicle that waits for its first mass
+        self._may_flicker = False  # whether it has only just said `none` or `partial`
+        self._had_stood = False  # whether the waiting vehicle stood on the scale until then
         self._rested_g = self._fallen_g = 0  # the waiting vehicle's last stable load, and its lowest after a fall
         self._queued: LaneReadings | None = None  # the mass of the vehicle behind one that has driven on
         self._after_gap: list[DeviceReading] = []  # readings whose vehicle is not known yet
@@ -97,13 +100,22 @@ class VisitTracker:
     def _is_mass_stale(self) -> bool:
         """Whether the scale still shows what it showed before the waiting vehicle came."""
         used = self._state.used_mass
-        return used is not None and used[1] != cast(Visit, self._state.waiting).name
+        return used is not None and used.visit != cast(Visit, self._state.waiting).name
+
+    @property
+    def _lacks_zero(self) -> bool:
+        """Whether the scale should have shown zero before the waiting vehicle came, and has not."""
+        state = self._state
+        return self._rules.zero_between_trucks and state.loaded_by not in (None, cast(Visit, state.waiting).name)
 
     def fault(self, now_ms: int) -> str:
         """Describe what is wrong with the scale or the presence sensor, if anything."""
         is_waiting = self._state.position is State.SETTLING and has_lasted(self.since_ms, now_ms, CLEARANCE_S)
-        if is_waiting and self._is_mass_stale and not self.sensors.contradict(now_ms):
-            return "the scale may be frozen: have the truck drive off it and on again"
+        if is_waiting and not self.sensors.contradict(now_ms):
+            if self._is_mass_stale:
+                return "the scale may be frozen: have the truck drive off it and on again"
+            if self._lacks_zero:
+                return "the scale has not shown zero, and may be frozen: have the truck drive off it and on again"
         return self.sensors.fault(now_ms)
 
     def _has_lasted(self, since_ms: int, seconds: float) -> bool:
@@ -174,13 +186,24 @@ class VisitTracker:
         self._after_gap = []
         self._vouched = None
         if (front := self.front) is not None:
-            front.begin_gap(self.now_ms)
+            front.gap_ms = self.now_ms
+            unnamed_yes = (front.name, YES, False)
+            notices = self._state.notices
+            notices[:] = [each for each in notices if (each.subject, each.what, each.had_plate) != unnamed_yes]
+
+    def review_gap(self, in_use: Collection[str]) -> None:
+        """End a gap in which another open movement's plate was read, however near it is to this vehicle's."""
+        visit = self.front
+        if visit is None or not visit.gap_ms or not visit.movement or self._state.position is State.CLEARING:
+            return
+        plates = (read.as_reported(read.seen.vehicle) for read in self._after_gap if read.seen.vehicle)
+        if any(fitting(plate, in_use) and not fitting(plate, visit.identity.plates) for plate in plates):
+            self.end_gap(is_same_vehicle=False)
 
     def _identify_after_gap(self, visit: Visit, read: DeviceReading) -> None:
         """Keep a reading apart until a camera shows whether this is still the same vehicle."""
         if read not in self._after_gap:
             self._after_gap = [*self._after_gap, read][-MAX_IDENTIFIERS:]
-        visit.note_rear(read)
         plate = read.as_reported(read.seen.vehicle)
         trailer = read.as_reported(read.seen.trailer)
         front = visit.concerns(READING + plate)
@@ -205,7 +228,6 @@ class VisitTracker:
         self._after_gap = []
         if is_same_vehicle:
             earlier.gap_ms = 0
-            earlier.gaps_ended += 1
             earlier.seen_ms = self.now_ms
         else:
             self._fire(Event.REPLACED)
@@ -222,7 +244,6 @@ class VisitTracker:
         if self.sensors.load_g and self._state.position is not State.AT_BARRIER:
             self.require_reading()
         self.is_scale_lost = True
-        self._may_flicker = False
         self.sensors.load_g = self.sensors.stable = None
         self._fire(Event.SCALE_LOST)
 
@@ -235,47 +256,86 @@ class VisitTracker:
     def _sense(self, presence: str) -> None:
         sensors = self.sensors
         before = sensors.presence
-        self._watch_empty_deck(presence)
-        has_stood = self._state.position is State.WEIGHED or (
-            before == WHOLE and self._has_lasted(sensors.changed_ms, _BLIND_S)
-        )
-        if presence == PARTIAL and has_stood and self.front is self._state.waiting and self._rules.weighed_until_open:
-            self.require_reading()
+        self._end_presence(presence)
+        self._had_stood = self._has_stood()
+        self._may_flicker = presence in (NONE, PARTIAL) and (sensors.is_occupied or presence == PARTIAL)
         sensors.sense(presence, self.now_ms)
         self._vouched = None
-        self.has_moved |= presence in (NONE, PARTIAL)
         if before in (PARTIAL, SEVERAL):
-            if presence == WHOLE and self._peak_g - self._lowest_g >= AXLE_G:
-                self._fire(Event.NEXT_LOAD)
-            if sensors.stable is not None:  # the scale may not have caught up with the sensor
-                sensors.stable.since_ms = self.now_ms
-                sensors.stable.is_whole = False
-        if presence == NONE:
+            self._end_misplacement()
+        if presence == NONE and sensors.load_g:
+            self._sense_empty_deck(before)
+        elif presence == NONE:
             self._sense_departure(before)
-        elif self.is_misplaced and sensors.load_g:
+        if self.is_misplaced and sensors.load_g and self._state.position in _ON_SCALE:
             self._fire(Event.MOTION)
 
-    def _watch_empty_deck(self, presence: str) -> None:
-        """Remember a mass that the scale shows while the sensor sees no vehicle, unless the sensor only flickers."""
+    def _has_stood(self) -> bool:
+        was_whole = self.sensors.presence == WHOLE and self._has_lasted(self.sensors.changed_ms, _BLIND_S)
+        return self.front is self._state.waiting and (self._state.position is State.WEIGHED or was_whole)
+
+    def _end_misplacement(self) -> None:
         sensors = self.sensors
+        if sensors.presence == WHOLE and self._peak_g - self._lowest_g >= AXLE_G:
+            self._fire(Event.NEXT_LOAD)
+        if sensors.stable is not None:  # the scale may not have caught up with the sensor
+            sensors.stable.since_ms = self.now_ms
+            sensors.stable.is_whole = False
+
+    def _sense_empty_deck(self, before: str) -> None:
+        """The sensor says `none` over a loaded deck. That ends no visit, but the scale may be frozen."""
+        self._senses_departed = False
+        if before == PARTIAL and self.sensors.stable is not None:
+            self._distrust_load(has_left=True)
+        elif before and self.front is not None:
+            self._reserve_mass(self.front.name)
+
+    def _end_presence(self, presence: str) -> None:
+        """Judge what the sensor has said until now. Only a short word that it takes back was a flicker."""
+        sensors = self.sensors
+        if self._may_flicker and presence not in (WHOLE, OCCUPIED):
+            self._believe_presence()
+        if sensors.presence != NONE or sensors.stable is None:
+            return
+        if sensors.contradict(self.now_ms):
+            self._distrust_load(has_left=True)
+        # A load that has just risen is the next vehicle's, which the sensor has reported late.
+        elif not sensors.has_load_risen and (presence == PARTIAL or self._has_lasted(sensors.changed_ms, _FLICKER_S)):
+            self._distrust_load(has_left=presence == PARTIAL)
+
+    def _believe_presence(self) -> None:
+        """A `none` or `partial` was no flicker, so the vehicle may have made way for another."""
+        sensors = self.sensors
+        self._may_flicker = False
+        self.has_moved = True
+        if sensors.presence == PARTIAL and self._had_stood and self._rules.weighed_until_open:
+            self.require_reading()
+        elif sensors.presence == NONE and sensors.load_g and self._has_lasted(sensors.changed_ms, _FLICKER_S):
+            self._distrust_load(has_left=False)
+
+    def _distrust_load(self, *, has_left: bool) -> None:
+        """Begin a gap. A stable mass still counts only for an identified vehicle that was not seen to leave."""
         state = self._state
-        if sensors.presence == NONE:
-            is_gap = presence == PARTIAL or self._has_lasted(sensors.changed_ms, _FLICKER_S)
-            # A load that has just risen is the next vehicle's, which the sensor has reported late.
-            is_empty = (is_gap and not sensors.has_load_risen) or sensors.contradict(self.now_ms)
-            if self._may_flicker and not is_gap:
-                state.used_mass = None
-        else:
-            is_empty = presence == NONE and sensors.is_occupied
-            is_unweighed = state.position is State.SETTLING and not cast(Visit, state.waiting).counted_g
-            self._may_flicker = is_unweighed and state.used_mass is None and sensors.presence != PARTIAL
-        if is_empty and sensors.stable is not None:
-            state.used_mass = (cast(int, sensors.load_g), "")
+        front = self.front
+        if has_left:
+            state.loaded_by = ""
+        self._reserve_mass(front.name if front is not None and front.movement and not has_left else "")
+        may_drive_on = state.position in BEHIND_OPEN_BARRIER or not self._rules.weighed_until_open
+        is_at_rest = self.sensors.stable is not None and state.position is not State.AT_BARRIER
+        if is_at_rest or not may_drive_on:
+            self.require_reading()
+
+    def _reserve_mass(self, visit: str) -> None:
+        """Let a stable mass count for no other visit. An empty name bars it for all."""
+        if self.sensors.stable is not None and not (visit and self._state.used_mass):
+            self._state.used_mass = UsedMass(cast(int, self.sensors.load_g), visit)
 
     def _sense_departure(self, before: str) -> None:
         position = self._state.position
         is_another_vehicle = position is State.APPROACHING and (self._senses_departed or not before)
         self._senses_departed = False
+        self._may_flicker = False
+        self.has_moved = True
         if position in _ON_SCALE and not self._rules.weighed_until_open:
             return
         if not is_another_vehicle:
@@ -313,10 +373,15 @@ class VisitTracker:
             return
         used_g, visit_name = state.used_mass
         tolerance_g = WAVERING_G if state.position in BEHIND_OPEN_BARRIER or self.sensors.presence == NONE else 0
-        state.used_mass = (mass_g, visit_name) if mass_g is not None and abs(mass_g - used_g) <= tolerance_g else None
+        if mass_g is not None and abs(mass_g - used_g) <= tolerance_g:
+            state.used_mass = UsedMass(mass_g, visit_name)
+        else:
+            state.used_mass = None
 
     def _take_empty_scale(self, before_g: int | None) -> None:
         self.has_moved = True
+        self._may_flicker = False
+        self._state.loaded_by = None
         if before_g and self.sensors.presence == WHOLE:
             self.sensors.presence = OCCUPIED  # a sensor that has died must not vouch for the next vehicle
         if self._state.position is State.APPROACHING:
@@ -389,22 +454,34 @@ class VisitTracker:
         self.now_ms = now_ms
         state = self._state
         sensors = self.sensors
-        if state.position in BEHIND_OPEN_BARRIER and (sensors.load_g or sensors.is_occupied):
-            self._departed_ms = now_ms
-        gone = state.departed if self.is_scale_lost and state.position in BEHIND_OPEN_BARRIER else None
-        if gone is not None and gone.gap_ms <= gone.released_ms and self._has_lasted(gone.released_ms, _BLIND_S):
-            self.require_reading()
-        self._senses_departed &= self.just_departed is not None
+        if self._may_flicker and self._has_lasted(sensors.changed_ms, _FLICKER_S):
+            self._believe_presence()
+        self._watch_departed()
         if sensors.load_g is None and sensors.is_occupied and not self._senses_departed:
             self._fire(Event.OCCUPIED)
         if (visit := state.waiting) is not None:
             self._watch(visit)
-        if sensors.load_g and state.position in _OFF_SCALE and sensors.presence != NONE:
-            self._fire(Event.MOTION)
-        if state.position in (State.SETTLING, State.AT_BARRIER) and self._has_settled():
-            self._fire(Event.SETTLED)
+        self._watch_load()
         if self._has_timed_out():
             self._fire(Event.TIMEOUT)
+
+    def _watch_departed(self) -> None:
+        state = self._state
+        if state.position in BEHIND_OPEN_BARRIER and (self.sensors.load_g or self.sensors.is_occupied):
+            self._departed_ms = self.now_ms
+        gone = state.departed if self.is_scale_lost and state.position in BEHIND_OPEN_BARRIER else None
+        if gone is not None and gone.gap_ms <= gone.released_ms and self._has_lasted(gone.released_ms, _BLIND_S):
+            self.require_reading()
+        self._senses_departed &= self.just_departed is not None
+
+    def _watch_load(self) -> None:
+        state = self._state
+        if self.sensors.load_g and state.position in _OFF_SCALE and self.sensors.presence != NONE:
+            self._fire(Event.MOTION)
+        if state.loaded_by is None and self.sensors.load_g and state.position in _ON_SCALE:
+            state.loaded_by = cast(Visit, state.waiting).name
+        if state.position in (State.SETTLING, State.AT_BARRIER) and self._has_settled():
+            self._fire(Event.SETTLED)
 
     def _watch(self, visit: Visit) -> None:
         position = self._state.position
@@ -425,7 +502,7 @@ class VisitTracker:
             is_doubted = self.sensors.presence in _MISPLACED
         else:
             is_doubted = self.is_misplaced or bool(visit.gap_ms)
-        if stable is None or is_doubted or self._is_mass_stale:
+        if stable is None or is_doubted or self._is_mass_stale or self._lacks_zero:
             return False
         return stable.is_whole or self._has_lasted(stable.since_ms, self._rules.settle_s)
 
@@ -456,7 +533,6 @@ class VisitTracker:
             case Effect.BEGIN:
                 state.waiting = self._new_visit()
             case Effect.ADD:
-                visit.note_rear(read)
                 visit.add(read, self.now_ms, is_sealing="seal" in self._rules.signs)
             case Effect.END:
                 state.waiting = None
@@ -465,7 +541,7 @@ class VisitTracker:
                 self.ended.append((visit, event))
             case Effect.COUNT_MASS:
                 visit.count_mass(stable.latest, stable.since_ms)
-                state.used_mass = (cast(int, visit.counted_g), visit.name)
+                state.used_mass = UsedMass(cast(int, visit.counted_g), visit.name)
             case Effect.DROP_MASS if self._rules.weighed_until_open:  # otherwise it moves in order to drive on
                 visit.seen = replace(visit.seen, mass_g=None, tare_g=None)
             case Effect.QUEUE_MASS:

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final, Literal, NamedTuple, TypeVar
 
-from comity._api.bridge.lane.core.plates import Relation, compare, fitting, may_be_misread, plates_are_alike
+from comity._api.bridge.lane.core.plates import Relation, compare, fitting
 from comity._api.bridge.lane.core.readings import INTACT, DeviceReading, LaneReadings, merge_readings
 from comity._api.protocol.lanes import MAX_PHOTOS_PER_VISIT
 
@@ -42,7 +42,7 @@ class Identity:
     names: tuple[str, ...] = ()  # all by which an officer may have stopped the movement
     completed: dict[str, str] = field(default_factory=dict)  # the full plate for what each camera reported
     tagged: dict[str, str] = field(default_factory=dict)  # the registered plate of each tag that was read
-    foreign: tuple[str, ...] = ()  # seals, containers and tags of other trucks
+    foreign: tuple[str, ...] = ()  # seals, containers, tags and front plates of other trucks
 
 
 @dataclass(slots=True)
@@ -92,10 +92,6 @@ class Visit:
     is_sensed: bool = False  # whether a scale or a loop has shown it
     next_in_queue: str = ""  # the plate that was read behind the vehicle before this one
     gap_ms: int = 0  # since when another vehicle may have taken its place; 0 once it has been read again
-    gaps_ended: int = 0  # how often it was taken for the same vehicle after a gap
-    last_unread_gap: int = 0  # the number of the last gap that began while nothing showed which vehicle this is
-    # Each trailer's plate and container that a camera has reported, and whether it has since the last gap began.
-    rears: dict[str, bool] = field(default_factory=dict)
     arrival: Literal["seen", "unseen", "in another's place"] = "seen"
     outcome: Outcome | None = None  # None while it waits
     released_ms: int = 0  # the time of the outcome
@@ -160,31 +156,6 @@ class Visit:
 
     def has_plate(self, reported: str) -> bool:
         return bool(reported) and self.concerns(READING + reported) >= Relation.LIKELY
-
-    def foreign_rears(self, in_use: Collection[str]) -> list[str]:
-        """Return the trailers and containers that were read, and are not the movement's.
-
-        The front camera and the radios also reach the truck behind, so only these show whose load was in the lane.
-        """
-        own = self.identity.plates
-
-        def is_own(text: str) -> bool:
-            is_misread = any(may_be_misread(text, plate) for plate in own) and not fitting(text, in_use)
-            return text in self.identity.names or bool(fitting(text, own)) or is_misread
-
-        return [text for text in self.rears if not is_own(text)]
-
-    def note_rear(self, read: DeviceReading) -> None:
-        texts = filter(None, (read.as_reported(read.seen.trailer), *read.seen.containers))
-        self.rears = dict(_bounded((self.rears | dict.fromkeys(texts, True)).items()))
-
-    def begin_gap(self, now_ms: int) -> None:
-        self.gap_ms = now_ms
-        fronts = self.front_plates
-        has_one_front = fronts and all(plates_are_alike(plate, fronts[0]) for plate in fronts)
-        if not (has_one_front or self.rears or self.movement):
-            self.last_unread_gap = self.gaps_ended + 1
-        self.rears = dict.fromkeys(self.rears, False)
 
     def add(self, read: DeviceReading, now_ms: int, *, is_sealing: bool) -> None:
         """Add all but the mass. Every plate is kept, and `attribution` chooses among them."""

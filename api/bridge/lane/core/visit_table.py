@@ -9,13 +9,18 @@ A visit is one vehicle's stay in the lane. All that is read while one load is on
   a longer pause half on the scale is taken for the truck's mass, and so is the next truck's front axle.
 - **A mass counts for one visit.** The scale must move before it counts for another, even after a disconnection or an
   officer's word. Under a departing truck, or while a sensor says `none`, a stable step of up to 60 kg is no movement.
+- **With `zero_between_trucks`**, the scale must also show zero between two visits. So a frozen scale weighs no second
+  truck even if it wavers, and a close follower must drive off and on again.
 - **A mass is no identity.** A restart, a disconnection of the scale, or a fall of the load by 2 t is a gap. The lane
   fires its `trigger`, and signs and opens nothing until a camera has read the truck again, or an officer has named the
-  lane.
-- **A close follower** is weighed although the scale never shows zero, once the load has fallen and risen again by 2 t.
-  If it has only fallen, a sensor or an officer must confirm that this is the next truck.
-- **The departure ends a visit**: the scale is empty, or a sensor says `none`. Where neither watches the vehicle, it has
-  left when its barrier has opened, when it is seen driving away, or when its plate was not read for `unseen_s`.
+  lane. Another open movement's plate begins a new visit, even if it is near.
+- **A close follower** is otherwise weighed once the load has fallen and risen again by 2 t. If it has only fallen, a
+  sensor or an officer must confirm that this is the next truck.
+- **A sensor never ends a visit on a loaded deck.** Two seconds of `none`, or of `partial` under a truck that stood, are
+  a gap.
+- **The departure ends a visit**: the scale is empty, or a sensor says `none` and no scale shows a load. Where neither
+  watches the vehicle, it has left when its barrier has opened, when it is seen driving away, or when its plate was not
+  read for `unseen_s`.
 - **Before the scale, another plate begins a new visit** if the first was not read for 30 seconds, or 10 in a lane
   without a scale, and no sensor shows the vehicle. So such a lane needs a loop, or a camera that repeats the plate.
 - **After the barrier has opened**, readings are the departing vehicle's until another vehicle is read or weighed, or

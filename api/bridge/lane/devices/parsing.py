@@ -86,6 +86,7 @@ class ReaderConfig:
     reads: tuple[str, ...] = ()
     required: bool = False
     mapping: ReaderMap | None = None
+    yes_needs_plate: bool = False
 
     @property
     def provides(self) -> tuple[str, ...]:

@@ -120,11 +120,13 @@ async def list_live_lanes(gateway: GatewayDep, caller: CallerDep, post: PostDep 
     description="For officers of this gateway's authority. The lane's `results` then say whether it was carried out.",
     openapi_extra=_body(models.OrderRequest, {**_LANE, **_ORDER}),
     response_model=models.OrderReceipt,
-    responses={200: example({"id": "5c1d" * 4}), **problems(*_WRITING)},
+    responses={200: example({"id": "5c1d" * 4}), **problems(*_WRITING, "bad_identifier")},
 )
 async def order_lane(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
     require_own_role(gateway, caller, OFFICER)
     given = await read_model(request, models.OrderRequest, MAX_ORDER_BYTES)
+    if given.order == "close_alarm" and given.movement:
+        await _names_to_hold(gateway, caller, given.movement)  # a mistyped MRN must leave the alarm open
     order = given.model_dump(exclude={"terminal", "lane"}) | {"by": caller.id}
     return json_response(
         {"id": await in_storage_thread(gateway.lane_board.order, given.terminal, given.lane, order)}, 200, NO_STORE

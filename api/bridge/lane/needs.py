@@ -1,0 +1,81 @@
+"""Says what a lane lacks to run without an officer beside it.
+
+## What an unattended lane needs
+
+`comity bridge check` names what a lane lacks, and such a lane still runs. The file does not show the kind of sensor or
+the portal's place, so check those two yourself.
+
+| equipment | in the lane's file | without it |
+| --- | --- | --- |
+| a scale under the waiting truck | `weighbridge`, or a reader of `mass` | two close trucks can be taken for one |
+| a light curtain, not only a loop | a reader of `presence` | half a truck, or two trucks, can be weighed |
+| an entry signal | `zero_between_trucks = true` | a follower can get another truck's mass or answer, or lose its yes |
+| a rear camera | a reader of `trailer` | an unread truck can pass as the one behind it |
+| a second camera or a tag reader | a reader of `plate` or `tags` | a truck can be taken for one with a near plate |
+| a trigger for the cameras | `trigger` | after a gap, the truck waits for an officer |
+| the portal's yes, if it has a portal | `required = true` | a truck passes after a no, or a misread alarm |
+| a plate in that yes, if it reads plates | `yes_needs_plate = true` | an unread truck's yes counts for another |
+| the portal at the deck, after the signal | | a follower's misread yes can replace a no |
+
+The entry signal admits a truck only when the deck is empty, and keeps the next one out of the cameras' view. The site's
+own controller drives it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from enum import Enum
+
+from comity._api.bridge.lane.core.rules import LaneRules
+from comity._api.bridge.lane.devices.parsing import ReaderConfig
+
+
+class Need(Enum):
+    """Each value says what can go wrong, for `comity bridge check`."""
+
+    SCALE = "no scale is under the waiting truck, so two close trucks can be taken for one: weigh it at the barrier"
+    PRESENCE = (
+        "no sensor reports `presence`, so half a truck can be weighed, and a frozen scale hides who comes and goes: "
+        "add a light curtain"
+    )
+    CURTAIN = "that the presence sensor is a light curtain; with a loop, half a truck or two trucks can be weighed"
+    ENTRY_SIGNAL = (
+        "a close follower can get another truck's mass or answer, or lose its own yes: add an entry signal, and set "
+        "zero_between_trucks = true"
+    )
+    REAR_CAMERA = "no camera reads trailers, so an unread truck can pass as the one behind it: add a rear camera"
+    SECOND_IDENTIFIER = (
+        "nothing confirms the front plate, so an empty truck can be taken for one with a near plate: add a tag reader "
+        "or a second camera"
+    )
+    TRIGGER = "after a restart or a sensor's fault, the truck waits for an officer: add a `trigger` for the cameras"
+    REQUIRED_PORTAL = (
+        "a truck passes after another system's no, or after its alarm with a misread plate: set required = true on "
+        "each reader of `answer`"
+    )
+    NAMED_YES = (
+        "the yes for a truck whose plate was not read can count for another: set yes_needs_plate = true on each "
+        "reader of `answer` and `plate`"
+    )
+    PORTAL_AT_DECK = "that the portal stands at the deck; up the queue, a follower's misread yes can replace a no"
+
+
+def lacking(rules: LaneRules, readers: Sequence[ReaderConfig], *, has_trigger: bool) -> list[Need]:
+    systems = [reader for reader in readers if "answer" in reader.reads]
+    is_met = {
+        Need.SCALE: "weighbridge" in rules.devices and rules.weighed_until_open,
+        Need.PRESENCE: "presence" in rules.devices,
+        Need.ENTRY_SIGNAL: rules.zero_between_trucks,
+        Need.REAR_CAMERA: rules.reads_trailers,
+        Need.SECOND_IDENTIFIER: rules.confirms_plates,
+        Need.TRIGGER: has_trigger,
+        Need.REQUIRED_PORTAL: all(system.name in rules.required for system in systems),
+        Need.NAMED_YES: all(system.name in rules.yes_needs_plate for system in systems if "plate" in system.reads),
+    }
+    return [need for need, met in is_met.items() if not met]
+
+
+def to_check_on_site(readers: Sequence[ReaderConfig]) -> list[Need]:
+    """Return the needs that a lane's file cannot show to be met."""
+    needs = {"presence": Need.CURTAIN, "answer": Need.PORTAL_AT_DECK}
+    return [need for field, need in needs.items() if any(field in reader.reads for reader in readers)]

@@ -1,0 +1,57 @@
+"""`comity bridge check` names what a lane lacks to run unattended."""
+
+import pytest
+
+from comity._api.bridge.lane.needs import Need
+from tests.commands import run_command
+
+UNATTENDED = """
+lane = "1"
+listen = "127.0.0.1:8090"
+zero_between_trucks = true
+trigger.url = "http://127.0.0.1:9000/trigger"
+readings = [
+  { name = "gantry", kind = "message", reads = ["plate", "mass", "presence", "trailer", "tags"] },
+  { name = "portal", kind = "message", reads = ["answer", "plate"], required = true, yes_needs_plate = true },
+]
+"""
+
+
+@pytest.fixture
+def check_without(tmp_path, monkeypatch):
+    monkeypatch.setattr("comity._nodes.cli.bridges.check.check_devices", lambda *_, **__: [])
+
+    def check(*texts):
+        content = UNATTENDED
+        for text in texts:
+            content = content.replace(text, "")
+        (tmp_path / "lane.toml").write_text(content)
+        return run_command("bridge", "check", tmp_path / "lane.toml")
+
+    return check
+
+
+@pytest.mark.parametrize(
+    ("texts", "needs"),
+    [
+        ([], []),
+        ([', "mass"', "zero_between_trucks = true"], [Need.SCALE, Need.ENTRY_SIGNAL]),
+        ([', "presence"'], [Need.PRESENCE]),
+        ([', "trailer"'], [Need.REAR_CAMERA]),
+        ([', "tags"'], [Need.SECOND_IDENTIFIER]),
+        (['trigger.url = "http://127.0.0.1:9000/trigger"'], [Need.TRIGGER]),
+        ([", required = true"], [Need.REQUIRED_PORTAL]),
+        ([", yes_needs_plate = true"], [Need.NAMED_YES]),
+        ([", yes_needs_plate = true", ', "plate"'], []),
+    ],
+)
+def test_a_lane_that_lacks_something_is_warned_and_passes(check_without, texts, needs):
+    result = check_without(*texts)
+    assert (result.exit_code, [need for need in Need if f"warning: {need.value}" in result.stderr]) == (0, needs)
+    assert f"not checked: {Need.PORTAL_AT_DECK.value}" in result.stderr
+
+
+@pytest.mark.parametrize(("text", "setting"), [(', "mass"', "zero_between_trucks"), (', "plate"', "yes_needs_plate")])
+def test_a_setting_without_its_device_is_refused(check_without, text, setting):
+    result = check_without(text)
+    assert (result.exit_code, setting in result.stderr) == (2, True)

@@ -1,0 +1,122 @@
+"""A portal that misreads, a loop that drops out, and a fleet with consecutive plates. Masses are in tonnes."""
+
+import json
+
+import pytest
+
+from comity._api.bridge.lane.core.events import OfficersOrder, SideHolds
+from comity._api.bridge.lane.core.readings import weighing
+from comity._api.bridge.lane.core.state import Hold
+from tests.border_day.post import EXIT, Gate, Ledger
+from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, TRAILER, after, drives_in, empty, opens, trip
+from tests.contracts.escort.v4.post_support import KZ, grams
+
+
+@pytest.fixture
+def lane(tmp_path):
+    return Gate(Ledger(), tmp_path, EXIT, required=("portal",))
+
+
+async def close_alarm(lane, mrn=""):
+    heard_ms = lane.lane.core.state.alarms[-1].heard_ms
+    lane.lane.order(OfficersOrder(str(heard_ms), "close_alarm", heard_ms, mrn, KZ))
+    await after(lane, 10)
+
+
+async def test_an_alarm_misread_as_a_sister_is_one_task_until_an_officer_says_whose_it_is(lane):
+    ledger = lane.ledger
+    mrn, sister = (empty(ledger, plate) for plate in (PLATE, NEAR))
+    for _ in range(3):
+        lane.hear("portal", answer="alarm", plate=NEAR)
+        await after(lane, 10)
+    assert [(alert.detail, alert.movement) for alert in lane.lane.core.alerts().values()] == [("portal (3)", sister)]
+    ledger.answer(KZ, sister, "misread")
+    lane.start()
+    await after(lane, 60)
+    assert (len(lane.lane.core.alerts()), ledger.open(mrn)) == (1, [])
+    await close_alarm(lane, mrn)
+    assert (lane.open_alarms(), ledger.open(mrn), ledger.open(sister)) == (0, ["reported"], [])
+
+
+async def test_no_alarm_expires_or_is_crowded_out(lane):
+    for number in range(9):
+        lane.hear("portal", answer="alarm", plate=f"KZ/10{number}XYZ02")
+    await after(lane, 10)
+    await after(lane, 30 * 86_400)
+    for shown in (8, 8, 7):
+        assert lane.open_alarms() == shown
+        await close_alarm(lane)
+
+
+async def test_closing_an_alarm_frees_no_truck(lane):
+    lane.hear("portal", answer="alarm", plate=PLATE)
+    await close_alarm(lane)
+    lane.hear("portal", answer="yes", plate=PLATE)
+    assert not await drives_in(lane, empty(lane.ledger, PLATE), 15)
+
+
+async def test_a_named_no_in_an_earlier_state_file_yields_only_to_a_named_yes(lane):
+    mrn = empty(lane.ledger, PLATE)
+    lane.hear("portal", answer="no", plate=PLATE)
+    document = json.loads((lane.folder / "state.json").read_text())
+    (notice,) = document["state"]["notices"]
+    del notice["had_plate"], notice["alarm_ms"], document["state"]["alarms"], document["state"]["loaded_by"]
+    notice["gaps_ended"] = None
+    (lane.folder / "state.json").write_text(json.dumps(document))
+    lane.start()
+    assert not await drives_in(lane, mrn, 15)
+    lane.hear("portal", answer="yes")
+    lane.ledger.do("read", KZ, mrn, {"lane": lane.who, "stands_in_for": ["portal"]})
+    assert (await opens(lane), lane.why()) == (False, "objection portal: no")
+    lane.hear("portal", answer="yes", plate=PLATE)
+    assert await opens(lane)
+
+
+async def test_a_reader_of_plates_can_be_made_to_name_its_yes(tmp_path):
+    lane = Gate(Ledger(), tmp_path, EXIT, required=("portal",), yes_needs_plate=("portal",))
+    await drives_in(lane, empty(lane.ledger, PLATE), 15)
+    for named in ({}, {"plate": PLATE}):
+        lane.hear("portal", answer="yes", **named)
+        assert await opens(lane) == bool(named)
+
+
+@pytest.mark.parametrize("dropout_s", [1, 3])
+async def test_a_loop_that_drops_out_delays_neither_the_officer_nor_the_truck(lane, dropout_s):
+    empty(lane.ledger, PLATE)
+    lane.hear("loop", presence="occupied")
+    lane.enter(grams(15), plate=[PLATE])
+    for _ in range(4):
+        await after(lane, 30)
+        lane.hear("loop", presence="none")
+        await after(lane, dropout_s)
+        lane.hear("loop", presence="occupied")
+        lane.see(plate=[PLATE])
+    assert lane.alert is not None
+    lane.hear("portal", answer="yes")
+    assert await opens(lane)
+
+
+@pytest.mark.parametrize("has_left", [True, False])
+async def test_a_sisters_plate_ends_a_gap_and_its_trailer_decides(lane, has_left):
+    first = trip(lane.ledger, "started", seals=[])
+    sister = trip(lane.ledger, "started", vehicle=NEAR, trailer="KZ/42KLM16", seals=[])
+    assert not await drives_in(lane, first)
+    lane.ledger.do("incident", KZ, first, {"code": "customs_hold"})
+    lane.hear("portal", answer="yes", plate=NEAR)
+    lane.take(weighing(grams(20), is_stable=False))
+    lane.enter(grams(45), plate=[NEAR])
+    await after(lane, 1)
+    lane.see(trailer=["KZ/42KLM16" if has_left else TRAILER])
+    assert (await opens(lane), lane.lane.leaving) == (has_left, sister * has_left), lane.why()
+
+
+@pytest.mark.parametrize("is_held", [False, True])
+async def test_a_followers_plate_is_signed_as_unread_but_its_hold_counts(tmp_path, is_held):
+    lane = Gate(Ledger(), tmp_path, EXIT)
+    mrn = trip(lane.ledger, "started")
+    empty(lane.ledger, BEHIND)
+    lane.lane.apply(SideHolds({"h": Hold((BEHIND,), KZ)} if is_held else {}, ()))
+    assert not await drives_in(lane, mrn, plate=[BEHIND])
+    lane.ledger.do("read", KZ, mrn, {"lane": lane.who})
+    assert (await opens(lane), lane.ledger.open(mrn)) == (not is_held, [])
+    assert BEHIND not in [reading["vehicle"] for reading in lane.ledger.view(mrn)["readings"]]
