@@ -6,6 +6,7 @@ Positions are those of a truck's front, from the start of the scale. Every figur
 import base64
 import random
 from dataclasses import dataclass, field
+from functools import partial
 
 from comity._api.bridge.lane.core.readings import weighing
 from comity._contracts.escort.lane_steps import is_for_figures
@@ -32,6 +33,7 @@ class Drive:
     reverses: bool = False  # from half on the scale, to the end of the queue
     meets_stored_event: bool = False
     is_sealed: bool = False
+    portal_message: dict | None = None  # sent once, a second after the truck has stopped
     front_m: float = QUEUE_M
     stood_s: int = 0
     is_backing: bool = False
@@ -54,11 +56,15 @@ class Drive:
 class Road:
     """`wrongs` gets each reading that is signed for the wrong truck, and each opening for one."""
 
-    def __init__(self, gate, seed, wrongs, happened, has_curtain=False):
+    def __init__(self, gate, seed, wrongs, happened, has_curtain=False, flicker_s=0, has_trigger=False):
         self.gate, self.drives, self._wrongs, self._happened = gate, [], wrongs, happened
         self._dice, self._has_curtain = random.Random(f"{seed} {gate.who}"), has_curtain
         self._weigh, self._shown, self._presence = scale(self._dice), None, None
         self._was_moving = False
+        self.has_trigger = has_trigger
+        self._flicker_s = flicker_s
+        self._flicker_dice = random.Random(f"{seed} {gate.who} flicker")
+        self._is_flickering = False
         self._clock_error_ms, self._memory = self._dice.choice((0, 3, -3600, 18_000)) * 1000, []
         self._sign, gate.link.sign = gate.link.sign, self._check_and_sign
 
@@ -89,11 +95,15 @@ class Road:
         if has_turn and (gate.lane._changed.is_set() or (head and (head.stood_s >= 5 or head.pause_s))):
             await gate.work()
             gate.lane._changed.clear()
+        if self.has_trigger and gate.lane.reread.is_set() and head and head.front_m == STOP_M:
+            gate.lane.reread.clear()
+            self.read_again(head)
         if gate.barrier.opened > opened:
             if head is None or gate.lane.leaving != head.truck.mrn or head.front_m != STOP_M:
                 self._wrongs.append(f"{gate.who} opened for {gate.lane.leaving}, and there is {head}")
             head.is_let_through, gate.alert = True, None
-        return 15 if head and head.stood_s > 10 and not moved and not head.is_let_through else 1
+        is_waiting = head and head.stood_s > 10 and not moved and not head.is_let_through
+        return 15 if is_waiting and not self._is_flickering else 1
 
     def _move(self, drive, ahead_m):
         if drive.front_m == HALF_ON_M and drive.pause_s:
@@ -115,6 +125,7 @@ class Road:
         self._happened["seconds with two trucks on a scale"] += len(on_it) > 1
         is_whole = len(on_it) == 1 and TRUCK_M <= on_it[0].front_m <= SCALE_M
         presence = "whole" if is_whole else ("none", "partial", "several")[len(on_it)]
+        presence = self._with_flicker(presence)
         if self._has_curtain and presence != self._presence:
             self._presence = presence
             self._send_presence(presence)
@@ -126,14 +137,31 @@ class Road:
             self._shown = kg, self._weigh(kg)
         self._send_mass(self._shown[1], not is_moving)
 
+    def _with_flicker(self, presence):
+        """Under a truck, the sensor is wrong for one second in every `flicker_s`, on average."""
+        may_flicker = self._flicker_s and presence != "none" and not self._is_flickering
+        self._is_flickering = may_flicker and self._flicker_dice.random() < 1 / self._flicker_s
+        return self._flicker_dice.choice(("none", "partial")) if self._is_flickering else presence
+
     def _send_presence(self, presence):
         self.gate.hear("curtain", presence=presence)
 
     def _send_mass(self, mass_g, is_stable):
         self.gate.take(weighing(mass_g, is_stable=is_stable))
 
+    def _send_reading(self, drive, device, **fields):
+        self.gate.hear(device, **fields)
+
+    def read_again(self, drive):
+        """Do what the lane's trigger does."""
+        for number, (_, seen) in enumerate(drive.readings):
+            self._send_reading(drive, f"front {number}", plate=seen["plate"][0], photo=PHOTO)
+            seals = [{"id": seal, "state": "intact"} for seal in seen["seals"]]
+            self._send_reading(drive, f"rear {number}", trailer=seen["trailer"][0], seals=seals)
+
     def _report_readers(self, drive, before_m):
-        hear, time_ms = self.gate.hear, self.gate.ledger.now_ms + self._clock_error_ms
+        hear = partial(self._send_reading, drive)
+        time_ms = self.gate.ledger.now_ms + self._clock_error_ms
         has_stopped, reads_again = before_m < drive.front_m == STOP_M, drive.stood_s == 2 and drive.front_m == STOP_M
         for number, pair in enumerate(drive.readings):
             seen = pair[reads_again]
@@ -147,6 +175,9 @@ class Road:
                 seals = [{"id": each, "state": "intact"} for each in seen["seals"]]
                 containers = [] if number else seen["containers"]
                 hear(f"rear {number}", trailer=seen["trailer"][0], containers=containers, seals=seals)
+        if drive.portal_message and drive.stood_s == 1:
+            hear("portal", **drive.portal_message)
+            drive.portal_message = None
         if has_stopped:
             hear("gantry", photo=PHOTO, tags=drive.tags)
             if drive.meets_stored_event and (old := [each for each in self._memory if each["time"] < time_ms - 60_000]):

@@ -54,9 +54,13 @@ OPTIONS = {
     "wet": "a loaded truck gains up to 200 kg of slush, and both sides declare it",
     "melting": "up to 200 kg of snow are weighed and sealed with the truck, and melt before the exit",
     "consecutive": "the fleet has consecutive plates",
+    "portal": "lanes have an entry signal and a trigger, and those at the border a required portal that answers once",
+    "portal_camera": "that portal must name its yes, and misreads as often as any camera",
+    "flicker": "under a truck, a light curtain is wrong for one second in 20",
 }
 # Assumed shares of the visits. `noise` multiplies all but the first.
 CLOSE_RATE, REVERSING_RATE, STORED_RATE, PAUSE_RATE, UNREAD_TAG_RATE = 0.3, 0.02, 0.02, 0.01, 0.01
+FLICKER_S = 20
 CONTAINER_KG = 2200
 PLATOON_S = 300  # trucks come in groups, so that they queue
 ROUTINE = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule(receivers=(SILK, STEPPE))), b"secret")
@@ -84,11 +88,33 @@ class RoundTrips(Day):
         # No lane restarts here, so none needs its visit on disk.
         with mock.patch("os.fsync", id), mock.patch.object(state_file.StateFile, "save", note_change):
             for place, signs in LANES.items():
-                gate = Gate(self.ledger, self._folder, signs, place.replace(" ", "-"), side=place[:2], **rules)
-                skip_proofs_and_uploads(gate)
-                self.roads[place] = Road(gate, self._seed, self.wrongs, self.happened, "curtains" in self.options)
+                self.roads[place] = self._road(place, signs, rules)
             asyncio.run(self._run())
         return self
+
+    def _road(self, place, signs, rules):
+        is_unattended = "portal" in self.options
+        portal = ("portal",) * self._has_portal(place)
+        equipment = {
+            "zero_between_trucks": is_unattended,
+            "required": portal,
+            "yes_needs_plate": portal * ("portal_camera" in self.options),
+        }
+        gate = Gate(self.ledger, self._folder, signs, place.replace(" ", "-"), side=place[:2], **equipment | rules)
+        skip_proofs_and_uploads(gate)
+        flicker_s = FLICKER_S * ("flicker" in self.options)
+        return Road(gate, self._seed, self.wrongs, self.happened, "curtains" in self.options, flicker_s, is_unattended)
+
+    def _has_portal(self, place):
+        return "portal" in self.options and place.endswith(("exit", "entry"))
+
+    def _portal_message(self, truck, place):
+        if not self._has_portal(place):
+            return None
+        if "portal_camera" not in self.options:
+            return {"answer": "yes"}
+        first, _ = self._readings(truck, False, f"{place} portal")
+        return {"answer": "yes", "plate": first["plate"][0]}
 
     async def _journey(self, truck):
         self._lasting[truck.number] = dict(truck.marks), read_twice(truck, truck, self.noise)[1]
@@ -240,7 +266,7 @@ class RoundTrips(Day):
         tags = [_tag(plate) for plate, is_unread in plates if "tags" in options and not is_unread]
         readings = [self._readings(truck, is_sealed, f"{purpose} {each}") for each in readers]
         load_kg += DRIVER_KG * (dice.random() >= STEPS_OUT_RATE and truck.has_driver)
-        is_close = dice.random() < CLOSE_RATE
+        is_close = dice.random() < CLOSE_RATE and "portal" not in options
         yield PLATOON_S * dice.randint(1, 2) - self.ledger.now_ms // 1000 % PLATOON_S
         pause_s = dice.randint(1, 30 if "long_pauses" in options else 3) * (pauses and "creep" in options)
         self.happened["reversals"] += reverses
@@ -248,6 +274,7 @@ class RoundTrips(Day):
             drive = Drive(
                 truck, truck.tare_kg + load_kg, readings, tags, is_close, pause_s, backs_out, is_stored, is_sealed
             )
+            drive.portal_message = self._portal_message(truck, place)
             async for wait_s in self._drive(drive, place):
                 yield wait_s
 
@@ -274,7 +301,9 @@ class RoundTrips(Day):
 
     def _help(self, truck, place):
         ledger, officer, lane = self.ledger, OFFICERS[place[:2]], {"lane": self.roads[place].gate.who}
-        if ledger.open(truck.mrn) not in ([], ["seal_count"]):
+        if (alert := self.roads[place].gate.alert) and alert.why == "no_approval":
+            ledger.say("read", officer, truck.mrn, lane | {"stands_in_for": ["portal"]})
+        elif ledger.open(truck.mrn) not in ([], ["seal_count"]):
             ledger.answer(
                 officer,
                 truck.mrn,

@@ -2,10 +2,12 @@
 
 import argparse
 import sys
+from collections import Counter
 
 from tests.border_day.faults.planted import BUGS, planted
 from tests.border_day.faults.simulation import play
-from tests.border_day.faults.story import draw, shrink
+from tests.border_day.faults.story import DRAWS, shrink
+from tests.border_day.faults.warned import warnings_for
 
 
 def tell(story, violation):
@@ -17,7 +19,7 @@ def tell(story, violation):
     return "\n".join((str(played.story), "What happened:", *played.log[-25:], ": ".join(played.violation.args), ""))
 
 
-def find_bugs(seeds):
+def find_bugs(draw, seeds):
     status = 0
     for name in BUGS:
         with planted(name):
@@ -33,18 +35,35 @@ def main():
     parser.add_argument("--seeds", type=int, default=500)
     parser.add_argument("--stories", type=int, default=3, help="how many failures to shorten and tell")
     parser.add_argument("--bugs", action="store_true", help="plant each bug, and print the first seed that finds it")
+    parser.add_argument(
+        "--lanes",
+        choices=DRAWS,
+        default="equipped",
+        help="with all that an unattended lane needs, with less, or with devices that are perfect until they break",
+    )
     given = parser.parse_args()
     seeds = range(given.first, given.first + given.seeds)
+    draw = DRAWS[given.lanes]
     if given.bugs:
-        return find_bugs(seeds)
+        return find_bugs(draw, seeds)
     failures = 0
+    counts = Counter()
     for seed in seeds:
-        if violation := play(draw(seed)).violation:
-            failures += 1
-            text = tell(draw(seed), violation) if failures <= given.stories else ": ".join(violation.args)[:120]
+        played = play(draw(seed))
+        counts["innocent trucks"] += sum(truck.arrival.is_innocent and not truck.was_held for truck in played.trucks)
+        counts["needless stops"] += sum(truck.was_stopped_needlessly for truck in played.trucks)
+        if violation := played.violation:
+            text = ": ".join(violation.args)[:120]
+            if given.lanes == "lacking" and (warnings := warnings_for(played)):
+                counts["failures that were warned of"] += 1
+                text += f" (warned of: {', '.join(warnings)})"
+            else:
+                failures += 1
+                text = tell(played.story, violation) if failures <= given.stories else text
             print(f"seed {seed}: {text}", flush=True)  # noqa: T201
         if seed % 250 == 249:
             print(f"seed {seed} is done", file=sys.stderr)  # noqa: T201
+    print(", ".join(f"{count} {what}" for what, count in counts.items()))  # noqa: T201
     print(f"{failures} of {given.seeds} seeds have failed")  # noqa: T201
     return int(bool(failures))
 

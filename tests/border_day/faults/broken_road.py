@@ -10,9 +10,10 @@ from comity._api.bridge.lane.devices.outputs import SupervisedBarrier
 from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._api.client.exchange import ClientError, Unreachable
 from comity._contracts.escort.lane_steps import BLOCKING_FLAGS, is_for_figures
-from tests.border_day.road import PHOTO, SCALE_ERROR_KG, STOP_M, Road
+from tests.border_day.road import SCALE_ERROR_KG, STOP_M, Road
 
 OFFSETS_KG = (400, 600)
+DIVISION_KG = 20
 
 
 class Killed(BaseException):
@@ -31,7 +32,9 @@ class BrokenRoad(Road):
         self._post = post
         self._equipment = post.story.equipment
         statements = SimpleNamespace(append=lambda text: post.fail("signed for another truck", text))
-        super().__init__(gate, post.story.seed, statements, post.happened, self._equipment != "scale")
+        story = post.story
+        has_sensor = self._equipment != "scale"
+        super().__init__(gate, story.seed, statements, post.happened, has_sensor, story.flicker_s, story.has_trigger)
         self.fault = self.kill = None  # the incidents
         self.restart_s = None
         self.status = {"trucks": [], "devices": [], "results": {}}
@@ -119,7 +122,8 @@ class BrokenRoad(Road):
                 self.effect()
                 if lane.reread.is_set():
                     lane.reread.clear()
-                    self._read_first()
+                    if self.has_trigger and self.first is not None:
+                        self.read_again(self.first)
                 if not lane._changed.is_set():
                     break
             with suppress(ClientError):
@@ -141,6 +145,8 @@ class BrokenRoad(Road):
         self._reach_gateway()
         self.alerts[name] = alert
         if alert is not None:
+            if name == self.gate.rules.name and self.first is not None:
+                self._post.count_stop(self.first.truck)
             self._post.note(self, f"alerts: {alert.why} {alert.detail}")
             if "Error" in alert.detail:
                 self._post.fail("an exception", alert.detail)
@@ -163,14 +169,17 @@ class BrokenRoad(Road):
             offset_kg = OFFSETS_KG[self.fault.variant % 2] if self.has("offset scale") else 0
             self._last_mass = (mass_g + 1000 * offset_kg, is_stable)
         if "scale" in self._equipment and not self.has("lost scale"):
-            super()._send_mass(*self._last_mass)
+            mass_g, is_stable = self._last_mass
+            wavers = self._post.story.scale_wavers and mass_g and self._post.now_s % 8 >= 4
+            super()._send_mass(mass_g + 1000 * DIVISION_KG * wavers, is_stable)
 
-    def _read_first(self):
-        if (drive := self.first) is not None:
-            seen = drive.readings[0][1]
-            self.gate.hear("front 0", plate=seen["plate"][0], photo=PHOTO)
-            seals = [{"id": seal, "state": "intact"} for seal in seen["seals"]]
-            self.gate.hear("rear 0", trailer=seen["trailer"][0], seals=seals)
+    def _send_reading(self, drive, device, **fields):
+        missed_by = drive.truck.missed_by
+        if "front" in missed_by:
+            fields.pop("plate", None)
+        if "rear" in missed_by or not self._post.story.has_rear_camera:
+            fields.pop("trailer", None)
+        super()._send_reading(drive, device, **fields)
 
     async def _open_side_exit(self):
         self.effect()
@@ -182,6 +191,8 @@ class BrokenRoad(Road):
         post.note(self, f"opens for truck {drive and drive.truck.number}")
         if fault := "no truck stands there" if drive is None else self._why_not(drive):
             post.fail("the barrier opened", fault)
+        elif fault := self._portals_objection(drive.truck):
+            post.fail("opened against the portal", fault)
         elif not self.has("stuck arm") and not (self.has("lost answer") and self.fault.variant % 2):
             self.drives_off_s.setdefault(drive, post.now_s + drive.truck.arrival.hesitates_s)
         self.effect("barrier")
@@ -202,12 +213,18 @@ class BrokenRoad(Road):
         is_cleared = any(row["lane"] == self.gate.who for row in view["clearances"])
         reasons = {
             "is held": truck.hold in self.known_holds,
-            "has an alarm or a broken seal": self in truck.bad_news_heard_by,
+            "has a broken seal": self in truck.bad_news_heard_by and not truck.arrival.has_alarm,
             "is not cleared": not self.gate.ledger.is_down
             and not (is_cleared and BLOCKING_FLAGS.isdisjoint(view["flags"])),
-            "has no approval": self._post.story.portal_is_required and self not in truck.approved_at,
         }
         return next((f"truck {truck.number} {reason}" for reason, applies in reasons.items() if applies), "")
+
+    def _portals_objection(self, truck):
+        if self in truck.bad_news_heard_by:
+            return f"{truck} has an alarm"
+        if self._post.story.portal_is_required and self not in truck.approved_at:
+            return f"{truck} {'was refused' if self in truck.refused_at else 'has no approval'}"
+        return ""
 
     def check_sign(self):
         """Return what the sign shows."""
@@ -232,12 +249,16 @@ class BrokenRoad(Road):
                 subject,
                 payload,
                 self._in_view(may_move="mass_g" not in payload),
-                SCALE_ERROR_KG + max(OFFSETS_KG) * self._was_offset,
+                SCALE_ERROR_KG + max(OFFSETS_KG) * self._was_offset + DIVISION_KG * self._post.story.scale_wavers,
             )
         elif not (truck.arrival.has_broken_seal if "seals" in payload else truck.arrival.has_alarm):
-            # An alarm without a plate rightly counts for each truck that it may be about.
-            is_named = "seals" in payload or self._post.story.portal_names_plates
-            if is_named:
+            # An alarm without its true plate rightly counts for each truck that it may be about.
+            is_named = "seals" in payload or not self._post.portal.has_left_doubt
+            if is_named and not self._was_read_as_alarmed(truck):
                 self._wrongs.append(f"{payload} for truck {truck.number}")
         if "mass_g" in payload and self.has("frozen scale") and self._frozen_under is not self.first:
             self._wrongs.append(f"a frozen mass for truck {truck.number}")
+
+    def _was_read_as_alarmed(self, truck):
+        """A camera has misread it as the very plate of an alarm, so it rightly gets that alarm too."""
+        return any(other.arrival.has_alarm and truck.misread_as in other.marks["plate"] for other in self._post.trucks)

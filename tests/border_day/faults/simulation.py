@@ -12,10 +12,11 @@ from unittest import mock
 from comity._api.bridge.lane.core.rules import SideExit
 from comity._api.client.exchange import Unreachable
 from tests.border_day.faults.broken_road import BrokenRoad, Killed
-from tests.border_day.faults.story import KILLS, Arrival
+from tests.border_day.faults.portal import Portal
+from tests.border_day.faults.story import KILLS, REPEATING, Arrival
 from tests.border_day.outage import PassGate, PassLedger
 from tests.border_day.post import ENTRY, EXIT, Gate, Ledger
-from tests.border_day.road import STOP_M, Drive
+from tests.border_day.road import Drive
 from tests.border_day.round_trips import OFFICERS, skip_proofs_and_uploads
 from tests.border_day.single_trucks import trip
 from tests.border_day.world import misread, plates_of
@@ -27,6 +28,7 @@ REPORT_S = 3
 ROUND_S = 10  # how often the officers look
 AWAY_S = 20  # a truck that was sent out comes again after this long, called or not
 GRACE_S = 2 * REPORT_S + 1
+SEARCH_S = 40  # how long an officer takes to find out whose an alarm is
 LIMIT_S = 600
 
 
@@ -47,6 +49,10 @@ class Truck:
     stopped_s: int | None = None  # when it first stood in a lane
     hold: str = ""
     approved_at: set = field(default_factory=set)
+    refused_at: set = field(default_factory=set)
+    was_stopped_needlessly: bool = False
+    was_held: bool = False
+    misread_as: str = ""
     # The lanes that have acknowledged its alarm or broken seal, until an officer has dealt with that.
     bad_news_heard_by: set = field(default_factory=set)
     has_raised_bad_news: bool = False
@@ -54,6 +60,10 @@ class Truck:
     @property
     def number(self):
         return self.arrival.number
+
+    @property
+    def missed_by(self):
+        return self.arrival.missed_by if self.visits == 1 else ()
 
     def __repr__(self):
         return f"truck {self.number}"
@@ -70,6 +80,7 @@ class Simulation:
         self.ledger = PassLedger() if self._has_cut else Ledger()
         self._officer = OFFICERS[story.side]
         self.trucks = [self._start_trip(arrival) for arrival in story.arrivals]
+        self.portal = Portal(self)
         self.roads = [BrokenRoad(self._gate(folder, name), self) for name in "ab"]
         self._holds = {}  # the gateway's, by id
         self._lifted = set()
@@ -80,13 +91,17 @@ class Simulation:
 
     def _gate(self, folder, name):
         story = self.story
+        has_sensor = story.equipment != "scale"
         return (PassGate if self._has_cut else Gate)(
             self.ledger,
             folder,
             EXIT if story.side == "kz" else ENTRY,
             name,
             cameras=story.cameras,
-            devices=("vehicle", "seals"),
+            devices=("vehicle", "seals", *["vehicle"] * story.has_second_camera, *["presence"] * has_sensor),
+            reads_trailers=story.has_rear_camera,
+            zero_between_trucks=story.has_entry_signal,
+            yes_needs_plate=("portal",) * (story.yes_needs_plate and story.portal_names_plates),
             not_weighed="no scale" * (story.equipment == "loop"),
             required=("portal",) * story.portal_is_required,
             side_exit=SideExit("A", 20),
@@ -99,6 +114,9 @@ class Simulation:
         vehicle, trailer = plates_of(
             random.Random(f"{self.story.seed} {arrival.number}"), arrival.country, arrival.number
         )
+        if self.story.is_fleet:
+            vehicle = f"CN/新G{52301 + arrival.number}"
+            trailer = f"CN/新G{7101 + arrival.number}挂"
         if arrival.is_loaded:
             mrn = trip(ledger, "started", vehicle=vehicle, trailer=trailer)
         else:
@@ -126,6 +144,12 @@ class Simulation:
 
     def fail(self, invariant, text):
         self.violation = self.violation or Violation(invariant, text)
+
+    def count_stop(self, truck):
+        """Note that a lane has called an officer for a truck, or has sent it aside."""
+        truck.was_stopped_needlessly |= truck.arrival.is_innocent and not truck.was_held
+        if self.story.is_uneventful and self.story.portal != REPEATING:
+            self.fail("a needless stop", str(truck))
 
     def _take_task_error(self, _, context):
         if not isinstance(context.get("exception"), Killed | Unreachable):
@@ -182,10 +206,11 @@ class Simulation:
                 arrival = truck.arrival
                 seen = dict(truck.marks)
                 if arrival.is_misread and not truck.visits:
-                    seen["plate"] = [misread(random.Random(self.story.seed), seen["plate"][0])]
-                drive = Drive(
-                    truck, 45_000 if arrival.is_loaded else 15_000, [(seen, seen)], [], arrival.follows_closely
-                )
+                    truck.misread_as = misread(random.Random(self.story.seed), seen["plate"][0])
+                    seen["plate"] = [truck.misread_as]
+                readings = [(seen, seen), *[(truck.marks, truck.marks)] * self.story.has_second_camera]
+                is_close = arrival.follows_closely and not self.story.has_entry_signal
+                drive = Drive(truck, 45_000 if arrival.is_loaded else 15_000, readings, [], is_close)
                 self.roads[truck.lane].drives.append(drive)
                 truck.due_s = None
                 truck.visits += 1
@@ -198,7 +223,7 @@ class Simulation:
             drive.is_let_through |= road.drives_off_s.get(drive, LIMIT_S) <= self.now_s
         road.move_trucks()
         for drive in drives:
-            self._play_portal(road, drive)
+            self.portal.play(road, drive)
             if drive.is_over:
                 self._leave(road, drive)
         is_due = self.now_s % REPORT_S == 0
@@ -209,6 +234,7 @@ class Simulation:
         if (drive := road.first) is not None and road.check_sign() == "aside" and drive not in road.drives_off_s:
             drive.is_let_through = True
             self._sent_out.add(drive)
+            self.count_stop(drive.truck)
         self._check_patience(road)
 
     def _leave(self, road, drive):
@@ -218,34 +244,6 @@ class Simulation:
         if not truck.has_passed:
             truck.due_s = self.now_s + AWAY_S
             truck.lane = (truck.lane + truck.visits) % 2
-
-    def _play_portal(self, road, drive):
-        truck = drive.truck
-        arrival = truck.arrival
-        is_standing = drive.front_m == STOP_M
-        named = {"plate": drive.readings[0][0]["plate"][0]} if self.story.portal_names_plates else {}
-        if is_standing and truck.stopped_s is None:
-            truck.stopped_s = self.now_s
-        if is_standing and not truck.has_raised_bad_news and (arrival.has_alarm or arrival.has_broken_seal):
-            if arrival.has_alarm:
-                road.gate.hear("portal", answer="alarm", **named)
-            elif truck.marks["seals"]:
-                road.gate.hear("radio", seals=[{"id": truck.marks["seals"][0], "state": "broken"}])
-            if road.is_up and (arrival.has_alarm or truck.marks["seals"]):  # otherwise the device sends it again
-                truck.has_raised_bad_news = True
-                truck.bad_news_heard_by.add(road)
-        # It repeats its yes while the truck waits, and once more as it drives off.
-        waited_s = drive.stood_s - arrival.approval_s * (truck.visits == 1)
-        is_repeat = drive.front_m == STOP_M + 9 and road in truck.approved_at
-        if is_repeat or (is_standing and waited_s >= 0 and waited_s % ROUND_S == 1):
-            self._approve(road, truck, named)
-        for other in self.trucks if named and is_standing else ():  # its verdict may come when the truck is elsewhere
-            if other.stopped_s == self.now_s - other.arrival.approval_s:
-                self._approve(road, other, {"plate": other.marks["plate"][0]})
-
-    def _approve(self, road, truck, named):
-        truck.approved_at.add(road)
-        road.gate.hear("portal", answer="yes", **named)
 
     def _check_patience(self, road):
         """A lane that is dead or cut off is the gateway's to report."""
@@ -273,11 +271,11 @@ class Simulation:
         holds = [hold for name, hold in self._holds.items() if name not in self._lifted]
         return {"orders": orders, "wanted_photos": [], "holds": holds, "lifted": [*self._lifted]}
 
-    def _order(self, road, card, order):
+    def _order(self, road, card, order, movement=""):
         name = f"order{len(self.log)}"
         self.note(road, f"is ordered: {order}")
         self._orders[road].append(
-            {"id": name, "order": order, "visit": card["visit"], "movement": "", "by": self._officer}
+            {"id": name, "order": order, "visit": card["visit"], "movement": movement, "by": self._officer}
         )
         return name
 
@@ -289,6 +287,7 @@ class Simulation:
         truck = drive.truck
         if truck.hold or not (card["movement"] == truck.mrn or drive.was_read_as("plate", card["read"]["vehicle"])):
             return None
+        truck.was_held = True
         truck.hold = self._order(road, card, "hold")
         placed = {f"{truck.hold}-{at}": names for at, names in enumerate(card.get("hold_names", ()))}
         self._holds |= {name: {"id": name, "names": names, "by": self._officer} for name, names in placed.items()}
@@ -310,6 +309,7 @@ class Simulation:
                 if finding.kind == "seal_broken" or "alarm" in str(finding.seen):
                     truck.bad_news_heard_by.clear()
         for road in self.roads:
+            self._deal_with_alarms(road)
             if road.alerts.get("1: unrecorded"):
                 for truck in self.trucks:
                     if truck.has_passed:
@@ -326,6 +326,17 @@ class Simulation:
             if road.first is not None and (is_shown or road.alerts.get("1")) and road.first not in road.drives_off_s:
                 self._help(road, road.first)
 
+    def _deal_with_alarms(self, road):
+        """An officer finds the trucks that have set off the portal. Until then, only the lane can stop them."""
+        alarms = [alert for alert in road.alerts.values() if alert and alert.why == "alarm"]
+        for alarm in alarms:
+            if self.ledger.now_ms - alarm.since_ms < SEARCH_S * 1000:
+                continue
+            trucks = [truck for truck in self.trucks if truck.arrival.has_alarm and road in truck.bad_news_heard_by]
+            self._order(road, {"visit": alarm.since_ms}, "close_alarm", trucks[0].mrn if trucks else "")
+            for truck in trucks:
+                truck.bad_news_heard_by.clear()
+
     def _help(self, road, drive):
         """An officer first has the truck read again, then says whose it is, and at last has it come again."""
         drive.calls.append("help")
@@ -334,7 +345,8 @@ class Simulation:
             self._order(road, road.status["trucks"][0], "read_again")
         elif attempt == 2:
             payload = {"lane": road.gate.who}
-            if (alert := road.alerts.get("1: unrecorded")) and drive.truck.mrn in alert.detail:
+            is_objected = any(card["in_lane"] and "alarm" in card["detail"] for card in road.status["trucks"])
+            if is_objected and road not in drive.truck.refused_at:
                 payload["stands_in_for"] = ["portal"]
                 drive.truck.approved_at.add(road)
                 drive.truck.bad_news_heard_by.clear()

@@ -13,6 +13,18 @@ DEVICE_FAULTS = {
     "scale and curtain": ("frozen scale", "frozen scale", "offset scale", "stuck arm", "lost answer", "stuck sensor"),
 }
 KILLS = ("kill", "kill at the barrier")
+# The first repeats its answer to a standing truck. The others answer once, as the truck drives through.
+REPEATING, AT_THE_DECK, UP_THE_QUEUE = "repeating", "at the deck", "up the queue"
+UNATTENDED = {
+    "equipment": "scale and curtain",
+    "portal": AT_THE_DECK,
+    "portal_is_required": True,
+    "yes_needs_plate": True,
+    "has_entry_signal": True,
+    "has_rear_camera": True,
+    "has_second_camera": True,
+    "has_trigger": True,
+}
 
 
 @dataclass(frozen=True)
@@ -28,6 +40,14 @@ class Arrival:
     approval_s: int = 0  # how long the portal takes
     has_alarm: bool = False
     has_broken_seal: bool = False
+    # These three happen only on its first visit.
+    is_refused: bool = False  # the portal says no
+    missed_by: tuple = ()  # the cameras that read nothing: `front`, `rear` or `portal`
+    is_misread_by_portal: bool = False  # in a fleet, as a sister truck
+
+    @property
+    def is_innocent(self):
+        return not (self.has_alarm or self.has_broken_seal or self.is_refused)
 
 
 @dataclass(frozen=True)
@@ -49,6 +69,21 @@ class Story:
     cameras: str = "best"
     portal_names_plates: bool = False
     portal_is_required: bool = False
+    portal: str = REPEATING
+    yes_needs_plate: bool = False
+    has_entry_signal: bool = False
+    has_rear_camera: bool = True
+    has_second_camera: bool = False
+    has_trigger: bool = True
+    flicker_s: int = 0  # the mean time between two wrong seconds of the presence sensor
+    scale_wavers: bool = False  # by one division, even when it is frozen
+    is_fleet: bool = False  # the trucks have consecutive plates
+
+    @property
+    def is_uneventful(self):
+        """Whether nothing but flickering and wavering could make the lane stop a truck."""
+        is_misread = any(each.is_misread or each.missed_by or each.is_misread_by_portal for each in self.arrivals)
+        return not (self.incidents or is_misread) and all(each.is_innocent for each in self.arrivals)
 
     def __str__(self):
         steps = sorted((*self.arrivals, *self.incidents), key=lambda step: step.at_s)
@@ -62,7 +97,8 @@ def _told(part, *omitted):
     return f"{type(part).__name__}({values})"
 
 
-def draw(seed):
+def with_ideal_devices(seed):
+    """Draw a story in which each device works perfectly until it breaks."""
     dice = random.Random(seed)
     equipment = dice.choice([*DEVICE_FAULTS])
     arrivals = []
@@ -95,11 +131,50 @@ def draw(seed):
     return Story(seed, tuple(arrivals), tuple(incidents), equipment, *settings)
 
 
+def well_equipped(seed):
+    """Draw a story with imperfect devices, at lanes that have all that an unattended lane needs."""
+    story = with_ideal_devices(seed)
+    dice = random.Random(f"{seed} devices")
+    arrivals = [
+        replace(
+            arrival,
+            is_refused=dice.random() < 0.12 and not arrival.has_alarm,
+            missed_by=tuple(camera for camera in ("front", "rear", "portal") if dice.random() < 0.12),
+            is_misread_by_portal=dice.random() < 0.1,
+        )
+        for arrival in story.arrivals
+    ]
+    return replace(
+        story,
+        arrivals=tuple(arrivals),
+        incidents=story.incidents if dice.random() < 0.85 else (),
+        flicker_s=dice.choice((0, 8, 20)),
+        scale_wavers=dice.random() < 0.5,
+        is_fleet=dice.random() < 0.25,
+        **UNATTENDED,
+    )
+
+
+def poorly_equipped(seed):
+    """Draw the same story at lanes that lack some of that."""
+    dice = random.Random(f"{seed} equipment")
+    less = dict.fromkeys(UNATTENDED, False)
+    less |= {"equipment": dice.choice(("scale", "scale and loop", "scale and loop")), "portal": UP_THE_QUEUE}
+    story = replace(well_equipped(seed), **dict(dice.sample([*less.items()], dice.randint(1, 4))))
+    return replace(story, portal_names_plates=story.portal_names_plates or story.portal == UP_THE_QUEUE)
+
+
+DRAWS = {"equipped": well_equipped, "lacking": poorly_equipped, "ideal": with_ideal_devices}
+
+
 def _simpler(story):
     for name in ("incidents", "arrivals"):
         steps = getattr(story, name)
         for at in range(len(steps)):
             yield replace(story, **{name: (*steps[:at], *steps[at + 1 :])})
+    for name, plain in (("flicker_s", 0), ("scale_wavers", False), ("is_fleet", False)):
+        if getattr(story, name):
+            yield replace(story, **{name: plain})
     for at, arrival in enumerate(story.arrivals):
         for field in fields(arrival)[2:]:
             if getattr(arrival, field.name) != field.default:

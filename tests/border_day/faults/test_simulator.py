@@ -4,7 +4,8 @@ import pytest
 
 from tests.border_day.faults.planted import BUGS, planted
 from tests.border_day.faults.simulation import play
-from tests.border_day.faults.story import draw, shrink
+from tests.border_day.faults.story import shrink
+from tests.border_day.faults.story import with_ideal_devices as draw
 
 # `python -m tests.border_day.faults --bugs` prints these.
 FINDING_SEEDS = dict(zip(BUGS, (41, 282, 195, 176, 13, 139, 11, 8, 4, 3), strict=True))
