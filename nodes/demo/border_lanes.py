@@ -28,7 +28,7 @@ from comity._nodes.demo.traffic import DIFFERS, DISPUTED_MASS_SHARE, MISREAD_AT,
 from comity._nodes.setup.provisioning.node_folders import write_new
 
 _SIGNS: Final = {"Exit": ("reach_border", "offer"), "Entry": ("accept",)}
-_DEVICES: Final = ("front", "rear", "seals", "weighbridge", "barrier", "side_exit")
+_DEVICES: Final = ("front", "second", "rear", "seals", "curtain", "weighbridge", "barrier", "side_exit", "trigger")
 _LANES_EACH_WAY: Final = 2
 _LOOK_S: Final = 0.25
 _MISREAD_CHARS: Final = 2  # one wrong character would stop nobody
@@ -58,6 +58,7 @@ class SimulatedLane:
         read = "".join("8" if at in dirty else each for at, each in enumerate(plate))
         photo = base64.b64encode(lane_photo(plate, dirty=dirty)).decode()
         self._hear("front", plate=f"{country}/{read}", photo=photo)
+        self._hear("second", plate=f"{country}/{read}")
         if record["trailer"]:
             self._hear("rear", trailer=record["trailer"])
         for container in record["containers"]:
@@ -77,6 +78,7 @@ class SimulatedLane:
         director, step_s = self.lane.director, trip.traffic.pace.step_s
         async with self.occupied:
             self.lane.weighed(mass_g)
+            self._hear("curtain", presence="whole")
             while True:
                 front = next((each for each in director.trucks() if each.is_in_lane), None)
                 if front is not None and front.visit.outcome:
@@ -87,6 +89,7 @@ class SimulatedLane:
                 await asyncio.sleep(_LOOK_S)
             await asyncio.sleep(2 * step_s)
             self.lane.weighed(0)
+            self._hear("curtain", presence="none")
         return front.visit.began_ms if front.visit.outcome == "diverted" else 0
 
     def keeps_aside(self, visit: int) -> bool:
@@ -149,7 +152,9 @@ async def running_lane(
     rules = LaneRules(
         f"{way} {number}",
         _SIGNS[way],
-        devices=("vehicle", "containers", "seals", "weighbridge"),
+        devices=("vehicle", "vehicle", "trailer", "containers", "seals", "presence", "weighbridge"),
+        reads_trailers=True,
+        zero_between_trucks=True,
         settle_s=traffic.pace.step_s,
         reread_s=traffic.pace.step_s,
         opens_offline=False,

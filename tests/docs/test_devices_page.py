@@ -34,7 +34,8 @@ class Devices:
 
         class Barrier(BaseHTTPRequestHandler):
             def do_POST(self) -> None:
-                opened.set()
+                if self.path == "/open":
+                    opened.set()
                 self.send_response(204)
                 self.end_headers()
 

@@ -19,6 +19,8 @@ from comity._nodes.demo.processes import NodeProcess, NodeProcesses, comity_comm
 _HOST: Final = "127.0.0.1"
 _READERS: Final = """readings = [
   { name = "plate", kind = "vehicle", field = "value" },
+  { name = "second", kind = "vehicle", field = "value" },
+  { name = "curtain", kind = "message", reads = ["presence"] },
   { name = "trailer", kind = "vehicle", field = "value", trailer = true },
   { name = "containers", kind = "containers", field = "value" },
   { name = "seals", kind = "seals", field = "value" },
@@ -36,16 +38,27 @@ class LaneDevices:
         self.opened = asyncio.Event()
         self._http = http
         self._mass_kg = 0
+        self._in_view: dict[str, str | Sequence[str]] = {}
         self._scales: set[asyncio.StreamWriter] = set()
 
     async def read(self, **values: str | Sequence[str]) -> None:
         """Post what each named reader sees of the next truck, and a photo."""
         self.opened.clear()
-        for name, value in values.items():
-            (await self._http.post(f"{self.url}/{name}", json={"value": value})).raise_for_status()
+        self._in_view = {**values, "second": values["plate"]}
+        await self._post_readings()
         (await self._http.post(f"{self.url}/photo", content=picture("gate", str(values["plate"])))).raise_for_status()
 
+    async def _post_readings(self) -> None:
+        for name, value in self._in_view.items():
+            (await self._http.post(f"{self.url}/{name}", json={"value": value})).raise_for_status()
+
+    async def sense(self, presence: str) -> None:
+        message = {"device": "curtain", "presence": presence}
+        (await self._http.post(f"{self.url}/curtain", json=message)).raise_for_status()
+
     def weigh(self, mass_kg: int) -> None:
+        if self._mass_kg and not mass_kg:
+            self._in_view = {}
         self._mass_kg = mass_kg
         for writer in self._scales:
             writer.write(b"ST,GS,+%07dkg\r\n" % mass_kg)
@@ -60,9 +73,12 @@ class LaneDevices:
         writer.close()
 
     async def serve_barrier(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        with suppress(ConnectionError, asyncio.IncompleteReadError):
-            await reader.readuntil(b"\r\n\r\n")
-            self.opened.set()
+        with suppress(ConnectionError, asyncio.IncompleteReadError, httpx.HTTPError):
+            request = await reader.readuntil(b"\r\n\r\n")
+            if request.startswith(b"POST /trigger "):
+                await self._post_readings()
+            else:
+                self.opened.set()
             writer.write(b"HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n")
             await reader.read()
         writer.close()
@@ -98,6 +114,8 @@ async def running_lane(
             "settle_s": 0,  # a simulated truck is on the scale all at once
             "weighbridge.lines": scale,
             "barrier.url": f"http://{barrier}/open",
+            "trigger.url": f"http://{barrier}/trigger",
+            "zero_between_trucks": True,
             **more,
         }
         lines = (f"{name} = {json.dumps(value, ensure_ascii=False)}\n" for name, value in settings.items())

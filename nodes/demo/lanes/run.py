@@ -132,9 +132,11 @@ async def _pass(lane: LaneDevices, marks: Mapping[str, Any], mass_kg: int) -> No
         return lane.opened.is_set()
 
     await lane.read(**marks)
+    await lane.sense("whole")
     lane.weigh(mass_kg)
     await eventually(f"the barrier to open for {marks['plate']}", is_open)
     lane.weigh(0)
+    await lane.sense("none")
     await asyncio.sleep(_LEAVING_S)
 
 
@@ -176,6 +178,7 @@ async def _swap(cast: Participants, lanes: Mapping[str, LaneDevices], truck: Tru
     await _pass(lanes[YARD], truck.marks, TARE_KG + GOODS_KG)
     await _reaches(cast, truck.mrn, "started")
     await lanes[EXIT].read(**truck.marks | {"containers": [with_check_digit("TGHU777777")]})
+    await lanes[EXIT].sense("whole")
     lanes[EXIT].weigh(TARE_KG + GOODS_KG)
     found = await eventually("a finding about the container", differences)
     require(not lanes[EXIT].opened.is_set(), "the barrier opened for the swapped container")
