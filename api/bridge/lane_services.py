@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
 
@@ -15,7 +15,7 @@ from comity._api.bridge.health import DeviceHealth
 from comity._api.bridge.lane.devices.outputs import SupervisedBarrier, drive_sign, drive_trigger
 from comity._api.bridge.lane.shell.dispatch import publish_instructions
 from comity._api.bridge.lane.shell.lane import Lane
-from comity._api.bridge.lane.shell.status import StatusReporter
+from comity._api.bridge.lane.shell.status import StatusReporter, report_to_all
 from comity._api.client.http import AsyncClient
 
 
@@ -39,12 +39,15 @@ def side_exit_of(config: LaneConfig, health: DeviceHealth, say: Callable[[str], 
 
 
 async def run_services(
-    config: LaneConfig, lane: Lane, link: AsyncClient, health: DeviceHealth, say: Callable[[str], None]
+    config: LaneConfig, lane: Lane, links: Sequence[AsyncClient], health: DeviceHealth, say: Callable[[str], None]
 ) -> None:
-    """Run until cancelled."""
+    """Run until cancelled. `links` has a client for each gateway."""
     equipment = (name for name in ("weighbridge", "barrier", "side_exit", "sign", "trigger") if getattr(config, name))
     devices = [*(each.name for each in config.readings), *equipment]
-    services, connection = [StatusReporter(lane, link, health, devices, say).run()], None
+    reporters = [StatusReporter(lane, link, health, devices, say) for link in links]
+    report_to_all(lane, reporters)
+    services = [reporter.run() for reporter in reporters]
+    connection = None
     if config.sign is not None:
         services.append(drive_sign(config.sign, lane.director.sign, health, say))
     if config.trigger is not None:

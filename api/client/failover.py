@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
-from contextlib import aclosing, closing
+import time
+from collections.abc import Callable, Sequence
+from contextlib import aclosing, closing, suppress
 from pathlib import Path
 from typing import Any
 
@@ -20,10 +21,14 @@ from comity._api.runtime.proxies import httpx_mounts
 
 # A gateway that works gives these answers too.
 _ORDINARY_CODES = ("not_found", "not_final", "token_expired")
+_RETURN_INTERVAL_S = 15.0
+_PROBE_TIMEOUT_S = 1.0
+# A caller that cancels sooner has only lost interest, as a lane does when its truck leaves.
+_SILENT_S = 5.0
 
 
 def client_of(urls: Sequence[str], ca: Path | None = None, **options: Any) -> AsyncClient:
-    """Return a client that stays with a gateway while it works, and otherwise tries each of the others."""
+    """Return a client that uses the first gateway that works, and returns to an earlier one once that is ready."""
     if len(urls) == 1:
         return AsyncClient(urls[0], verify=ca or True, **options)
     clients = [httpx.AsyncClient(**_link_options(url, ca)) for url in urls]
@@ -41,16 +46,46 @@ def _link_options(url: str, ca: Path | None) -> dict[str, Any]:
     return {"base_url": url, "mounts": httpx_mounts(url), "verify": _tls_verification(ca or True, url)}
 
 
+class _Preference(Gateways):
+    """Prefers the gateways in their order, as commands do, so that lanes and officers meet at the same one."""
+
+    def __init__(self, links: Sequence[Any], clock_s: Callable[[], float]) -> None:
+        super().__init__(links)
+        self.clock_s = clock_s
+        self._tried_s = clock_s()
+
+    def leave(self, link: Any) -> None:
+        super().leave(link)
+        self._tried_s = self.clock_s()
+
+    def due_for_probe(self) -> Sequence[Any]:
+        """Return the gateways before the one in use, at most once in an interval."""
+        if self.clock_s() - self._tried_s < _RETURN_INTERVAL_S:
+            return ()
+        self._tried_s = self.clock_s()
+        return self.links[: self.position]
+
+
 class Failover(httpx.AsyncBaseTransport):
     """Takes only the path from a request's address."""
 
-    def __init__(self, clients: Sequence[httpx.AsyncClient]) -> None:
-        self._gateways = Gateways(clients)
+    def __init__(self, clients: Sequence[httpx.AsyncClient], clock_s: Callable[[], float] = time.monotonic) -> None:
+        self._gateways = _Preference(clients, clock_s)
+
+    async def _return_if_ready(self) -> None:
+        for position, client in enumerate(self._gateways.due_for_probe()):
+            with suppress(httpx.HTTPError):
+                async with client.stream("GET", "/readyz", timeout=_PROBE_TIMEOUT_S) as response:
+                    if _is_success(response):
+                        self._gateways.position = position
+                        return
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
+        await self._return_if_ready()
         links, first = self._gateways.links, self._gateways.position
         failure: httpx.Response | httpx.HTTPError | None = None
         for client in (*links[first:], *links[:first]):
+            began_s = self._gateways.clock_s()
             try:
                 response: httpx.Response = await client.send(_redirected(client, request), stream=True)
                 if _is_success(response):
@@ -63,7 +98,8 @@ class Failover(httpx.AsyncBaseTransport):
             except httpx.HTTPError as error:
                 failure = failure or error  # an answer tells more than its absence
             except asyncio.CancelledError:  # a lane gives up on a silent gateway before httpx does
-                self._gateways.leave(client)
+                if self._gateways.clock_s() - began_s >= _SILENT_S:
+                    self._gateways.leave(client)
                 raise
             self._gateways.leave(client)
         if isinstance(failure, httpx.Response):
@@ -76,10 +112,18 @@ class Failover(httpx.AsyncBaseTransport):
 
 
 class BlockingFailover(httpx.BaseTransport):
-    def __init__(self, clients: Sequence[httpx.Client]) -> None:
-        self._gateways = Gateways(clients)
+    def __init__(self, clients: Sequence[httpx.Client], clock_s: Callable[[], float] = time.monotonic) -> None:
+        self._gateways = _Preference(clients, clock_s)
+
+    def _return_if_ready(self) -> None:
+        for position, client in enumerate(self._gateways.due_for_probe()):
+            with suppress(httpx.HTTPError), client.stream("GET", "/readyz", timeout=_PROBE_TIMEOUT_S) as response:
+                if _is_success(response):
+                    self._gateways.position = position
+                    return
 
     def handle_request(self, request: httpx.Request) -> httpx.Response:
+        self._return_if_ready()
         links = self._gateways.links
         first = self._gateways.position
         failure: httpx.Response | httpx.HTTPError | None = None

@@ -151,7 +151,7 @@ class Gateway:
         )
         self.code_tables = CodeTables(config.code_tables)
         self.refusals = RejectionFilter(pool, access)
-        self.submit = SignedHolds(config.authority, self.lane_board.holds, pool, access, self.refusals.submit).submit
+        self.submit = SignedHolds(config.authority, self.lane_board, pool, access, self.refusals.submit).submit
         self._release = current_release()  # now, before an upgrade replaces it on disk
         # Read once at startup, as TLS does.
         self.endings = _own_expiries(config)
@@ -164,7 +164,7 @@ class Gateway:
             self.attended.counts,
         )
         signers = SignerMonitor(config.authority, self.access, store)
-        self._health = GatewayHealth(config, pool, self.metrics, self.endings, _store_record, signers)
+        self._health = GatewayHealth(config, pool, self.metrics, self.endings, _store_record, signers, self.lane_board)
         self.metrics._conditions.read = self._health.conditions
         stamps = folder if store is None or store.shared is None else store.shared
         self.metrics.read_backup_times = export_backup_times(stamps, self.metrics.registry)

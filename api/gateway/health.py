@@ -6,15 +6,19 @@ import asyncio
 import re
 import time
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 
 from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.expiry import ExpiryTime, _expiry_observations, _without_names
 from comity._api.gateway.files.signed_rows import HOLDS
+from comity._api.gateway.files.storage.threads import in_storage_thread
+from comity._api.gateway.lane_board import LaneBoard
 from comity._api.gateway.metrics import GatewayMetrics
 from comity._api.gateway.post_monitor import PostMonitor
 from comity._api.gateway.signer_monitor import SignerMonitor
 from comity._api.gateway.upstream.pool import HEALTH_INTERVAL_S, ValidatorPool
 from comity._api.protocol.conditions import Condition, ConditionTracker, Observation, merged, of_earlier_release
+from comity._api.protocol.problems import Problem
 from comity._api.runtime.store_record import StoreRecord
 from comity._contracts.catalogue import CONTRACTS
 
@@ -48,7 +52,10 @@ class GatewayHealth:
         endings: Sequence[ExpiryTime],
         record: StoreRecord | None,
         signers: SignerMonitor | None = None,
+        lanes: LaneBoard | None = None,
     ) -> None:
+        self._lanes = lanes
+        self._about_holds: list[Observation] = []
         self._signers = signers
         self._record = record
         self._config = config
@@ -89,6 +96,9 @@ class GatewayHealth:
 
     async def _probe(self) -> None:
         await asyncio.to_thread(self._probe_store)
+        if self._lanes is not None:
+            with suppress(Problem, OSError):  # the storage has a condition of its own
+                self._about_holds = await in_storage_thread(self._lanes.hold_observations, self._config.name)
         if self._signers is not None:
             await self._signers.poll(self.post.signers())
 
@@ -138,6 +148,7 @@ class GatewayHealth:
         name = self._config.name
         yield from _expiry_observations(self._endings, time.time_ns() // 1_000_000)
         yield from self.post.observations
+        yield from self._about_holds
         if self._signers is not None:
             yield from self._signers.observations
         if self._config.unbound_tokens:

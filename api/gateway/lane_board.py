@@ -23,7 +23,9 @@ from typing import Any, Final
 
 from comity._api.gateway.files.notices import Notice, NoticeRules, NoticeStore
 from comity._api.gateway.gate_alerts import MAX_LANES, MAX_LANES_PER_TERMINAL
+from comity._api.gateway.hold_delivery import HoldOverview, LaneHolds
 from comity._api.gateway.truck_holds import TruckHolds, holds_naming
+from comity._api.protocol.conditions import Observation
 from comity._api.protocol.lanes import MAX_ORDERS_PER_LANE, SILENT_AFTER_S
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.lane_steps import LANE_STEPS
@@ -70,8 +72,7 @@ class LaneBoard:
     def report(self, terminal: str, status: dict[str, Any]) -> dict[str, Any]:
         """Store a lane's state. Return its open orders, this side's holds, and the photos that it should upload."""
         key, now_s, shown = _key(terminal, status["lane"]), self._clock_s(), _photos_in(status)
-        state = {name: value for name, value in status.items() if name != "holds"}
-        self._notices.put(_STATES, Notice(key, terminal, now_s, state))
+        self._notices.put(_STATES, Notice(key, terminal, now_s, status))
         kept = self._notices.senders(_PHOTOS, now_s)
         for name in [name for name, sender in kept.items() if sender == key and name not in shown]:
             self._notices.remove_notice(_PHOTOS, name)
@@ -79,7 +80,16 @@ class LaneBoard:
         orders = (each for each in self._notices.all(_ORDERS, now_s) if each.sender == key)
         holds = self.holds.all()
         return {
-            "holds": [{"id": hold.id, "names": hold.names, "by": hold.by} for hold in holds],
+            "holds": [
+                {
+                    "id": hold.id,
+                    "names": hold.names,
+                    "by": hold.by,
+                    "since_ms": int(hold.at_s * 1000),
+                    "entry": hold.entry,
+                }
+                for hold in holds
+            ],
             "lifted": self.holds.lifted_among(sorted({*status.get("holds", ())} - {hold.id for hold in holds})),
             "orders": [{"id": each.name, **each.content} for each in orders if each.name not in status["results"]],
             "wanted_photos": wanted[: max(0, MAX_PHOTOS - len(kept))],
@@ -95,10 +105,24 @@ class LaneBoard:
                 truck["waited_ms"] = max(0, lane_ms - truck["since_ms"])
                 if truck.get("orders") is None:
                     truck["orders"] = _assumed_orders(truck)
+            for name in ("holds", "lifted_holds", "other_holds"):
+                status.pop(name, None)
             status["milestones"] = _milestones_at(status["step"])
             withheld: dict[str, Any] = {"trucks": [], "devices": []} if is_silent else {}
             rows.append({"terminal": notice.sender, **status, "age_ms": age_ms, "silent": is_silent, **withheld})
         return rows
+
+    def hold_overview(self) -> HoldOverview:
+        now_s = self._clock_s()
+        own = self.holds.all()
+        reports = sorted(self._notices.all(_STATES, now_s), key=lambda each: each.name)
+        lanes = [LaneHolds.of_report(report, now_s) for report in reports]
+        reported = {hold.id: hold for lane in lanes for hold in lane.others}
+        known = {*(hold.id for hold in own), *self.holds.lifted_among(reported)}
+        return HoldOverview(own, [hold for hold in reported.values() if hold.id not in known], lanes)
+
+    def hold_observations(self, gateway: str) -> list[Observation]:
+        return [*self.hold_overview().observations(gateway, self._clock_s())]
 
     def silence_alerts(self) -> list[dict[str, Any]]:
         """Return a gate's alert for each lane that has stopped reporting."""

@@ -8,7 +8,8 @@ import structlog
 
 from comity._api.gateway.access.access import AccessControl
 from comity._api.gateway.files.storage.threads import in_storage_thread
-from comity._api.gateway.truck_holds import TruckHolds, holds_naming, names_of
+from comity._api.gateway.lane_board import LaneBoard
+from comity._api.gateway.truck_holds import holds_naming, names_of
 from comity._api.gateway.upstream.channel import Callback
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.submission import Submit
@@ -27,10 +28,11 @@ log = structlog.get_logger("comity.api.gateway.signed_holds")
 
 class SignedHolds:
     def __init__(
-        self, authority: str, holds: TruckHolds, pool: ValidatorPool, access: AccessControl, forward: Submit
+        self, authority: str, board: LaneBoard, pool: ValidatorPool, access: AccessControl, forward: Submit
     ) -> None:
         self._authority = authority
-        self._holds = holds
+        self._board = board
+        self._holds = board.holds
         self._pool = pool
         self._access = access
         self._forward = forward
@@ -71,12 +73,13 @@ class SignedHolds:
             if not answer.duplicate or record.state == HELD:
                 self._holds.place(statement.id_hex, names_of(record), statement.iss, answer.index)
             return
-        holds = holds_naming(self._holds.all(), names_of(record))
+        holds = holds_naming(self._board.hold_overview().holds, names_of(record))
         # The vehicle's other trip may be held for a reason of its own.
         holds = [hold for hold in holds if hold.movement in ("", statement.sub)]
         signed = [hold for hold in holds if 0 < hold.entry < answer.index]
         if statement.kind == _UNDO:
-            signed = [hold for hold in signed if bytes.fromhex(hold.id) == statement.payload.get("statement")]
+            target = statement.payload.get("statement")
+            signed = [hold for hold in signed if isinstance(target, bytes) and hold.id == target.hex()]
             holds = [hold for hold in holds if any(hold.by == undone.by for undone in signed)]
         # A statement may have waited out an outage. Its signer knew nothing of the holds that were placed meanwhile.
         known_s = max([min(statement.iat_s + 1, answer.block_time_ms / 1000), *(hold.at_s for hold in signed)])

@@ -4,8 +4,7 @@
 
 A hold lasts until an officer of this side lifts it, and also stops that vehicle's next trip. It needs no link to the
 other side. Gateways that share their storage have the same holds, and one without an attachments folder forgets them
-when it stops. They are not in Comity's backups, but a lane keeps its copy until it is told that the hold was lifted.
-A signed `resume` leaves a hold that was placed on another trip of the vehicle.
+when it stops. A signed `resume` leaves a hold that was placed on another trip of the vehicle.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from typing import Final, NamedTuple
 
-from comity._api.gateway.files.notices import LASTING_KINDS, Notice, NoticeRules, NoticeStore
+from comity._api.gateway.files.notices import LASTING_KINDS, LIFTING_KEPT_S, Notice, NoticeRules, NoticeStore
 from comity._api.gateway.files.storage.threads import in_storage_thread
 from comity._api.protocol.lanes import MAX_HOLDS
 from comity._api.protocol.problems import Problem
@@ -25,7 +24,7 @@ from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 _HELD_KIND, _LIFTED_KIND = LASTING_KINDS
 _HELD: Final = NoticeRules(_HELD_KIND, math.inf, MAX_HOLDS, MAX_HOLDS, "too many trucks are held: lift some holds")
 # A lifting is stored, because a hold may also be unknown here after the storage was lost.
-_LIFTED: Final = NoticeRules(_LIFTED_KIND, 366 * 86_400.0, 10**6, 10**6, "too many holds were lifted within a year")
+_LIFTED: Final = NoticeRules(_LIFTED_KIND, LIFTING_KEPT_S, 10**6, 10**6, "too many holds were lifted within a year")
 
 
 class TruckHold(NamedTuple):

@@ -425,6 +425,7 @@ export const WORDS = {
   "gate.part.pass": ["crossing pass", "пропуск", "рұқсаттама", "通行证"],
   "gate.why.lane_silent": ["The lane has stopped reporting. Trucks may be waiting there.", "Полоса перестала выходить на связь. Там могут ждать машины.", "Жолақ байланысқа шықпай қалды. Онда көліктер күтіп тұруы мүмкін.", "车道已停止上报，可能有车辆在等候。"],
   "gate.why.unread_equipment": ["Neither customs has read this trailer or container.", "Ни одна из таможен не считала номер этого прицепа или контейнера.", "Бұл тіркеменің немесе контейнердің нөмірін екі кеден де оқымаған.", "双方海关均未识读该挂车或集装箱。"],
+  "gate.why.alarm": ["An alarm: find out which truck set it off.", "Тревога: выясните, какая машина её вызвала.", "Дабыл: оны қай көлік тудырғанын анықтаңыз.", "有报警，请查明由哪辆车触发。"],
   "gate.why.unrecorded": ["An alarm or a broken seal is on no truck's record.", "Тревога или нарушение пломбы не записаны ни за одной машиной.", "Дабыл немесе пломбаның бұзылуы ешбір көлікке тіркелмеген.", "有报警或关锁破损未记入任何车辆的记录。"],
   "gate.why.unknown_vehicle": ["The vehicle is not known.", "Машина не опознана.", "Көлік танылмады.", "无法识别车辆。"],
   "gate.why.no_movement": ["No movement of this vehicle is expected here.", "Перевозка этой машины здесь не ожидается.", "Бұл көліктің тасымалы мұнда күтілмейді.", "此处没有该车辆的待办运输。"],

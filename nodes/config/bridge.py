@@ -8,7 +8,7 @@ Paths are relative to the file, and an unknown key is an error. [Numbers](#numbe
 
 | key | meaning |
 | --- | --- |
-| `gateway` | an address, or a list of one authority's gateways: the bridge stays with one until it fails |
+| `gateway` | an address, or a list of one authority's gateways: it uses the first that works, and returns to it |
 | `gateway_ca` | the file of the private CA that has issued all their HTTPS certificates; no other is then trusted |
 | `authority`, `log` | the two names as `comity status` shows them |
 | `policy` | the trust file, which verifies finality and binds statements to its ledger |

@@ -5,11 +5,13 @@ from unittest import mock
 
 import pytest
 
+from comity._api.bridge.health import DeviceHealth
 from comity._api.bridge.lane.core.events import SideHolds
 from comity._api.bridge.lane.core.state import Hold
 from comity._api.bridge.lane.core.visit import READING
+from comity._api.bridge.lane.shell.status import StatusReporter, report_to_all
 from comity._api.bridge.lane.shell.stops import Stops
-from comity._api.client.exchange import error_of
+from comity._api.client.exchange import Unreachable, error_of
 from tests.border_day.post import ENTRY, EXIT, Gate, Ledger
 from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, TRAILER, after, drives_in, empty, opens, trip
 from tests.border_day.stopped_truck import Scene
@@ -222,3 +224,19 @@ async def test_a_new_movement_does_not_free_a_held_truck(tmp_path):
     assert await lane.order("hold") == "done"
     lane.ledger.on(lane.mrn, "discharged")
     assert (await drives_in(lane, empty(lane.ledger, PLATE), 15), lane.alert.why) == (False, "stopped")
+
+
+@pytest.mark.parametrize("first_is_down", [False, True])
+async def test_a_lane_asks_every_gateway_for_holds_and_one_lifting_is_enough(tmp_path, first_is_down):
+    lane = Scene(tmp_path)
+    empty_answer = {"orders": [], "wanted_photos": []}
+    first = mock.AsyncMock(return_value=empty_answer, side_effect=Unreachable("down") if first_is_down else None)
+    second = mock.AsyncMock(return_value=empty_answer | {"holds": [{"id": "h", "names": [lane.mrn], "by": KZ}]})
+    links = [mock.Mock(_report_lane=report) for report in (first, second)]
+    report_to_all(lane.lane, [StatusReporter(lane.lane, link, DeviceHealth(), [], id) for link in links])
+    assert (await drives_in(lane, lane.mrn), lane.alert.why) == (False, "stopped")
+    first.configure_mock(side_effect=None, return_value=empty_answer | {"lifted": ["h"]})
+    assert await opens(lane)
+    lane.start()
+    lane.lane.apply(SideHolds({"h": Hold((lane.mrn,), KZ)}, ()))
+    assert lane.lane.core.state.holds == {}

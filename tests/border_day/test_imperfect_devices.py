@@ -104,10 +104,11 @@ async def test_a_sisters_plate_ends_a_gap_and_its_trailer_decides(lane, has_left
     lane.ledger.do("incident", KZ, first, {"code": "customs_hold"})
     lane.hear("portal", answer="yes", plate=NEAR)
     lane.take(weighing(grams(20), is_stable=False))
-    lane.enter(grams(45), plate=[NEAR])
+    lane.lane.weighed(grams(45))
+    lane.enter(0, plate=[NEAR])
     await after(lane, 1)
     lane.see(trailer=["KZ/42KLM16" if has_left else TRAILER])
-    assert (await opens(lane), lane.lane.leaving) == (has_left, sister * has_left), lane.why()
+    assert (await opens(lane), lane.lane.leaving) == (has_left, sister * has_left)
 
 
 @pytest.mark.parametrize("is_held", [False, True])

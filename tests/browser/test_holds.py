@@ -123,7 +123,6 @@ def test_an_officer_closes_an_alarm_with_the_movement_of_its_truck(offline, post
     offline.fill("[name=alarm-mrn]", "26KZ000009000900J4")
     offline.click("[data-order=close_alarm]")
     expect(offline.locator("#gates [role=alert]")).to_be_visible()
-    offline.screenshot(path="/tmp/ln/alarm.png")
     offline.fill("[name=alarm-mrn]", mrn.lower())
     with offline.expect_response("**/orders"):
         offline.click("[data-order=close_alarm]")
@@ -131,3 +130,16 @@ def test_an_officer_closes_an_alarm_with_the_movement_of_its_truck(offline, post
     assert (order["order"], order["visit"], order["movement"]) == ("close_alarm", 77, mrn)
     post.report(status | {"results": {order["id"]: "done"}})
     expect(offline.locator("#gates [role=status]")).to_contain_text("done")
+
+
+def test_a_hold_names_the_lane_that_has_not_confirmed_it(offline, post):
+    mrn = post.border.trip(post.border.declare(), "at_border")
+    post.set_hold(mrn, True)
+    enter(offline, post, KZ, f"#/movement/{mrn}")
+    lanes = offline.locator("[data-hold-lanes]")
+    expect(lanes).to_contain_text("No lane reports")
+    (hold,) = post.report(status_of(mrn))["holds"]
+    expect(lanes).to_contain_text("Lane 1 has not confirmed")
+    post.report(status_of(mrn) | {"holds": [hold["id"]]})
+    go(offline, "#/lanes")
+    expect(offline.locator(".lane-case [data-hold-lanes]")).to_have_text("Lanes that have confirmed the hold: 1 of 1.")

@@ -1277,12 +1277,26 @@ class StepObstacle(Record):
     version: int | None
 
 
+class HoldAtLane(Record):
+    """Whether a lane has a hold. Only a `confirmed` one is known to stay shut for the truck."""
+
+    terminal: str
+    lane: str
+    state: Literal["confirmed", "waiting", "silent", "lifted"]
+
+
 class SideHold(Record):
-    """The hold of this gateway's authority on a truck. Only that authority learns who has placed it."""
+    """The hold of this gateway's authority on a truck. Only that authority learns who has placed it.
+
+    - `lanes`: For its officers: the lanes that report to this gateway.
+    - `elsewhere`: Whether only lanes have it, because it was placed at another gateway.
+    """
 
     authority: str
     by: str | None
     since_ms: int
+    lanes: list[HoldAtLane] | None
+    elsewhere: bool | None
 
 
 class Refusal(Record):

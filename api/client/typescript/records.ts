@@ -1125,11 +1125,22 @@ export interface StepObstacle {
   version: number | null;
 }
 
+/** Whether a lane has a hold. Only a `confirmed` one is known to stay shut for the truck. */
+export interface HoldAtLane {
+  terminal: string;
+  lane: string;
+  state: "confirmed" | "waiting" | "silent" | "lifted";
+}
+
 /** The hold of this gateway's authority on a truck. Only that authority learns who has placed it. */
 export interface SideHold {
   authority: string;
   by: string | null;
   since_ms: number;
+  /** For its officers: the lanes that report to this gateway. */
+  lanes?: Array<HoldAtLane> | null;
+  /** Whether only lanes have it, because it was placed at another gateway. */
+  elsewhere?: boolean;
 }
 
 /** A contract outcome that rejects a statement. `/v1/outcomes/{outcome_code}` explains it. */

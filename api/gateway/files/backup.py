@@ -24,6 +24,7 @@ from errno import EIO
 from pathlib import Path
 from typing import Any
 
+from comity._api.gateway.files import truck_hold_backup
 from comity._api.gateway.files.attachment_index import AttachmentIndex
 from comity._api.gateway.files.journals import DELETIONS, pause
 from comity._api.gateway.files.restore_plan import RestorePlan
@@ -88,6 +89,8 @@ def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
         for number, prefix in enumerate(_PREFIXES):
             _back_up_prefix(folder, backup, prefix, held, report)
             progress(number + 1, len(_PREFIXES))
+        if _identity(backup) in (b"", _identity(folder)):  # a lost file must not keep a hold out of the backup
+            _copy_truck_holds(folder, backup)
         if not report.lost:
             _claim(folder, backup)
             _claim_databases(folder, backup)
@@ -104,6 +107,15 @@ def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
     return report
 
 
+def _notice_databases(root: Path) -> list[str]:
+    return [name for name in truck_hold_backup.files_in(root) if _is_database(root / name)]
+
+
+def _copy_truck_holds(source: Path, target: Path) -> None:
+    for name in _notice_databases(source):
+        truck_hold_backup.add(truck_hold_backup.read(source / name), target / name)
+
+
 def mark_complete(backup: Path) -> None:
     """Record what the backup contains, so that a later loss of a part of it is noticed."""
     (backup / FILE_LISTS).mkdir(mode=PRIVATE_FOLDER_MODE, exist_ok=True)
@@ -111,7 +123,8 @@ def mark_complete(backup: Path) -> None:
     for prefix in _PREFIXES:
         _write_list(backup, prefix, names := _names(backup, prefix))
         count += len(names)
-    inventory = {"databases": [path.name for path in _databases(backup)], "files": count, "listed": True}
+    databases = [*(path.name for path in _databases(backup)), *_notice_databases(backup)]
+    inventory = {"databases": databases, "files": count, "listed": True}
     replace_file(backup / COMPLETE, json.dumps({**inventory, "time_s": int(time.time())}).encode(), PRIVATE_FILE_MODE)
 
 
@@ -310,7 +323,11 @@ def plan_restore(backup: Path, folder: Path) -> RestorePlan:
     lacking, erased = _lacking_databases(backup, folder), _journaled_deletions(folder)
     index = backup if backup / INDEX in lacking else folder
     files = (_names(backup, each) - _names(folder, each) - _deleted(index, each) - erased for each in _PREFIXES)
-    return RestorePlan(str(folder), sum(map(len, files)), [path.name for path in lacking])
+    plan = RestorePlan(str(folder), sum(map(len, files)), [path.name for path in lacking])
+    for name in _notice_databases(backup):
+        saved = truck_hold_backup.read(backup / name)
+        plan.truck_holds += truck_hold_backup.describe_returning(saved, truck_hold_backup.read(folder / name))
+    return plan
 
 
 def damaged_files(backup: Path, progress: Progress) -> list[str]:
@@ -381,6 +398,7 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
             _await_confirmation(folder, _completed_s(folder))  # somebody has copied a backup here
         if backup / HOLDS in lacking:
             report.databases += _copy_databases([backup / HOLDS], folder)
+        _copy_truck_holds(backup, folder)
         _request_reconciliation(folder)
         _forget_lost_journals(folder)
         for number, prefix in enumerate(_PREFIXES):

@@ -34,6 +34,8 @@ class RestorePlan:
     lost: list[str] = field(default_factory=list)
     # Files of the backup that fail verification. Only a drill looks for them.
     damaged: list[str] = field(default_factory=list)
+    # A description of each hold on a truck that would return.
+    truck_holds: list[str] = field(default_factory=list)
 
     @property
     def needs_consent(self) -> bool:
@@ -52,6 +54,12 @@ class RestorePlan:
             )
         if self.holds or self.deletions:
             steps.append(f"bring back {self.holds} holds and lifts and {self.deletions} deletions")
+        if self.truck_holds:
+            listed = "".join(f"\n      {hold}" for hold in self.truck_holds)
+            steps.append(
+                "bring back these holds on trucks. Have an officer review them, and repeat the holds and liftings "
+                f"since the backup:{listed}"
+            )
         if self.returned:
             steps.append(
                 f"return {len(self.returned)} files that were deleted although a hold may have covered them, such as "

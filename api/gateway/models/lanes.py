@@ -11,6 +11,7 @@ from comity._api.protocol.lanes import (
     MAX_HOLDS,
     MAX_HOLDS_PER_ORDER,
     MAX_ORDERS_PER_LANE,
+    MAX_OTHER_HOLDS,
     MAX_PHOTOS_PER_VISIT,
     MAX_TRUCKS_ASIDE,
     Action,
@@ -87,9 +88,23 @@ class _LaneState(BaseModel):
     results: Annotated[dict[Text, OrderResult], Field(max_length=MAX_ORDERS_PER_LANE, description="By order.")]
 
 
+class LaneHold(BaseModel):
+    id: Name
+    names: Texts
+    by: Text
+    since_ms: Number = 0
+    entry: Number = Field(0, description="The log index of its statement, or 0 without one.")
+
+
 class LaneStatus(_LaneState):
     now_ms: Number
     holds: list[Name] = Field([], max_length=MAX_HOLDS, description="The ids of the holds that the lane keeps.")
+    lifted_holds: list[Name] = Field(
+        [], max_length=MAX_HOLDS, description="The ids of this gateway's holds that were lifted elsewhere."
+    )
+    other_holds: list[LaneHold] = Field(
+        [], max_length=MAX_OTHER_HOLDS, description="The lane's holds that this gateway has not listed."
+    )
     trucks: Annotated[list[LaneTruck], Field(max_length=MAX_TRUCKS_ASIDE + 1)]
 
 
@@ -133,18 +148,12 @@ class LaneOrder(Model):
     by: str
 
 
-class LaneHold(Model):
-    id: str
-    names: list[str]
-    by: str
-
-
 class HoldState(Model):
     held: bool
 
 
 class LaneAnswer(Model):
-    holds: list[LaneHold] = Field([], description="All holds of this side.")
+    holds: list[LaneHold] = Field([], description="All holds of this gateway.")
     lifted: list[str] = Field([], description="Those of the lane's holds that an officer has lifted.")
     orders: list[LaneOrder]
     wanted_photos: list[str]

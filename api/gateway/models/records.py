@@ -11,6 +11,7 @@ from typing import Annotated, Any, Literal, get_type_hints
 
 from pydantic import BaseModel, ConfigDict, Field, WithJsonSchema, create_model
 
+from comity._api.protocol.lanes import HoldDelivery
 from comity._contracts.view_types.common import EventView
 
 Hex32 = Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]
@@ -539,12 +540,22 @@ class StepObstacle(Model):
     version: int | None
 
 
+class HoldAtLane(Model):
+    """Whether a lane has a hold. Only a `confirmed` one is known to stay shut for the truck."""
+
+    terminal: str
+    lane: str
+    state: HoldDelivery
+
+
 class SideHold(Model):
     """The hold of this gateway's authority on a truck. Only that authority learns who has placed it."""
 
     authority: str
     by: str | None
     since_ms: int
+    lanes: list[HoldAtLane] | None = Field(None, description="For its officers: the lanes that report to this gateway.")
+    elsewhere: bool = Field(False, description="Whether only lanes have it, because it was placed at another gateway.")
 
 
 class DescribedRecord(Model):

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import Any
 
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
+from comity._api.gateway.files.storage.threads import in_storage_thread
+from comity._api.gateway.hold_delivery import HoldOverview
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.truck_holds import TruckHold, holds_naming, names_of
 from comity._api.protocol.lanes import CUSTOMS_HOLD
@@ -22,21 +25,39 @@ from comity._contracts.registry.terminal_steps import Standing, standing_of
 HELD_HERE = "an officer of this side holds the truck"
 
 
-def hold_on(holds: Sequence[TruckHold], record: Movement) -> TruckHold | None:
-    """Return the oldest hold on a movement. A vehicle's hold does not show on the trips that it has finished."""
+def holds_on(holds: Sequence[TruckHold], record: Movement) -> list[TruckHold]:
+    """Return the holds on a movement. A vehicle's hold does not show on the trips that it has finished."""
     if not holds:
-        return None
-    names = [record.plan.mrn] if timeline_of(record).phase == CLOSED else names_of(record)
-    return next(iter(holds_naming(holds, names)), None)
+        return []
+    return holds_naming(holds, [record.plan.mrn] if timeline_of(record).phase == CLOSED else names_of(record))
 
 
-def hold_fields(gateway: Gateway, caller: Principal, hold: TruckHold | None, record: Movement) -> dict[str, Any]:
+def hold_on(holds: Sequence[TruckHold], record: Movement) -> TruckHold | None:
+    return next(iter(holds_on(holds, record)), None)
+
+
+def _is_own_officer(gateway: Gateway, caller: Principal) -> bool:
+    return OFFICER in caller.roles and caller.authority == gateway.config.authority
+
+
+async def holds_seen_by(gateway: Gateway, caller: Principal) -> HoldOverview:
+    """Only this side's officers learn what its lanes say, since that shows which lane would open for a held truck."""
+    if _is_own_officer(gateway, caller):
+        with suppress(Problem):
+            return await in_storage_thread(gateway.lane_board.hold_overview)
+    return HoldOverview(await gateway.lane_board.holds.known())
+
+
+def hold_fields(gateway: Gateway, caller: Principal, overview: HoldOverview, record: Movement) -> dict[str, Any]:
     """Return `hold` and `answer_first` of a record's description, where they apply."""
     fields: dict[str, Any] = {}
     authority = gateway.config.authority
+    hold = hold_on(overview.holds, record)
     if hold is not None:
         by = hold.by if caller.sees_all and caller.authority == authority else None
         fields["hold"] = {"authority": authority, "by": by, "since_ms": int(hold.at_s * 1000)}
+        if _is_own_officer(gateway, caller):
+            fields["hold"] |= overview.describe(holds_on(overview.holds, record))
     timeline = timeline_of(record)
     is_signed = HELD in timeline.flags and any(incident.code == CUSTOMS_HOLD for incident in record.incidents)
     if OFFICER in caller.roles and (hold is not None or is_signed):

@@ -8,9 +8,10 @@ from __future__ import annotations
 import asyncio
 import fcntl
 import time
-from collections.abc import Callable, Iterator, Mapping
-from contextlib import ExitStack, contextmanager
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping
+from contextlib import AsyncExitStack, ExitStack, asynccontextmanager, contextmanager
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, Protocol
@@ -136,7 +137,7 @@ async def _run(
 
     policy, is_dry_run = read_policy(config.policy), isinstance(device, _DryRunSigner)
     health = DeviceHealth(config.rules.patience_s)
-    async with _client(config, device) as client:
+    async with _clients(config, device) as (client, *links):
         if isinstance(device, OnboardDevice):
             await learn_ledger(device, client)
 
@@ -174,7 +175,7 @@ async def _run(
             renewal = PassRenewal(lane, client, output.trouble)
             background += [asyncio.create_task(renewal.run()), asyncio.create_task(relay.run())]
         if not is_dry_run:
-            background.append(asyncio.create_task(run_services(config, lane, client, health, output.trouble)))
+            background.append(asyncio.create_task(run_services(config, lane, links, health, output.trouble)))
         if listener is not None:
             listener.start()
         if config.weighbridge is not None:
@@ -198,7 +199,9 @@ async def _run(
                 await asyncio.to_thread(listener.stop)
 
 
-def _client(config: LaneConfig, device: Signer) -> AsyncClient:
+@asynccontextmanager
+async def _clients(config: LaneConfig, device: Signer) -> AsyncIterator[list[AsyncClient]]:
+    """Yield a client that fails over, and then one for each gateway."""
     from comity._api.client.failover import client_of
     from comity._api.client.http import Retry, TokenSigner
     from comity._api.client.onboard import OnboardDevice
@@ -214,7 +217,10 @@ def _client(config: LaneConfig, device: Signer) -> AsyncClient:
         authority=ledger.authority,
         genesis_sha256=device.genesis_sha256 if isinstance(device, OnboardDevice) else configured_ledger(ledger),
     )
-    return client_of(ledger._gateways, ca=ledger._gateway_ca, signer=signer, retry=Retry(attempts=1))
+    connect = partial(client_of, ca=ledger._gateway_ca, signer=signer, retry=Retry(attempts=1))
+    async with AsyncExitStack() as stack:
+        choices = (ledger._gateways, *((url,) for url in ledger._gateways))
+        yield [await stack.enter_async_context(connect(urls)) for urls in choices]
 
 
 def _listener(

@@ -11,8 +11,8 @@ reads as the participant in `[attachments.copy]`. If there is none, add `--as` a
 The [timers](docs/guides/repair.md#scheduled-backups) read `OPTIONS` from `/etc/comity/backup-NAME.conf`.
 `comity install` writes that file, with all your gateways and their CA.
 
-**The attachments** are copied with their legal holds, erasures and log of openings. The copy queue, waiting vehicles
-and enrolment requests are not copied from shared storage.
+**The attachments** are copied with their legal holds, erasures and log of openings, and with the holds on trucks,
+which a restore lists for review. The copy queue, waiting vehicles and enrolment requests are not copied.
 
 - The backup lists its files in `backup-files`. A drill or a restore names each one that has gone since.
 - Erased and expired files leave the backup at its next run, unless a legal hold stands on their subject or sender.
@@ -43,8 +43,8 @@ and exits with 1. Without `holds`, place every legal hold again. Without `index.
 | what was lost | what is gone since the backup |
 | --- | --- |
 | the bucket | files |
-| the database | openings |
-| both | files, openings, legal holds and erasures, so erased files come back |
+| the database | openings, and holds on trucks |
+| both | files, openings, all holds and erasures, so erased files come back |
 
 A deletion that may have overlooked a legal hold is suspended: the file returns, and the gateways delete it again unless
 a legal hold covers it.
@@ -251,7 +251,7 @@ def backup_archive(
 @_new_option
 @_json_option
 def backup_attachments(directory: Path, config_path: Path, as_json: bool, is_new: bool = False) -> None:
-    """Copy new attachments, legal holds and erasures to DIRECTORY, while the gateway runs.
+    """Copy new attachments, holds and erasures to DIRECTORY, while the gateway runs.
 
     Files that the gateway has erased or expired are removed from the backup. Files that it has lost stay there, and so
     do those under a legal hold. While deletion is paused, nothing is removed.

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping
 from typing import Any
 
 import click
 
-from comity._api.protocol.lanes import CUSTOMS_HOLD
+from comity._api.protocol.lanes import CUSTOMS_HOLD, SILENT_AFTER_S
 from comity._contracts.escort.timeline import HELD
 from comity._nodes.cli.dry_run import is_dry_run
 from comity._nodes.cli.session import Session
+from comity._nodes.cli.text import printable_line
+
+_POLL_S = 0.5
 
 
 def settle_without_ledger(session: Session, kind: str, mrn: str, payload: Mapping[str, Any]) -> bool:
@@ -22,6 +26,8 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: Mappin
         return False
     try:
         view = session.client._view("escort", mrn, 0)
+        if not is_hold and (view.get("hold") or {}).get("elsewhere"):
+            click.echo("warning: the hold was placed at another gateway: lift it there too, with --gateway", err=True)
         may_sign = any(offer["kind"] == kind and not offer["refused"] for offer in view["possible"])
         if not is_hold and ((may_sign and HELD in view["record"]["flags"]) or not view.get("hold")):
             _require_answers(mrn, view.get("answer_first", []))
@@ -33,15 +39,44 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: Mappin
         session.client._set_truck_hold(mrn, held=is_hold)
     except NotFound:  # an earlier release, or not this gateway's officer: the ledger decides
         return False
-    text = f"{mrn}: {'held' if is_hold else 'no longer held'} at this side's lanes"
+    lanes = _await_lanes(session, mrn) if is_hold else None
+    text = f"{mrn}: {'held' if is_hold else 'no longer held'} {_where(lanes)}"
+    _warn_of_open_lanes(lanes)
     if is_hold and may_sign:
         if not session.as_json:
             click.echo(text, err=True)
         return False
     state = view["record"]["state"]
     result = {"subject": mrn, "kind": kind, "statement": None, "index": None, "state": state, "held": is_hold}
-    session.show(result, [f"{text}; on the ledger it stays {state}"])
+    session.show(result | {"lanes": lanes}, [f"{text}; on the ledger it stays {state}"])
     return True
+
+
+def _await_lanes(session: Session, mrn: str) -> list[dict[str, str]] | None:
+    """Return each lane's state once those that report have confirmed. A gateway of an earlier release gives None."""
+    lanes = None
+    for _ in range(round(SILENT_AFTER_S / _POLL_S)):
+        lanes = (session.client._view("escort", mrn, 0).get("hold") or {}).get("lanes")
+        if not any(lane["state"] == "waiting" for lane in lanes or ()):
+            break
+        time.sleep(_POLL_S)
+    return lanes
+
+
+def _where(lanes: list[dict[str, str]] | None) -> str:
+    if lanes is None:
+        return "at this side's lanes"
+    return f"at {sum(lane['state'] == 'confirmed' for lane in lanes)} of {len(lanes)} lanes"
+
+
+def _warn_of_open_lanes(lanes: list[dict[str, str]] | None) -> None:
+    if lanes == []:
+        click.echo("warning: no lane reports to this gateway, so none has the hold", err=True)
+    for lane in lanes or ():
+        if lane["state"] != "confirmed":
+            name = printable_line(f"{lane['lane']} ({lane['terminal']})")
+            advice = "stop the truck there, with comity bridge stop"
+            click.echo(f"warning: lane {name} has not confirmed the hold, and may open: {advice}", err=True)
 
 
 def _require_answers(mrn: str, findings: list[int]) -> None:

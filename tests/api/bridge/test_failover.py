@@ -1,6 +1,7 @@
 """A bridge's client with several gateways."""
 
 import asyncio
+from unittest import mock
 
 import httpx
 import pytest
@@ -15,14 +16,14 @@ def problem(code):
     return httpx.Response(document["status"], json=document, headers={"content-type": "application/problem+json"})
 
 
-def client_with(first, asked):
+def client_with(first, asked, clock_s=lambda: 0):
     def answer(request):
         asked.append(request.headers["host"] + request.url.path)
         return first() if request.url.host == "first" else httpx.Response(200, json={"ready": True})
 
     urls = ("http://first", "http://second/prefix")
     clients = [httpx.AsyncClient(base_url=url, transport=httpx.MockTransport(answer)) for url in urls]
-    return AsyncClient("http://gateway.invalid", transport=Failover(clients), retry=Retry(1))
+    return AsyncClient("http://gateway.invalid", transport=Failover(clients, clock_s), retry=Retry(1))
 
 
 def refuse():
@@ -44,11 +45,36 @@ async def test_a_request_goes_on_to_the_next_gateway_and_later_ones_start_there(
     assert asked == ["first/v1/status", *["second/prefix/v1/status"] * 2]
 
 
-async def test_a_gateway_that_the_caller_has_given_up_on_is_left():
-    async with client_with(asyncio.Event().wait, []) as client:
-        with pytest.raises(TimeoutError):
-            await asyncio.wait_for(client.status(), 0.05)
-        assert await client.status() == {"ready": True}
+@pytest.mark.parametrize(("waited_s", "then"), [(1, "first/v1/status"), (10, "second/prefix/v1/status")])
+async def test_a_cancelled_request_leaves_only_a_gateway_that_was_silent(waited_s, then):
+    clock = mock.Mock(return_value=0)
+    reached = asyncio.Event()
+
+    async def hang_once():
+        if not reached.is_set():
+            reached.set()
+            await asyncio.Event().wait()
+        return httpx.Response(200, json={})
+
+    async with client_with(hang_once, asked := [], clock) as client:
+        request = asyncio.create_task(client.status())
+        await reached.wait()
+        clock.return_value = waited_s
+        request.cancel()
+        await asyncio.gather(request, return_exceptions=True)
+        await client.status()
+    assert asked[1:] == [then]
+
+
+async def test_a_client_returns_to_the_first_gateway_once_that_is_ready():
+    clock = mock.Mock(return_value=0)
+    answers = [httpx.ConnectError("refused"), *(httpx.Response(status, json={}) for status in (503, 200, 200))]
+    async with client_with(mock.Mock(side_effect=answers), asked := [], clock) as client:
+        for now_s in (0, 15, 20, 30):
+            clock.return_value = now_s
+            await client.status()
+    second = "second/prefix/v1/status"
+    assert asked == ["first/v1/status", second, "first/readyz", second, second, "first/readyz", "first/v1/status"]
 
 
 async def test_a_gateways_own_answer_stands():

@@ -57,7 +57,7 @@ async def test_a_truck_is_sent_aside_over_mqtt_while_the_gateway_takes_no_report
         listener = MqttListener(broker.broker, ["post/#"], heard.extend, id, keep_session=False)
         stalled = SimpleNamespace(_report_lane=lambda _: asyncio.Event().wait())
         listener.start()
-        services = asyncio.create_task(run_services(config, lane.lane, stalled, health, id))
+        services = asyncio.create_task(run_services(config, lane.lane, [stalled], health, id))
         try:
             lane.arrive(MISREAD)
             await lane.after(6)

@@ -3,14 +3,17 @@
 import hashlib
 import shutil
 import sqlite3
-from contextlib import closing
+import time
+from contextlib import closing, contextmanager
 
 import pytest
 
 from comity._api.documents.attachments.kinds import PHOTO
 from comity._api.gateway.config import AttachmentLimits
-from comity._api.gateway.files.backup import back_up, missing_files, restore
+from comity._api.gateway.files.backup import back_up, missing_files, plan_restore, restore
+from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.files.store import AttachmentDeleted, AttachmentStore
+from comity._api.gateway.truck_holds import TruckHolds
 from comity._ledger.errors import Misuse
 
 PHOTOS = {hashlib.sha256(data).digest(): data for data in (b"\xff\xd8\xff" + bytes([n]) * 99 for n in range(4))}
@@ -209,3 +212,38 @@ def test_a_lost_file_is_named_although_another_has_taken_its_place(backup):
     assert missing_files(backup) == (1, [FIRST.hex()])
     (backup / "backup-complete").write_text('{"databases": [], "files": 5}')  # as release 0.5.0 writes it
     assert missing_files(backup) == (1, [])
+
+
+@contextmanager
+def truck_holds(folder):
+    with closing(NoticeStore(folder, "kz")) as notices:
+        yield TruckHolds(notices, time.time)
+
+
+@pytest.mark.parametrize(("lost", "returning"), [(None, []), ("shared", ["kept", "later"]), (".", ["kept", "later"])])
+def test_holds_on_trucks_return_and_are_listed_unless_their_lifting_is_known(folder, backup, lost, returning):
+    with truck_holds(folder) as holds:
+        for name in ("earlier", "kept", "later"):
+            holds.place(name, [name], "officer")
+        for name in ("earlier", "later"):
+            back_up(folder, backup, quiet)
+            holds.lift([name], "officer")
+    if lost:
+        shutil.rmtree(folder / lost)
+    if lost == "shared":
+        with truck_holds(folder):
+            back_up(folder, backup, quiet)
+    assert [text.partition(":")[0] for text in plan_restore(backup, folder).truck_holds] == returning
+    restore(backup, folder, quiet)
+    with truck_holds(folder) as holds:
+        assert [hold.id for hold in holds.all()] == (returning or ["kept"])
+        assert holds.lifted_among(["earlier"]) == ["earlier"]
+
+
+def test_a_backup_that_has_lost_its_holds_on_trucks_says_so(folder, backup):
+    with truck_holds(folder) as holds:
+        holds.place("h", ["KZ/778ABC18"], "officer")
+    back_up(folder, backup, quiet)
+    shutil.rmtree(folder)
+    (backup / "shared/kz.sqlite").write_text("overwritten")
+    assert restore(backup, folder, quiet).damaged == ["shared/kz.sqlite"]

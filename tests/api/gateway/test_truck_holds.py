@@ -191,3 +191,39 @@ def test_a_silent_lane_is_in_the_queue_until_it_reports_again(post):
         post.report(status_of(MRNS[0]))
         post.border.now_ms += silent_s * 1000
         assert [gate["why"] for gate in post.ask("gates")["gates"]] == alerts
+
+
+def test_an_officer_is_told_which_lanes_lack_a_hold_and_nobody_else_is(post, capsys):
+    mrn = trip(post)
+    board = post.gateway.lane_board
+    post.report(status_of(mrn) | {"lane": "2"})
+    post.set_hold(mrn, True)
+    (hold,) = post.report(status_of(mrn))["holds"]
+
+    def states():
+        return [lane["state"] for lane in post.ask(f"view/escort/{mrn}")["hold"]["lanes"]]
+
+    assert (states(), board.hold_observations("g")) == (["waiting", "waiting"], [])
+    post.border.now_ms += 31_000
+    post.report(status_of(mrn) | {"holds": [hold["id"]]})
+    assert states() == ["confirmed", "silent"]
+    assert [each.code for each in board.hold_observations("g")] == ["hold_undelivered"]
+    assert not any(post.ask(f"view/escort/{mrn}", who)["hold"].get("lanes") for who in (STEPPE, post.partner))
+    command(post, "incident", mrn, **HOLD)
+    assert f"lane 2 ({post.terminal}) has not confirmed" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("is_signed", [False, True])
+def test_another_gateways_hold_is_seen_and_lifted_but_not_passed_on(post, is_signed):
+    mrn = trip(post)
+    if is_signed:
+        post.border.do("incident", post.officer, mrn, HOLD)
+    other = {"id": "h", "names": [mrn], "by": post.officer, "since_ms": post.border.now_ms - 5000}
+    status = status_of(mrn) | {"holds": ["h"], "other_holds": [other]}
+    assert post.report(status)["holds"] == []
+    assert post.ask(f"view/escort/{mrn}")["hold"]["elsewhere"]
+    assert "hold" not in post.ask(f"view/escort/{mrn}", STEPPE)
+    if not command(post, "resume", mrn):
+        post.submit(post.sign("resume", mrn))
+    assert post.report(status)["lifted"] == ["h"]
+    assert "hold" not in post.ask(f"view/escort/{mrn}")

@@ -245,20 +245,17 @@ class BrokenRoad(Road):
         if not is_for_figures(payload):
             self._post.note(self, f"signs {kind} for {truck}: {', '.join(payload)}")
         if "passage" in payload:
+            approaching = self.head if kind == "escort.reach_border" else None  # it is at the post already
             self._check_statement(
                 subject,
                 payload,
-                self._in_view(may_move="mass_g" not in payload),
+                self._in_view(may_move="mass_g" not in payload) or approaching,
                 SCALE_ERROR_KG + max(OFFSETS_KG) * self._was_offset + DIVISION_KG * self._post.story.scale_wavers,
             )
         elif not (truck.arrival.has_broken_seal if "seals" in payload else truck.arrival.has_alarm):
-            # An alarm without its true plate rightly counts for each truck that it may be about.
+            # An alarm whose plate leaves a doubt rightly counts for each truck that it may be about.
             is_named = "seals" in payload or not self._post.portal.has_left_doubt
-            if is_named and not self._was_read_as_alarmed(truck):
-                self._wrongs.append(f"{payload} for truck {truck.number}")
+            if is_named:
+                self._post.fail("blamed another truck", f"{payload} for {truck}")
         if "mass_g" in payload and self.has("frozen scale") and self._frozen_under is not self.first:
             self._wrongs.append(f"a frozen mass for truck {truck.number}")
-
-    def _was_read_as_alarmed(self, truck):
-        """A camera has misread it as the very plate of an alarm, so it rightly gets that alarm too."""
-        return any(other.arrival.has_alarm and truck.misread_as in other.marks["plate"] for other in self._post.trucks)

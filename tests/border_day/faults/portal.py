@@ -14,7 +14,8 @@ class Portal:
         self._post = post
         self._story = post.story
         self._answered = set()
-        self.has_left_doubt = not post.story.portal_names_plates  # whether an alarm has lacked its true plate
+        # Whether an alarm has lacked its true plate, or had one that may be a sister's with a wrong character.
+        self.has_left_doubt = not post.story.portal_names_plates
 
     def play(self, road, drive):
         truck = drive.truck
@@ -60,7 +61,7 @@ class Portal:
         truck = drive.truck
         named = self._read(truck)
         if truck.arrival.has_alarm and not truck.has_raised_bad_news:
-            self.has_left_doubt |= named.get("plate") not in truck.marks["plate"]
+            self.has_left_doubt |= self._story.is_fleet or named.get("plate") not in truck.marks["plate"]
             self._raise_bad_news(road, truck, "portal", answer="alarm", **named)
         elif truck.arrival.is_refused and truck.visits == 1:
             truck.refused_at.add(road)

@@ -52,7 +52,6 @@ class Truck:
     refused_at: set = field(default_factory=set)
     was_stopped_needlessly: bool = False
     was_held: bool = False
-    misread_as: str = ""
     # The lanes that have acknowledged its alarm or broken seal, until an officer has dealt with that.
     bad_news_heard_by: set = field(default_factory=set)
     has_raised_bad_news: bool = False
@@ -206,8 +205,7 @@ class Simulation:
                 arrival = truck.arrival
                 seen = dict(truck.marks)
                 if arrival.is_misread and not truck.visits:
-                    truck.misread_as = misread(random.Random(self.story.seed), seen["plate"][0])
-                    seen["plate"] = [truck.misread_as]
+                    seen["plate"] = [misread(random.Random(self.story.seed), seen["plate"][0])]
                 readings = [(seen, seen), *[(truck.marks, truck.marks)] * self.story.has_second_camera]
                 is_close = arrival.follows_closely and not self.story.has_entry_signal
                 drive = Drive(truck, 45_000 if arrival.is_loaded else 15_000, readings, [], is_close)

@@ -244,7 +244,7 @@ class Case:
         trusted = BY_CUSTOMS if self.view.get("tare_basis") else (*BY_CUSTOMS, NOT_SHOWN)
         facts = self.view.get("summary", {}).get("witnessed", ())  # an earlier gateway does not say
         unwitnessed = (fact["subject"] for fact in facts if fact["witness"] not in trusted)
-        return [subject for subject in unwitnessed if subject in readable]
+        return [subject for subject in unwitnessed if subject and subject in readable]
 
     def _is_due(self, step: str) -> bool:
         return self.view["milestone"] in LANE_STEPS[step].due and not (

@@ -2,7 +2,7 @@
 
 ### Holds
 
-A lane gets its side's holds from its gateway, and keeps each until it is told that an officer has lifted it. The hold
+A lane gets the holds of all its gateways, and keeps each until one of them says that an officer has lifted it. The hold
 of an identified truck names its movement and its plate. Any other names what the cameras have read, and also stops a
 truck whose plate is one character off, unless that reading is the plate of another open movement. Releasing such
 a truck frees only its visit.
@@ -19,15 +19,18 @@ from comity._api.bridge.lane.core.events import SideHolds
 from comity._api.bridge.lane.core.plates import Relation
 from comity._api.bridge.lane.core.state import Hold
 from comity._api.bridge.lane.core.visit import READING, Visit
-from comity._api.protocol.lanes import MAX_HOLDS_PER_ORDER
+from comity._api.protocol.lanes import MAX_HOLDS, MAX_HOLDS_PER_ORDER
 
 EVERY_TRUCK: Final = "all"
 HELD_BY: Final = "held in the console by "
 
 
 def take_holds(lane: LaneContext, news: SideHolds) -> None:
-    holds = {**lane.state.holds, **news.holds}
-    lane.state.holds = {name: hold for name, hold in holds.items() if name not in news.lifted}
+    state = lane.state
+    # A lifting moves to the end whenever a gateway still lists its hold, so that it is the last to be forgotten.
+    lifted = dict.fromkeys((*state.lifted_holds, *news.lifted))
+    state.lifted_holds = sorted(lifted, key=lambda name: name in news.holds)[-MAX_HOLDS:]
+    state.holds = {name: hold for name, hold in {**state.holds, **news.holds}.items() if name not in lifted}
 
 
 def relation_to(hold: Hold, visit: Visit, in_use: Collection[str] = ()) -> Relation:

@@ -60,6 +60,9 @@ class UsedMass(NamedTuple):
 class Hold:
     names: tuple[str, ...]  # as `Visit.concerns` takes them
     by: str
+    # Another gateway needs these two to tell whether a signed `resume` came after the hold.
+    since_ms: int = 0
+    entry: int = 0
 
 
 @dataclass(slots=True)
@@ -110,6 +113,7 @@ class LaneState:
     pending: list[tuple[str, int]] = field(default_factory=list)
     aside: list[AsideTruck] = field(default_factory=list)
     holds: dict[str, Hold] = field(default_factory=dict)
+    lifted_holds: list[str] = field(default_factory=list)  # their ids, since another gateway may still list them
     notices: list[Notice] = field(default_factory=list)  # oldest first
     alarms: list[Alarm] = field(default_factory=list)  # oldest first
     memory: dict[str, Memory] = field(default_factory=dict)

@@ -1,11 +1,13 @@
-"""Reports a lane's state to its gateway, and fetches the officers' orders and holds."""
+"""Reports a lane's state to each of its gateways, and fetches the officers' orders and holds from all of them."""
 
 from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
+from dataclasses import asdict
+from itertools import islice
 from typing import Any, Final
 
 from comity._api.bridge.alerts import Reason, with_timeout
@@ -22,7 +24,7 @@ from comity._api.bridge.lane.shell.lane import Lane
 from comity._api.client.errors import ProblemError, Unreachable
 from comity._api.client.exchange import ClientError, NotFound
 from comity._api.client.http import AsyncClient
-from comity._api.protocol.lanes import MAX_HOLDS, SILENT_AFTER_S
+from comity._api.protocol.lanes import MAX_HOLDS, MAX_OTHER_HOLDS, SILENT_AFTER_S
 from comity._api.runtime.program_metrics import LANE_OFFLINE
 from comity._ledger.keys.token import KeyUnavailable
 
@@ -76,8 +78,24 @@ def _truck_status(lane: LaneContext, truck: DirectedTruck) -> dict[str, Any]:
     }
 
 
+def report_to_all(lane: Lane, reporters: Sequence[StatusReporter]) -> None:
+    """Have a lane ask all its gateways for holds, because an officer may have used any of them."""
+
+    async def refresh_holds() -> None:
+        is_informed = any(reporter.is_current for reporter in reporters)
+        due = [each for each in reporters if not each.is_current and not (is_informed and each.error)]
+        results = await asyncio.gather(*(reporter.refresh_holds() for reporter in due), return_exceptions=True)
+        for error in filter(None, results):
+            if not (isinstance(error, ClientError) and any(reporter.is_current for reporter in reporters)):
+                raise error
+
+    lane.refresh_holds = refresh_holds
+    for reporter in reporters:
+        reporter.peers = reporters
+
+
 class StatusReporter:
-    """`devices` names those of the lane. `say` logs why reports fail."""
+    """Reports to one gateway. `devices` names those of the lane. `say` logs why reports fail."""
 
     def __init__(
         self, lane: Lane, link: AsyncClient, health: DeviceHealth, devices: Sequence[str], say: Callable[[str], None]
@@ -85,17 +103,35 @@ class StatusReporter:
         self._lane, self._link, self._health, self._devices, self._log = lane, link, health, devices, say
         self._uploading: asyncio.Task[None] | None = None
         self._answered_ms = 0
-        lane.refresh_holds = self._refresh_holds
+        self._listed: Collection[str] = ()  # the ids of this gateway's holds
+        self.error: Exception | None = None  # why the last regular report has failed
+        self.peers: Sequence[StatusReporter] = (self,)
+        lane.refresh_holds = self.refresh_holds
 
-    async def _refresh_holds(self) -> None:
+    @property
+    def is_current(self) -> bool:
+        return not has_lasted(self._answered_ms, self._lane.clock_ms(), SILENT_AFTER_S)
+
+    async def refresh_holds(self) -> None:
         """After a restart or an outage, the lane must not be quicker than the news of a hold."""
-        if has_lasted(self._answered_ms, self._lane.clock_ms(), SILENT_AFTER_S):
+        if not self.is_current:
             try:
                 await self.report(self.status())
             except ProblemError as error:
                 if error.code not in _WITHOUT_HOLDS:
                     raise
             self._answered_ms = self._lane.clock_ms()
+
+    def _holds(self) -> dict[str, Any]:
+        """Say which holds the lane keeps, and where it differs from this gateway."""
+        lane = self._lane.core.lane
+        lifted = {*lane.state.lifted_holds, *lane.local.lifted}
+        others = (name for name in lane.state.holds if name not in self._listed and name not in lifted)
+        return {
+            "holds": [*lane.state.holds][:MAX_HOLDS],
+            "lifted_holds": sorted(lifted.intersection(self._listed))[:MAX_HOLDS],
+            "other_holds": [{"id": name, **asdict(lane.state.holds[name])} for name in islice(others, MAX_OTHER_HOLDS)],
+        }
 
     def status(self) -> dict[str, Any]:
         """Return the body of `PUT /v1/lanes/status`."""
@@ -112,7 +148,7 @@ class StatusReporter:
             "side_exit": lane.rules.side_exit.place if lane.rules.side_exit else "",
             "devices": [{"name": name[:_TEXT_CHARS], "fault": fault} for name, fault in devices.items()],
             "trucks": [_truck_status(lane.core.lane, truck) for truck in lane.director.trucks()],
-            "holds": [*lane.core.state.holds][:MAX_HOLDS],
+            **self._holds(),
             "results": lane.core.state.results,
         }
 
@@ -123,7 +159,11 @@ class StatusReporter:
         for each in answer["orders"]:
             self._lane.order(OfficersOrder(*(each[name] for name in OfficersOrder._fields)))
         # These come last, because a hold may be newer than an order to release.
-        holds = {hold["id"]: Hold(tuple(hold["names"]), hold["by"]) for hold in answer.get("holds", ())}
+        holds = {
+            hold["id"]: Hold(tuple(hold["names"]), hold["by"], hold.get("since_ms", 0), hold.get("entry", 0))
+            for hold in answer.get("holds", ())
+        }
+        self._listed = holds.keys()
         self._lane.apply(SideHolds(holds, answer.get("lifted", ())))
         if answer["wanted_photos"] and (self._uploading is None or self._uploading.done()):
             self._uploading = asyncio.create_task(self._upload(answer["wanted_photos"]))
@@ -136,25 +176,28 @@ class StatusReporter:
 
     async def run(self) -> None:
         """Report until cancelled: at once when an officer or a carrier needs to know, and otherwise now and then."""
-        reported, due_s, is_failing = None, 0.0, False
+        reported = None
+        due_s = 0.0
         offline = LANE_OFFLINE.labels(self._lane.rules.name)
         try:
             while True:
                 status, pause_s = self.status(), _POLL_S
                 trucks = [each if each["why"] else (each["movement"], each["action"]) for each in status["trucks"]]
-                news = trucks, status["results"], status["devices"]
+                news = trucks, status["results"], status["devices"], status["holds"], status["lifted_holds"]
                 if news != reported or time.monotonic() >= due_s:
                     is_stopped = any(each["why"] for each in status["trucks"])
                     try:
                         await self.report(status)
                         offline.set(0)
-                        reported, is_failing = news, False
+                        reported = news
+                        self.error = None
                         due_s = time.monotonic() + (_STOPPED_INTERVAL_S if is_stopped else _INTERVAL_S)
                     except (ClientError, KeyUnavailable, OSError, KeyError, TypeError) as error:
-                        offline.set(isinstance(error, Unreachable))
-                        if not is_failing:
+                        if self.error is None:
                             self._log(f"the lanes' screen cannot show this lane: {error}")
-                        is_failing, pause_s = True, _UNSUPPORTED_PAUSE_S if isinstance(error, NotFound) else _INTERVAL_S
+                        self.error = error
+                        offline.set(all(isinstance(peer.error, Unreachable) for peer in self.peers))
+                        pause_s = _UNSUPPORTED_PAUSE_S if isinstance(error, NotFound) else _INTERVAL_S
                 await asyncio.sleep(pause_s)
         finally:
             if self._uploading is not None:

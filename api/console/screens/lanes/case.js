@@ -21,7 +21,7 @@ import { useLayoutEffect, useState } from "../../vendor/hooks.js";
 import { useFleet } from "../fleet/trips.js";
 import { editDistance } from "../movement/characters.js";
 import { capitalised, MASS_KINDS, movementHeadline, openFindings } from "../movement/describe.js";
-import { holdingStep, liftingStep } from "../movement/hold.js";
+import { HoldDelivery, holdingStep, liftingStep } from "../movement/hold.js";
 import { likelyMisreadings } from "../movement/tasks.js";
 import { detailText } from "../queue/gates.js";
 import { Decision } from "../records/decision.js";
@@ -142,6 +142,7 @@ export function Case({ truck, position, isOver, onSign, onResult }) {
         ${buttonsFor(truck).map(orderButton)}
       </div>
       <${Readings} truck=${truck} view=${view} />
+      ${view?.hold && html`<div class="card-note"><${HoldDelivery} view=${view} /></div>`}
       <div class="lane-case-foot">
         ${mrn && html`<${RecordLink} contract="escort" subject=${mrn} />`}
         <span role="status" class=${error ? "text-danger" : "muted"}>${error ? errorText(error) : busy ? t("order.sent") : result}</span>

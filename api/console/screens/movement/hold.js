@@ -51,11 +51,35 @@ export function HoldButton({ view }) {
   return html`<${Button} id="hold" href=${address}>${step.label}<//>`;
 }
 
+/** Which lanes have the hold. No event announces a lane's confirmation, so this asks again. */
+export function HoldDelivery({ view }) {
+  const path = view?.hold?.lanes ? `v1/view/escort/${view.subject}` : null;
+  const { data } = useData(path && `lanes of ${path}`, {
+    load: () => get(String(path)),
+    every_ms: INSTRUCTIONS_POLL_MS,
+  });
+  const hold = path && (data ?? view).hold;
+  if (!hold) return null;
+  const open = hold.lanes.filter(({ state }) => state !== "confirmed");
+  const counts = { confirmed: hold.lanes.length - open.length, all: hold.lanes.length };
+  const warning = ({ lane, terminal, state }) => {
+    const text = t(state === "lifted" ? "hold.lifted_at_lane" : "hold.unconfirmed", { lane });
+    return html`<p title=${terminal}><strong>${text}</strong></p>`;
+  };
+  return html`
+    <div data-hold-lanes role="status">
+      <p>${counts.all ? t("hold.confirmed", counts) : html`<strong>${t("hold.no_lanes")}</strong>`}</p>
+      ${open.map(warning)}
+      ${hold.elsewhere && html`<p>${t("hold.elsewhere")}</p>`}
+    </div>
+  `;
+}
+
 export function HoldNotice({ view }) {
   if (!view.hold) return null;
   const { by, since_ms } = view.hold;
   const origin = [by && participantName(by), dateTime(since_ms)].filter(Boolean).join(" · ");
-  return html`<div id="held"><${Notice} tone="danger" title=${origin}>${t("hold.about")}<//></div>`;
+  return html`<div id="held"><${Notice} tone="danger" title=${origin}>${t("hold.about")}<${HoldDelivery} view=${view} /><//></div>`;
 }
 
 /** What this side's lanes tell the truck now. One that the gateway no longer confirms is not shown. */

@@ -21,10 +21,11 @@ from typing import NamedTuple, NoReturn
 
 from comity._api.gateway.config import AttachmentLimits
 from comity._api.gateway.files import backup as _backup
+from comity._api.gateway.files import truck_hold_backup
 from comity._api.gateway.files.attachment_index import AttachmentIndex
 from comity._api.gateway.files.backup import CopyReport, Progress
 from comity._api.gateway.files.journals import DELETIONS, end_disagreement, end_pause, pause, signed_row
-from comity._api.gateway.files.notices import NoticeStore
+from comity._api.gateway.files.notices import LASTING_KINDS, NoticeStore
 from comity._api.gateway.files.opening_log import OpeningLog
 from comity._api.gateway.files.restore_plan import RestorePlan
 from comity._api.gateway.files.signed_records import SignedRecords
@@ -57,7 +58,7 @@ from comity._api.gateway.files.transfer import records
 from comity._api.gateway.files.transfer.move_in import MoveReport, merge_files, merge_records
 from comity._api.gateway.files.transfer.shared_state import SharedState
 from comity._api.gateway.files.transfer.source_folder import SourceFolder, database_file, locked_folder, name_in_folder
-from comity._api.gateway.files.transfer.tables import FIRST_BYTES, OPENINGS
+from comity._api.gateway.files.transfer.tables import FIRST_BYTES, OPENINGS, StateTables
 from comity._api.gateway.shared_storage import SharedStorage
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity._ledger.errors import Misuse
@@ -160,8 +161,13 @@ def _start(shared: SharedState, backup: Path) -> _Manifest:
     return manifest
 
 
+def _truck_holds(tables: StateTables) -> list[truck_hold_backup.Row]:
+    return tables.select("notices", truck_hold_backup.COLUMNS, truck_hold_backup.LASTING, LASTING_KINDS)
+
+
 def _save_records(shared: SharedState, saved: SourceFolder, authority: str) -> None:
-    """Save the holds, erasures, openings and the cursor key. Notices have names, and expire within the hour."""
+    """Save the holds, erasures, openings and the cursor key. Other notices have names, and expire within the hour."""
+    truck_hold_backup.add(_truck_holds(shared), database_file(saved.root, "notices", authority))
     for table in (HOLDS, ERASURES):
         path, rows = database_file(saved.root, table, authority), shared.signed(table)
         if {row.id for row in saved.signed(table)} - {row.id for row in rows}:
@@ -250,6 +256,7 @@ def plan_restore(backup: Path, storage: SharedStorage, authority: str) -> Restor
             has_journals=_has_survived(in_bucket, manifest) and journals.exist(),
             has_disagreed=shared.setting(DISAGREED_S) is not None,
             changes_bucket=in_bucket is None and shared.setting(BUCKET_PAIRED) is not None,
+            truck_holds=truck_hold_backup.describe_returning(_truck_holds(saved), _truck_holds(shared)),
         )
         # A bucket that lacks a hold or a deletion of the backup was rolled back.
         plan.has_journals &= {row.id for row in saved.signed(HOLDS)} <= {row.id for row in holds}

@@ -12,6 +12,7 @@ from errno import EIO
 
 from comity._api.documents.attachments.erasure import parse_erasure
 from comity._api.documents.attachments.holds import MAX_HOLDS, parse_hold
+from comity._api.gateway.files import truck_hold_backup
 from comity._api.gateway.files.notices import _LONGEST_TTL_S, LASTING_KINDS
 from comity._api.gateway.files.opening_log import LoggedOpening
 from comity._api.gateway.files.signed_rows import ERASURES, HOLDS, SignedRow, add_signed, open_ids, standing_holds
@@ -113,6 +114,7 @@ def merge_notices(folders: Sequence[SourceFolder], shared: SharedState, now_s: f
             if rows and shared.setting(marker) is None:
                 current = [row for row in rows if row[0] in LASTING_KINDS or abs(now_s - row[3]) < _LONGEST_TTL_S]
                 added |= {row[:2] for row in current if db.execute(upsert, row).rowcount}
+                truck_hold_backup.drop_lifted(db)
                 shared.set_setting(marker, "yes")
     return len(added)
 

@@ -23,6 +23,7 @@ from comity._api.gateway.files.storage.interfaces import DeletionPaused
 from comity._api.gateway.files.storage.postgres import _PostgresTransaction
 from comity._api.gateway.files.storage.s3 import S3BlobStore
 from comity._api.gateway.files.transfer import backup, move_in
+from comity._api.gateway.truck_holds import TruckHolds
 from comity._api.runtime.store_record import StoreRecord
 from comity._nodes.cli.servers import backup as commands
 from comity._nodes.config import load_gateway_config
@@ -852,3 +853,17 @@ def test_a_gateway_does_not_use_a_new_database_and_bucket_by_itself(remedy):
             is_paused()
     comity("backup", *remedy.split())
     assert is_paused()
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_a_hold_on_a_truck_returns_unless_its_lifting_has_survived(is_lost):
+    with gateway() as one:
+        holds = TruckHolds(one.notices, time.time)
+        holds.place("h", ["KZ/778ABC18"], "officer")
+        comity("backup", "attachments", "saved")
+        holds.lift(["h"], "officer")
+    if is_lost:
+        lose("schema")
+    assert ("KZ/778ABC18: held by officer" in comity("backup", "restore", "saved", "--yes")) == is_lost
+    with gateway() as one:
+        assert len(TruckHolds(one.notices, time.time).all()) == is_lost

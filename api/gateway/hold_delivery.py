@@ -1,0 +1,85 @@
+"""Compares this gateway's holds with those that its lanes report.
+
+### Which lanes have a hold
+
+A lane reports to every gateway in its file, and confirms a hold within about three seconds. Officers see each lane that
+has not, among those that have reported within a day. After 30 seconds that is the condition `hold_undelivered`.
+
+Gateways without shared storage do not copy holds. Officers can see and lift another gateway's hold, because the lanes
+report it, but only that gateway withholds passes and routine steps for it. It goes on doing so, and reports
+`hold_lifted_elsewhere`, until the hold is lifted there too.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from comity._api.gateway.files.notices import Notice
+from comity._api.gateway.truck_holds import TruckHold
+from comity._api.protocol.conditions import Observation
+from comity._api.protocol.lanes import SILENT_AFTER_S, HoldDelivery
+
+_UNDELIVERED_AFTER_S: Final = 30.0
+
+
+@dataclass(frozen=True, slots=True)
+class LaneHolds:
+    """What one lane has last said of holds."""
+
+    terminal: str
+    lane: str
+    is_silent: bool
+    kept: frozenset[str]
+    lifted: frozenset[str]
+    others: Sequence[TruckHold]
+
+    @classmethod
+    def of_report(cls, report: Notice, now_s: float) -> LaneHolds:
+        status = report.content
+        lifted = frozenset(status.get("lifted_holds", ()))
+        others = [
+            TruckHold(hold["id"], hold["by"], hold["since_ms"] / 1000, hold["names"], hold["entry"])
+            for hold in status.get("other_holds", ())
+        ]
+        is_silent = abs(now_s - report.at_s) >= SILENT_AFTER_S
+        return cls(
+            report.sender, status["lane"], is_silent, frozenset(status.get("holds", ())) - lifted, lifted, others
+        )
+
+    def delivery_of(self, hold_ids: Collection[str]) -> HoldDelivery:
+        """Any one of a truck's holds keeps the barrier shut."""
+        if not self.kept.isdisjoint(hold_ids):
+            return "confirmed"
+        if self.lifted.issuperset(hold_ids):
+            return "lifted"
+        return "silent" if self.is_silent else "waiting"
+
+
+@dataclass(frozen=True, slots=True)
+class HoldOverview:
+    """`others` are the holds that only lanes report. They are shown to officers, and never passed on to other lanes."""
+
+    own: Sequence[TruckHold]
+    others: Sequence[TruckHold] = ()
+    lanes: Sequence[LaneHolds] = ()
+
+    @property
+    def holds(self) -> list[TruckHold]:
+        return [*self.own, *self.others]
+
+    def describe(self, holds: Sequence[TruckHold]) -> dict[str, object]:
+        """Return `lanes` and `elsewhere` for the holds on one truck."""
+        ids = [hold.id for hold in holds]
+        lanes = [{"terminal": lane.terminal, "lane": lane.lane, "state": lane.delivery_of(ids)} for lane in self.lanes]
+        return {"lanes": lanes, "elsewhere": not any(hold in self.own for hold in holds)}
+
+    def observations(self, gateway: str, now_s: float) -> Iterator[Observation]:
+        """Conditions are shown to anybody, so they name neither the truck nor the lane that would open for it."""
+        due = [hold.id for hold in self.holds if abs(now_s - hold.at_s) >= _UNDELIVERED_AFTER_S]
+        states = {lane.delivery_of([hold_id]) for lane in self.lanes for hold_id in due}
+        if states & {"waiting", "silent"}:
+            yield Observation("hold_undelivered", gateway, "a lane has not confirmed a hold on a truck")
+        if "lifted" in states:
+            yield Observation("hold_lifted_elsewhere", gateway, "it has a hold that a lane was told to drop")

@@ -1,0 +1,161 @@
+"""Holds on real lanes, with two gateways that share no storage, and after the loss of their machine."""
+
+import asyncio
+import json
+import shutil
+from contextlib import AsyncExitStack, aclosing, suppress
+from itertools import product
+from types import SimpleNamespace
+
+import httpx
+import pytest
+
+from comity._contracts.catalogue import default_versions
+from comity._nodes.config import load_gateway_config
+from comity._nodes.demo.lanes.devices import running_lane
+from comity._nodes.demo.lanes.trucks import EXIT, KZ, SIGNS, YARD, enrol
+from comity._nodes.demo.participants import Participants, eventually
+from tests.benchmarks.barrier import GROSS_KG, lanes_scenario, plan_truck
+from tests.commands import run_command
+from tests.nodes.network import Processes, Signer, start_gateway, wait_ready
+from tests.nodes.releases_support import network_made_by
+from tests.ports import free_base_port
+from tests.waiting import PATIENCE_S
+
+OFFICER = f"{KZ}/officer"
+
+
+class GatewayProcess:
+    def __init__(self, config, address, officers_key):
+        self.config = config
+        self.url = f"http://{address}"
+        self._caller = ("--gateway", self.url, "--as", OFFICER, "--key", officers_key)
+        self._process = None
+
+    async def start(self):
+        self._process = start_gateway(self.config)
+        await eventually("a ready gateway", self.readiness)
+
+    def kill(self):
+        if self._process is not None:
+            self._process.kill()
+            self._process.wait()
+
+    async def readiness(self):
+        with suppress(httpx.HTTPError):
+            async with httpx.AsyncClient(trust_env=False) as http:
+                return (await http.get(f"{self.url}/readyz")).raise_for_status().text
+        return ""
+
+    async def command(self, *words):
+        result = await asyncio.to_thread(run_command, "movement", *words, *self._caller, "--json")
+        assert result.exit_code == 0, result.output
+        return json.loads(result.stdout)
+
+
+class Site:
+    """Kazakhstan's two gateways, with a yard and an exit lane that use both."""
+
+    def __init__(self, stack, folder):
+        self._stack = stack
+        self._folder = folder
+
+    async def start(self):
+        folder = self._folder
+        network = network_made_by(None, folder / "net", default_versions())
+        processes = Processes(network)
+        self._stack.callback(lambda: processes.kill(*processes.running))
+        processes.start()
+        await wait_ready(network, processes.running)
+        key = folder / "officer.key"
+        firsts = {each.authority: GatewayProcess(each.config, each.http_address, key) for each in network.gateways}
+        self.gateways = [firsts[KZ], self._add_gateway(firsts[KZ], key)]
+        for gateway in (*firsts.values(), self.gateways[1]):
+            self._stack.callback(gateway.kill)
+            await gateway.start()
+        keys = {f"{side}/registrar": Signer(network, side).key for side in firsts}
+        self.casts = []
+        for gateway in self.gateways:
+            urls = {side: each.url for side, each in firsts.items()} | {KZ: gateway.url}
+            cast = Participants(SimpleNamespace(network=network, url=urls.get), keys, folder)
+            self.casts.append(await self._stack.enter_async_context(aclosing(cast)))
+        await enrol(self.casts[0])
+        key.touch(0o600)
+        key.write_bytes(keys[OFFICER].to_pem())
+
+    def _add_gateway(self, like, key):
+        folder = self._folder / "second"
+        port = free_base_port()
+        options = ("--like", like.config, "--ca", self._folder / "net/authorities" / KZ)
+        made = run_command("gateway", "init", folder, "--name", "second", *options, "--base-port", port)
+        assert made.exit_code == 0, made.output
+        return GatewayProcess(folder / "gateway.toml", f"127.0.0.1:{port}", key)
+
+    def lane(self, who, name):
+        urls = [gateway.url for gateway in self.gateways]
+        return running_lane(self.casts[0], who, SIGNS[who], self._folder / name, gateway=urls)
+
+    async def until_lanes(self, at, truck, *states):
+        async def shown():
+            view = await self.casts[at].client(OFFICER)._view("escort", truck.mrn, 0)
+            return tuple(lane["state"] for lane in view.get("hold", {}).get("lanes", ()))
+
+        await eventually(f"lanes that are {states}", shown, lambda found: found == states)
+
+    async def drive_until_stopped(self, lane, name, truck):
+        async def is_stopped():
+            visit = json.loads((self._folder / name / "data/state.json").read_bytes())["state"]["waiting"]
+            return visit and (visit["identity"]["movement"], visit["stop"]["why"]) == (truck.mrn, "stopped")
+
+        await lane.read(**truck.marks)
+        lane.weigh(GROSS_KG)
+        await eventually("the lane to stop the truck", is_stopped)
+        assert not lane.opened.is_set()
+
+
+async def hold_and_lift(site, yard, truck, placed, lifted):
+    """Each command is given at one gateway while the other is dead. `placed` and `lifted` say at which."""
+    gateways = site.gateways
+    gateways[1 - placed].kill()
+    assert (await gateways[placed].command("hold", truck.mrn, "--note", "a tip"))["held"]
+    await site.until_lanes(placed, truck, "confirmed", "confirmed")
+    await site.drive_until_stopped(yard, "yard", truck)
+    if lifted != placed:
+        gateways[placed].kill()
+        await gateways[lifted].start()
+        await site.until_lanes(lifted, truck, "confirmed", "confirmed")
+    assert not yard.opened.is_set()
+    await gateways[lifted].command("resume", truck.mrn)
+    await asyncio.wait_for(yard.opened.wait(), PATIENCE_S)
+    yard.weigh(0)
+    await gateways[1 - lifted].start()
+    if lifted != placed:
+        await site.until_lanes(placed, truck, "lifted", "lifted")
+        await eventually("a condition", gateways[placed].readiness, lambda text: "hold_lifted_elsewhere" in text)
+        await gateways[placed].command("resume", truck.mrn)
+    await site.until_lanes(placed, truck)
+
+
+@pytest.mark.processes
+async def test_a_hold_and_its_lifting_reach_the_lanes_whichever_gateway_dies_and_a_hold_is_restored(tmp_path):
+    async with AsyncExitStack() as stack:
+        site = Site(stack, tmp_path)
+        await site.start()
+        first = site.gateways[0]
+        last, *trucks = [await plan_truck(site.casts[0], lanes_scenario(), number, "") for number in range(1, 6)]
+        async with site.lane(YARD, "yard") as yard, site.lane(EXIT, "exit"):
+            for truck, (placed, lifted) in zip(trucks, product((0, 1), repeat=2), strict=True):
+                await hold_and_lift(site, yard, truck, placed, lifted)
+            await first.command("hold", last.mrn, "--note", "a tip")
+
+        where = (tmp_path / "backup", "--config", first.config)
+        assert run_command("backup", "attachments", *where).exit_code == 0
+        for gateway in site.gateways:
+            gateway.kill()
+        shutil.rmtree(load_gateway_config(first.config).attachments.directory)
+        assert last.mrn in run_command("backup", "restore", *where, "--yes").stderr
+        await first.start()
+        async with site.lane(YARD, "new") as yard:
+            await site.drive_until_stopped(yard, "new", last)
+            await first.command("resume", last.mrn)
+            await asyncio.wait_for(yard.opened.wait(), PATIENCE_S)
