@@ -63,6 +63,8 @@ class Site:
     async def start(self):
         folder = self._folder
         network = network_made_by(None, folder / "net", default_versions())
+        for config in (each.config for each in network.validators if each.authority == KZ):
+            config.write_text(config.read_text().replace("gateways = [", 'gateways = ["second", '))
         processes = Processes(network)
         self._stack.callback(lambda: processes.kill(*processes.running))
         processes.start()
@@ -72,7 +74,7 @@ class Site:
         self.gateways = [firsts[KZ], self._add_gateway(firsts[KZ], key)]
         for gateway in (*firsts.values(), self.gateways[1]):
             self._stack.callback(gateway.kill)
-            await gateway.start()
+        await asyncio.gather(*(gateway.start() for gateway in (*firsts.values(), self.gateways[1])))
         keys = {f"{side}/registrar": Signer(network, side).key for side in firsts}
         self.casts = []
         for gateway in self.gateways:

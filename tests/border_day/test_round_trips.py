@@ -5,6 +5,7 @@ import pytest
 from tests.border_day.round_trips import play
 
 EQUIPPED = ("second_readers", "tags")
+WITH_PORTAL = (*EQUIPPED, "curtains", "portal", "flicker")
 
 
 @pytest.mark.parametrize(
@@ -25,7 +26,9 @@ def test_the_model_notices_a_lane_that_believes_a_pause(monkeypatch):
 
 
 # With second readers the mixed fleet misses its target of 10, so that limit only keeps the figure from rising.
-@pytest.mark.parametrize(("options", "most"), [((), 35), (EQUIPPED, 11), ((*EQUIPPED, "sticky", "creep", "wet"), 45)])
+@pytest.mark.parametrize(
+    ("options", "most"), [((), 35), (EQUIPPED, 11), ((*EQUIPPED, "sticky", "creep", "wet"), 45), (WITH_PORTAL, 45)]
+)
 def test_few_of_1000_honest_round_trips_need_a_person(options, most):
     day = play(1000, 60, options)
     assert day.wrongs == []

@@ -177,4 +177,4 @@ async def test_the_alarm_of_a_truck_that_leaves_unread_stays_in_the_queue(queue,
 async def test_the_alarm_of_an_identified_truck_is_on_its_record_and_one_task(queue, story):
     assert not await queue.play(f"off {story} +60")
     assert [queue.ledger.open(mrn) for mrn in queue.mrns.values()] == [["reported"], []]
-    assert [*filter(None, queue.lane.alerts_beside.values())] == ["alarm"]
+    assert (queue.lane.open_alarms(), queue.lane.alerts_beside.get("1: unrecorded")) == (1, None)

@@ -4,23 +4,28 @@ import pytest
 
 from tests.border_day.faults.planted import BUGS, planted
 from tests.border_day.faults.simulation import play
-from tests.border_day.faults.story import shrink
-from tests.border_day.faults.story import with_ideal_devices as draw
+from tests.border_day.faults.story import poorly_equipped, shrink, well_equipped, with_ideal_devices
+from tests.border_day.faults.warned import warnings_for
 
-# `python -m tests.border_day.faults --bugs` prints these.
-FINDING_SEEDS = dict(zip(BUGS, (41, 282, 195, 176, 13, 139, 11, 8, 4, 3), strict=True))
+# `python -m tests.border_day.faults --lanes ideal --bugs` finds such seeds.
+FINDING_SEEDS = dict(zip(BUGS, (41, 7593, 195, 176, 13, 139, 11, 8, 4, 3), strict=True))
 # Each of these needs a rule of the lane that few other seeds reach.
 RARE_SEEDS = (32, 54, 95, 169, 198, 395, 513, 751, 930, 1055, 1070, 1338, 1543, 2229, 2246, 2409, 2545, 4797, 60289)
-RARE_SEEDS += (71163, 71225)
+RARE_SEEDS += (282, 71163, 71225)
 
 
-def failures(seeds):
+def failures(seeds, draw=with_ideal_devices):
     return {seed: violation for seed in seeds if (violation := play(draw(seed)).violation)}
 
 
 def test_a_few_seeds_hold():
     # Seed 8 is the first in which only an officer's hold keeps the barrier shut.
     assert failures(range(9)) == {}
+    assert failures(range(5), well_equipped) == {}
+
+
+def test_an_alarm_that_passes_a_poorly_equipped_lane_was_warned_of():
+    assert warnings_for(play(poorly_equipped(83))) == ["PORTAL_AT_DECK", "REQUIRED_PORTAL"]
 
 
 def test_the_seeds_that_find_the_planted_bugs_hold_without_them():
@@ -30,11 +35,11 @@ def test_the_seeds_that_find_the_planted_bugs_hold_without_them():
 @pytest.mark.parametrize("bug", BUGS)
 def test_a_planted_bug_is_found(bug):
     with planted(bug):
-        violation = play(draw(FINDING_SEEDS[bug])).violation
+        violation = play(with_ideal_devices(FINDING_SEEDS[bug])).violation
     assert violation.args[0] != "an exception"
 
 
 def test_a_failure_is_shrunk_to_its_cause():
     with planted(bug := "a lost answer counts as an opening"):
-        story = shrink(draw(FINDING_SEEDS[bug]), lambda story: play(story).violation)
+        story = shrink(with_ideal_devices(FINDING_SEEDS[bug]), lambda story: play(story).violation)
     assert [incident.what for incident in story.incidents] == ["lost answer"]

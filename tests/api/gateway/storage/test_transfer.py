@@ -855,6 +855,7 @@ def test_a_gateway_does_not_use_a_new_database_and_bucket_by_itself(remedy):
     assert is_paused()
 
 
+@quick
 @pytest.mark.parametrize("is_lost", [False, True])
 def test_a_hold_on_a_truck_returns_unless_its_lifting_has_survived(is_lost):
     with gateway() as one:
