@@ -312,10 +312,12 @@ class Simulation:
                 for truck in self.trucks:
                     if truck.has_passed:
                         truck.bad_news_heard_by.discard(road)
+            is_blocked = any(alert and alert.why == "not_left" for alert in road.alerts.values())
             for card in road.status["trucks"] if road.is_up else ():
+                is_waiting = (is_blocked or not card["in_lane"]) and card["action"] != "return"
                 if card["held"] and not any(truck.hold for truck in self.trucks):
                     self._order(road, card, "release")
-                elif not card["in_lane"] and "recall" in card.get("orders", ()) and card["action"] != "return":
+                elif is_waiting and "recall" in card.get("orders", ()):
                     self._order(road, card, "recall")
             is_shown = any(
                 card["in_lane"] and card["why"] in ("already_passed", "ambiguous", "objection")

@@ -12,6 +12,7 @@ FINDING_SEEDS = dict(zip(BUGS, (41, 7593, 195, 176, 13, 139, 11, 8, 4, 3), stric
 # Each of these needs a rule of the lane that few other seeds reach.
 RARE_SEEDS = (32, 54, 95, 169, 198, 395, 513, 751, 930, 1055, 1070, 1338, 1543, 2229, 2246, 2409, 2545, 4797, 60289)
 RARE_SEEDS += (282, 71163, 71225)
+RARE_EQUIPPED_SEEDS = (812, 1040, 1080)
 
 
 def failures(seeds, draw=with_ideal_devices):
@@ -30,6 +31,7 @@ def test_an_alarm_that_passes_a_poorly_equipped_lane_was_warned_of():
 
 def test_the_seeds_that_find_the_planted_bugs_hold_without_them():
     assert failures((*FINDING_SEEDS.values(), *RARE_SEEDS)) == {}
+    assert failures(RARE_EQUIPPED_SEEDS, well_equipped) == {}
 
 
 @pytest.mark.parametrize("bug", BUGS)

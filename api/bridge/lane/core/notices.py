@@ -15,7 +15,7 @@ reader has `required = true`, the lane signs no step and opens no barrier before
 - `alarm` becomes the finding `reported`, even if the truck backs out. No later `yes` removes it. Like `no`, it also
   counts if its plate is one character off, and is no other open movement's. If it fits no open movement, it stops the
   truck in the lane. Without a plate, it counts for each truck that may be in the lane, and for the next one if a
-  vehicle leaves unread.
+  vehicle leaves unread. It takes back an earlier `yes` with that truck's plate.
 - Silence is no yes. From `escort` 8 on, an officer can stand in for a silent system, or for one whose alarm has been
   answered or fits no open movement: `comity movement read MRN --lane TERMINAL --stands-in-for NAME`. That counts for
   ten minutes.
@@ -118,12 +118,20 @@ def _take_alarm(lane: LaneContext, alarm: Notice, plate: str, *, is_old: bool) -
     lane.log(f"{alarm.source}: alarm for {plate or 'a vehicle that it does not name'}")
     visits = [] if plate or is_old else _possible_subjects(lane, alarm)
     alarm.alarm_ms = alarms.note(lane, alarm.source, plate).heard_ms
+    _take_back_yes(lane, alarm, visits)
     if plate:
         alarm.heard_during = state.waiting.name if state.waiting and not is_old else ""
         add(lane, alarm)
     elif not is_old and _may_concern_next(lane):
         add(lane, replace(alarm, kind="next", subject=""))
     _add_for(lane, alarm, visits)
+
+
+def _take_back_yes(lane: LaneContext, alarm: Notice, visits: Collection[Visit]) -> None:
+    """An earlier yes with the plate of a truck that sets off an alarm may be another truck's, misread."""
+    for yes in [notice for notice in lane.state.notices if (notice.source, notice.what) == (alarm.source, YES)]:
+        if yes.kind == "plate" and (yes.subject == alarm.subject or any(each.concerns(yes.subject) for each in visits)):
+            lane.state.notices.remove(yes)
 
 
 def _may_concern_next(lane: LaneContext) -> bool:

@@ -155,6 +155,11 @@ class VisitTracker:
         if gone is None:
             return read.seen
         plate = read.as_reported(read.seen.vehicle)
+        is_alone = self._rules.zero_between_trucks and self._state.position is State.LEAVING
+        if is_alone and gone.concerns(
+            READING + plate
+        ):  # the entry signal holds the next truck, so this is a misreading
+            return LaneReadings()
         # If the lane was in doubt, any of the plates may be that truck's, until the next load is on the scale.
         is_known = gone.movement and gone.stop.why != Reason.AMBIGUOUS
         may_be_any = gone.outcome == "diverted" and self._state.position not in _ON_SCALE

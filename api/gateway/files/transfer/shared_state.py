@@ -11,6 +11,7 @@ from comity._api.gateway.files.storage.s3 import S3BlobStore
 # isort: split
 from comity._api.gateway.files.attachment_index import _TABLES, AttachmentIndex
 from comity._api.gateway.files.journals import Journals
+from comity._api.gateway.files.notices import _TABLES as _NOTICE_TABLES
 from comity._api.gateway.files.signed_records import SignedRecords
 from comity._api.gateway.files.signed_rows import ERASURES, HOLDS, SignedRow
 from comity._api.gateway.files.storage import settings
@@ -34,7 +35,7 @@ class SharedState(StateTables):
         self.server = PostgresDatabase(storage.database, storage.schema, storage.owner)
         self.database: Database = self.server
         if read_only and not self.server.has_tables():
-            self.database = SqliteDatabase(None, _EMPTY)
+            self.database = SqliteDatabase(None, _EMPTY + _NOTICE_TABLES)
         self.blobs = S3BlobStore(storage.bucket, self.database, pairs=not read_only)
         self.index = AttachmentIndex(self.database)
         self.holds, erasures = SignedRecords(self.database, HOLDS), SignedRecords(self.database, ERASURES)
