@@ -2,7 +2,8 @@
 
 ### Lists of tares
 
-A list has one tractor, trailer or container in each row. The headings may also be Russian, Kazakh or Chinese.
+A list has one tractor, trailer or container in each row, and is refused if a second column has plates. The headings may
+also be Russian, Kazakh or Chinese.
 
 | column | content |
 | --- | --- |
@@ -20,6 +21,7 @@ from __future__ import annotations
 import re
 from contextlib import suppress
 from dataclasses import dataclass, field
+from itertools import product
 from typing import Any
 
 from comity._api.documents.formats.codes import CodeTables
@@ -34,7 +36,7 @@ from comity._contracts.equipment.record import is_container
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.typed_plates import plate_doubt, typed_equipment
 from comity._contracts.payloads import SCHEMAS
-from comity._ledger.parsing.codes import normalise_code
+from comity._ledger.parsing.codes import LOOK_ALIKES, normalise_code
 
 _HEADINGS = {
     "plate": (
@@ -60,6 +62,14 @@ _HEADINGS = {
     "tag": ("tag", "radiotag", "rfid", "метка", "радиометка", "радиобелгі", "电子标签", "射频标签"),
     "type": ("type", "containertype", "тип", "типконтейнера", "түрі", "类型", "箱型"),
 }
+_TRACTOR_HEADINGS = ("tractor", "тягач", "тартқыш", "车号", "牵引车", "主车")
+# Russian tractors and trailers, and Uzbek and Kyrgyz vehicles. `typed_equipment` needs their country.
+_NEIGHBOURS_PLATE = re.compile(
+    r"[A-Z]\d{3}[A-Z]{2}\d{2,3}|[ABCEHKMOPTXY]{2}\d{6}|\d{2}(KG)?\d{3}[A-Z]{3}|\d{2}[A-Z]\d{3}[A-Z]{2}"
+)
+_MAX_PLATE_WORDS = 4
+# A model such as MAZ-5440 has the form of a fleet number, and only its heading tells them apart.
+_MODEL_HEADING = re.compile("make|model|марка|модел|品牌|型号|车型", re.IGNORECASE)
 _TYPES = {described.name: described.type for described in SCHEMAS["equipment.register"].fields}
 # The ledger takes more, but among hundreds of rows nobody sees that a zero is missing or doubled.
 _USUAL_TARES_G = range(1_000_000, 40_000_001)
@@ -96,10 +106,38 @@ def read_tare_list(data: bytes) -> list[ListedTare]:
     return listed
 
 
-def _listed(row: ListRow, names: Names) -> ListedTare:
-    for heading in filter(None, (row.headings.get(cell.column) for cell in row.unread)):
-        if _READER.column_of(heading.text):  # the tare could be that of tractor and trailer together
+def _refuse_second_vehicle(row: ListRow) -> None:
+    """The tare of such a row could be that of either vehicle, or of both together."""
+    own_plate = row.cells["plate"].text if "plate" in row.cells else ""
+    for cell in row.unread:
+        heading = row.headings.get(cell.column)
+        if heading is not None and _READER.column_of(heading.text):
             raise FormatError("malformed", Message("tare_list.two_columns"), where=heading.value.path)
+        title = heading.text if heading else ""
+        names_vehicle = _without_unit(title) in _TRACTOR_HEADINGS and not is_placeholder(cell.text)
+        has_plate = _has_plate(cell.text, may_be_model=bool(_MODEL_HEADING.search(title)))
+        if (names_vehicle or has_plate) and bare_text(cell.text) != bare_text(own_plate):
+            problem = Message("tare_list.second_plate", column=repr(title[:40]), got=repr(cell.text[:40]))
+            raise FormatError("malformed", problem, where=cell.value.path)
+
+
+def _has_plate(text: str, *, may_be_model: bool) -> bool:
+    """Return whether a cell has a plate or a container's number, alone or beside other words such as a make."""
+    words = re.split(r"[\s,;()]+", text[:80])
+    for start, length in product(range(len(words)), range(1, _MAX_PLATE_WORDS + 1)):
+        candidate = " ".join(words[start : start + length])
+        if _NEIGHBOURS_PLATE.fullmatch(bare_text(candidate).upper().translate(LOOK_ALIKES)):
+            return True
+        with suppress(IdentifierError):
+            subject = typed_equipment(candidate)
+            is_model = may_be_model and subject.startswith("fleet/")
+            if re.search("[0-9]", subject) and not is_model and not plate_doubt(subject):
+                return True
+    return False
+
+
+def _listed(row: ListRow, names: Names) -> ListedTare:
+    _refuse_second_vehicle(row)
     texts = {name: cell.text for name, cell in row.cells.items() if not is_placeholder(cell.text)}
     listed = ListedTare(row.number, texts.get("plate", "")[:80])
     is_struck = any((row.number, position) in row.sheet.struck for position in row.columns.values())

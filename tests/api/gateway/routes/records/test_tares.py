@@ -76,6 +76,32 @@ def test_a_tractor_and_its_trailer_cannot_share_a_row():
         read_tare_list("plate,trailer,tare\n新G12345,新G1234挂,15000\n".encode())
 
 
+@pytest.mark.parametrize(
+    ("text", "column"),
+    [
+        ("Tractor,Trailer,Tare\n640TAR18,12ABC18,15050", "Tractor"),
+        ("Тягач;Прицеп;Тара\n17;12ABC18;15050", "Тягач"),
+        ("Тягач;Тара, кг;Прицеп;Тара прицепа, кг\n640TAR18;8200;12ABC18;6850", "Тягач"),
+        ("车号,挂车号,皮重\n新G12345,新G1234挂,15920", "车号"),
+        ("plate,tare\n640TAR18,15050,KZ/12ABC18", ""),
+        *(
+            (f"Unit;Trailer;Tare\n{plate};12ABC18;15050", "Unit")
+            for plate in ("Volvo 640 TAR 18", "А 123 ВС 22", "01 123 ABC", "新G·12345", "BKT-0003", "CSQU3054383")
+        ),
+    ],
+)
+def test_a_second_column_of_plates_is_named_whatever_its_heading(text, column):
+    with pytest.raises(FormatError, match=f"the column '{column}'"):
+        read_tare_list(text.encode())
+
+
+def test_the_other_columns_of_a_fleets_list_are_no_plates():
+    headings = "No;Plate;Tare;Model;VIN;Owner;Weighed;Checked;Phone"
+    row = "1;640TAR18;8200;MAZ-5440;YV2RT40A8FB712345;新疆运输1队;12.05.2026;12-May-26;+7 701 123 45 67"
+    (listed,) = read_tare_list(f"{headings}\n{row}".encode())
+    assert listed.particulars == {"tare_g": 8_200_000}
+
+
 def test_each_officer_gets_the_step_that_the_ledger_takes():
     p = Border(8)
     second = colleague(p)
