@@ -5,6 +5,7 @@ import pytest
 from comity._contracts.queries.dwell import DAY_MS
 from comity._contracts.queries.figures.carriers import compare_carriers
 from comity._contracts.queries.figures.scales import compare_scales
+from comity._contracts.queries.figures.weighings import PLACES
 from tests.figures.trial import FOREVER_MS, Corridor, detection, ever_listed, with_error, with_loss
 
 
@@ -70,3 +71,43 @@ def test_two_carriers_get_their_totals_and_the_reason(trips):
     after = compare_carriers([with_loss(trip, 300) for trip in honest], 0, FOREVER_MS)[0]
     assert after.loss_g - before.loss_g == 300_000 * len(after.mrns)
     assert (after.reason, after.latest, after.worst) == ("too_few_carriers", None, None)
+
+
+def run_by(trips, carriers):
+    return [trip._replace(carrier=f"carrier-{number % carriers}") for number, trip in enumerate(trips[:400])]
+
+
+def robbed_before(trip, place):
+    robbed = with_loss(trip, 300 * (trip.carrier == "carrier-0"))
+    return trip._replace(**{later: getattr(robbed, later) for later in PLACES[PLACES.index(place) :]})
+
+
+@pytest.mark.parametrize("carriers", [1, 2])
+@pytest.mark.parametrize(("gate", "error"), [("exit-0", 0.003), ("entry-1", -0.003), ("exit-1", -0.01)])
+def test_a_pilot_with_few_carriers_names_a_wrong_gate(trips, carriers, gate, error):
+    trips = [with_error(trip, gate, error) for trip in run_by(trips, carriers)]
+    assert ever_listed(compare_scales, trips) == [gate]
+
+
+@pytest.mark.parametrize("carriers", range(1, 7))
+@pytest.mark.parametrize("place", ["exit", "entry", "arrival"])
+def test_one_thief_gets_no_sound_scale_blamed(trips, carriers, place):
+    assert ever_listed(compare_scales, [robbed_before(trip, place) for trip in run_by(trips, carriers)]) == []
+
+
+@pytest.mark.parametrize("carriers", [1, 2])
+@pytest.mark.parametrize("place", ["exit", "entry", "arrival"])
+def test_a_sound_gate_between_a_theft_and_a_wrong_gate_is_not_blamed_in_a_pilot(trips, carriers, place):
+    one_way = [trip for trip in trips if (trip.exit.scale, trip.entry.scale) == ("exit-0", "entry-0")]
+    robbed = [robbed_before(trip, place) for trip in run_by(one_way, carriers)]
+    for gate, error in (("exit-0", -0.006), ("entry-0", 0.006)):
+        assert ever_listed(compare_scales, [with_error(trip, gate, error) for trip in robbed]) in ([], [gate])
+
+
+def test_the_carrier_of_onions_from_a_yard_of_tomatoes_is_not_named(trips):
+    def varied(trip):
+        number = int(trip.carrier[-1])
+        trip = trip._replace(goods="0703", load=trip.load._replace(scale="greenhouse" if number < 4 else "field"))
+        return with_loss(trip, 150)._replace(goods="0702") if number < 3 else trip
+
+    assert ever_listed(compare_carriers, map(varied, run_by(trips, 8))) == []

@@ -3,22 +3,22 @@
 ### Carriers
 
 A trip's **loss** is its net mass at loading, less that at unloading. Its **excess** is the part beyond what at least
-three carriers usually lost on that UTC day, at those yards and with that chapter of the tariff. A carrier is **listed**
+three carriers usually lost on that UTC day, at those yards and with that heading of the tariff. A carrier is **listed**
 on a day if the mean excess or gain of its last 5 to 30 trips is beyond 40 kg plus three standard errors. With fewer
-carriers or trips, only its totals are given.
+carriers or trips, it is **not compared**. Read its mean loss then, because a heading's only carrier may be a thief.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import groupby
 from math import isqrt
 from operator import attrgetter
 from typing import NamedTuple
 
 from comity._contracts.queries.dwell import DAY_MS
-from comity._contracts.queries.figures.peers import TOO_FEW_CARRIERS, TOO_FEW_TRIPS, usual_value
+from comity._contracts.queries.figures.peers import TOO_FEW_CARRIERS, TOO_FEW_TRIPS, median, usual_value
 from comity._contracts.queries.figures.weighings import MILLION, WeighedTrip
 
 MIN_TRIPS = 5
@@ -78,12 +78,22 @@ def _day_of(trip: WeighedTrip) -> int:
 
 
 def _excesses_g(trips: Sequence[WeighedTrip]) -> dict[str, int]:
-    """Return, by MRN, the losses that yards and goods do not explain (median polish). Trips without peers drop out."""
+    """Return, by MRN, the losses that yards and goods do not explain. Trips without peers drop out."""
+    # Where a yard loads mostly one kind of goods, whichever is taken first absorbs the effect of both. That would give
+    # the yard's other goods a false excess, so only what remains in both orders counts.
+    yards_first = _median_polish_g(trips, _PEER_GROUPS)
+    goods_first = _median_polish_g(trips, _PEER_GROUPS[::-1])
+    return {mrn: median((0, excess_g, goods_first[mrn])) for mrn, excess_g in yards_first.items() if mrn in goods_first}
+
+
+def _median_polish_g(
+    trips: Sequence[WeighedTrip], peer_groups: tuple[Callable[[WeighedTrip], str], ...]
+) -> dict[str, int]:
     # A stated mass does not say which yard it is from.
     residuals = [
         (trip, trip.loss_g * MILLION // trip.loaded_g) for trip in trips if trip.load.scale and trip.arrival.scale
     ]
-    for group_of in _PEER_GROUPS * _POLISH_ROUNDS:
+    for group_of in peer_groups * _POLISH_ROUNDS:
         groups = defaultdict[str, list[tuple[WeighedTrip, int]]](list)
         for trip, loss_ppm in residuals:
             groups[group_of(trip)].append((trip, loss_ppm))

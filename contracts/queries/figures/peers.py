@@ -11,12 +11,12 @@ TOO_FEW_TRIPS = "too_few_trips"
 TOO_FEW_CARRIERS = "too_few_carriers"
 
 
-def usual_value(values: Iterable[tuple[str, int]]) -> int | None:
+def usual_value(values: Iterable[tuple[str, int]], min_carriers: int = MIN_CARRIERS) -> int | None:
     """Return the median of the carriers' medians, given carriers and values, or None if there are too few carriers."""
     by_carrier = defaultdict[str, list[int]](list)
     for carrier, value in values:
         by_carrier[carrier].append(value)
-    if len(by_carrier) < MIN_CARRIERS:
+    if len(by_carrier) < min_carriers:
         return None
     return median(map(median, by_carrier.values()))
 

@@ -4,8 +4,9 @@
 
 A loss stays for the rest of a trip, but a wrong scale differs from both the one before it and the one after it. Its
 **offset** is the lesser of these differences, as a share of the gross mass: the median over its last 60 trips, with one
-vote for each of at least three carriers. It is **listed** while that offset, and 38 of those trips, are beyond 0.15 %.
-Its own side then has a task, which ends by itself some 25 trips after a repair.
+vote for each carrier. It is **listed** while that offset, and 38 of those trips, are beyond 0.15 %. Its own side then
+has a task, which ends by itself some 25 trips after a repair. With fewer than three carriers, nobody outvotes a thief.
+So only gates are then compared, and must read above or below all three other weighings.
 """
 
 from __future__ import annotations
@@ -22,16 +23,21 @@ SCALE_TRIPS = 60
 DIFFERING_TRIPS = 38
 # A scale of class III may err by 60 kg in service, above 40 t.
 LIMIT_PPM = 1500
+_GATE_PLACES = (1, 2)  # among the four weighings of the loaded truck
 
 
 class ScaleSample(NamedTuple):
-    """How one scale differed from its neighbours on one trip, in millionths of the gross mass."""
+    """How one scale differed from its neighbours on one trip, in millionths of the gross mass.
+
+    `gate_offset_ppm` is how far a gate lay outside all the other weighings, which no loss explains. A yard has None.
+    """
 
     scale: str
     ended_ms: int
     mrn: str
     carrier: str
     offset_ppm: int
+    gate_offset_ppm: int | None = None
 
 
 class ScaleComparison(NamedTuple):
@@ -62,15 +68,23 @@ def scale_samples(trip: WeighedTrip) -> Iterator[ScaleSample]:
     goods_g = [trip.loaded_g, *(weighing.mass_g - trip.weigh_out.mass_g for weighing in weighings[1:])]
     for place, weighing in enumerate(weighings):
         expected_g = median((goods_g[place - 1], goods_g[place], goods_g[(place + 1) % len(weighings)]))
-        offset_ppm = (goods_g[place] - expected_g) * MILLION // weighing.mass_g
+        offset_ppm = _share_ppm(goods_g[place] - expected_g, weighing.mass_g)
         if place == 0 and offset_ppm > 0 and trip.weigh_in.scale == weighing.scale:
             # Goods that dry out look like a loading scale that reads high. Only the scale overstates the tare too.
             tare_ppm = (trip.weigh_in.mass_g - trip.weigh_out.mass_g) * MILLION // trip.weigh_in.mass_g
             offset_ppm = min(offset_ppm, max(0, tare_ppm))
+        gate_offset_ppm = None
+        if place in _GATE_PLACES:
+            others_g = goods_g[:place] + goods_g[place + 1 :]
+            nearest_g = median((min(others_g), goods_g[place], max(others_g)))
+            gate_offset_ppm = _share_ppm(goods_g[place] - nearest_g, weighing.mass_g)
         if weighing.scale and scales.count(weighing.scale) == 1:  # a scale is no check on itself
-            # The bound keeps an absurd mass from overflowing an index.
-            offset_ppm = max(-MILLION, min(MILLION, offset_ppm))
-            yield ScaleSample(weighing.scale, trip.ended_ms, trip.mrn, trip.carrier, offset_ppm)
+            yield ScaleSample(weighing.scale, trip.ended_ms, trip.mrn, trip.carrier, offset_ppm, gate_offset_ppm)
+
+
+def _share_ppm(difference_g: int, mass_g: int) -> int:
+    # The bound keeps an absurd mass from overflowing an index.
+    return max(-MILLION, min(MILLION, difference_g * MILLION // mass_g))
 
 
 def compare_scale(samples: Sequence[ScaleSample]) -> ScaleComparison:
@@ -78,10 +92,14 @@ def compare_scale(samples: Sequence[ScaleSample]) -> ScaleComparison:
     mrns = tuple(sample.mrn for sample in samples)
     if len(samples) < SCALE_TRIPS:
         return ScaleComparison(None, False, TOO_FEW_TRIPS, mrns)
-    offset_ppm = usual_value((sample.carrier, sample.offset_ppm) for sample in samples)
+    votes = [(sample.carrier, sample.offset_ppm) for sample in samples]
+    offset_ppm = usual_value(votes)
     if offset_ppm is None:
+        votes = [(sample.carrier, sample.gate_offset_ppm) for sample in samples if sample.gate_offset_ppm is not None]
+        offset_ppm = usual_value(votes, min_carriers=1)
+    if offset_ppm is None or len(votes) < DIFFERING_TRIPS:
         return ScaleComparison(None, False, TOO_FEW_CARRIERS, mrns)
-    differing = sum(_direction(sample.offset_ppm) == _direction(offset_ppm) for sample in samples)
+    differing = sum(_direction(vote_ppm) == _direction(offset_ppm) for _, vote_ppm in votes)
     return ScaleComparison(offset_ppm, abs(offset_ppm) > LIMIT_PPM and differing >= DIFFERING_TRIPS, "", mrns)
 
 

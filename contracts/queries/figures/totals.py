@@ -8,7 +8,8 @@ A record adds amounts to groups. A group is a tuple of texts, whose first names 
     traffic     exit post, entry post, departure, quarter of an hour      trucks, grams
     causes      the same, then lane and cause, or empty for all           the same, and trucks that needed a person
     lanes       as `causes`, with one of the `LANE_COUNTS` as the cause   as `causes`
-    scales      lane, time (the latest first), MRN, carrier               1, a million plus the offset
+    scales      lane, time (the latest first), MRN, carrier               1, a million plus the offset, and both
+                                                                          again for a gate's offset, or zeros
     vehicles    the fields of a `VehicleEntry`                            1
     carried     UCR, post                                                 movements
     trade       post (empty for all), flow, month, heading, home, partner `TradeSums`
@@ -55,12 +56,15 @@ def scale_totals(record: Movement) -> Iterator[Total]:
         return
     for sample in scale_samples(trip):
         group = (SCALES, sample.scale, descending_time_key(sample.ended_ms), sample.mrn, sample.carrier)
-        yield Total(group, (1, MILLION + sample.offset_ppm))  # amounts are unsigned
+        of_gate = (0, 0) if sample.gate_offset_ppm is None else (1, MILLION + sample.gate_offset_ppm)
+        yield Total(group, (1, MILLION + sample.offset_ppm, *of_gate))  # amounts are unsigned
 
 
 def scale_sample_of(group: Sequence[str], amounts: Sequence[int]) -> ScaleSample:
     _, scale, time, mrn, carrier = group
-    return ScaleSample(scale, END_OF_TIME_MS - int(time), mrn, carrier, amounts[1] - MILLION)
+    is_gate = any(amounts[2:])  # a validator of release 0.8.0 sends only two amounts
+    gate_offset_ppm = amounts[3] - MILLION if is_gate else None
+    return ScaleSample(scale, END_OF_TIME_MS - int(time), mrn, carrier, amounts[1] - MILLION, gate_offset_ppm)
 
 
 def vehicle_entry_of(group: Sequence[str]) -> VehicleEntry:

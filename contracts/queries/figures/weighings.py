@@ -9,7 +9,7 @@ weighings differ by over 1.5 t. Only lanes count as scales.
 **A listing is a reason to look.** It changes no verdict and stops no truck, and only customs and auditors see it. The
 limits were tested on assumed noise, not on real weighings. The method cannot tell theft from spillage. It misses
 occasional theft, a scale rigged for one carrier, and neighbouring scales that err alike. A loss that all carriers share
-lists none of them, but may list a yard's scale.
+lists none of them, but may list a yard's scale. Where all loads dry out, an exit scale that reads 0.3 % high is missed.
 """
 
 from __future__ import annotations
@@ -23,13 +23,12 @@ from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.rules.order import started_ms
 from comity._contracts.escort.timeline import PLANNED, Reading
-from comity._contracts.queries.figures.trade import SEVERAL
+from comity._contracts.queries.figures.trade import HEADING_DIGITS, SEVERAL
 
 PLACES = ("weigh_in", "load", "exit", "entry", "arrival", "weigh_out")
 MILLION = 1_000_000
 # More than fuel and snow explain, and less than a container weighs.
 _MAX_TARE_CHANGE_G = 1_500_000
-_CHAPTER_DIGITS = 2
 _PLACE_OF_EVENT = {"load": "load", "offer": "exit", "accept": "entry", "unload": "arrival"}
 _PLACE_OF_STEP = {"reach_border": "exit", "offer": "exit", "accept": "entry", "arrive": "arrival"}
 _AMENDMENTS_OF_MASS = frozenset(("vehicle", "trailer", "containers", "declarations", "goods_g", "removed_g"))
@@ -46,7 +45,7 @@ class WeighedTrip(NamedTuple):
 
     mrn: str
     carrier: str
-    goods: str  # the chapters of the tariff
+    goods: str  # the headings of the tariff
     weigh_in: Weighing
     load: Weighing
     exit: Weighing
@@ -137,6 +136,6 @@ def weighed_trips(movements: Iterable[Movement], declarations: Mapping[str, Decl
     for record in movements:
         if (trip := weighed_trip(record)) is not None:
             contents = [declarations[ucr].content for ucr, _ in record.plan.declarations]
-            chapters = {chapter for content in contents for chapter in net_masses(content, _CHAPTER_DIGITS, SEVERAL)}
-            trips.append(trip._replace(goods=" ".join(sorted(chapters))))
+            headings = {heading for content in contents for heading in net_masses(content, HEADING_DIGITS, SEVERAL)}
+            trips.append(trip._replace(goods=" ".join(sorted(headings))))
     return trips

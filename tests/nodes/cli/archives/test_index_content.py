@@ -17,7 +17,7 @@ from comity._contracts.queries.archive_index.index import CONTENT_VERSION, Archi
 from comity._ledger.archive.checked_store import CheckedStore
 from tests.api.tables.log_support import archive
 
-DIGESTS = {1: "c94b47cac31b7c3e", 2: "5137c8563e17eb5d"}
+DIGESTS = {1: "c94b47cac31b7c3e", 2: "5137c8563e17eb5d", 3: "c538deed463199d4"}
 # The other tables are marshalled, which can give different bytes for equal values.
 RAW = (rows.STATE, rows.PASSAGE, rows.TALLY, rows.FIRST_ENTRY, rows.TERMS, rows.MENTIONS, rows.FRAGMENTS)
 
