@@ -46,7 +46,8 @@ class RecordObserver(Protocol):
     """Sees each reviewed record once, in no particular order, and only if the audit found no fault."""
 
     def add_movement(self, record: Movement, summary: MovementSummary, declarations: Sequence[Declaration]) -> None: ...
-    def add_declaration(self, record: Declaration) -> None: ...
+    def add_declaration(self, record: Declaration, opening: Declaration | None = None) -> None:
+        """`opening` is the record as the period found it, if it is older than the period."""
 
 
 class MovementReviewer:
@@ -58,6 +59,7 @@ class MovementReviewer:
         self._overdue: set[str] = set()
         self._changed: set[str] = set()
         self._opening_g = Counter[str]()
+        self._opening_declarations: dict[str, bytes] = {}
         self._opening_faults: dict[str, frozenset[Remark]] = {}  # of the declarations and documents that changed
 
     def before_period(self, changes: Mapping[str, bytes | None]) -> None:
@@ -80,6 +82,8 @@ class MovementReviewer:
                     self._opening_g.update(_loaded_g(summarise(decode_movement(raw))))
             elif key.startswith(SUPPORTING_PREFIXES) and key not in self._opening_faults:
                 self._opening_faults[key] = faults_of(state, key)
+                if self._observer is not None and key.startswith(_DECLARATION_PREFIX) and (raw := state.get(key)):
+                    self._opening_declarations[key] = raw
 
     def of_period(self, state: AuditState) -> Review:
         self.verified()
@@ -89,7 +93,9 @@ class MovementReviewer:
         if self._observer is not None:
             for key in self._opening_faults:
                 if key.startswith(_DECLARATION_PREFIX) and (raw := state.get(key)):
-                    self._observer.add_declaration(decode_declaration(raw))
+                    opening_raw = self._opening_declarations.get(key)
+                    opening = None if opening_raw is None else decode_declaration(opening_raw)
+                    self._observer.add_declaration(decode_declaration(raw), opening)
         return _review(state, filter(None, map(state.get, self._changed)), self._opening_g, self._observer)
 
 

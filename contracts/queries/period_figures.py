@@ -45,6 +45,7 @@ class PeriodFigures:
         self.trade_g = Counter[tuple[str, str]]()  # by heading and exporting side
         self.trade_ucrs: dict[tuple[str, str], list[str]] = defaultdict(list)
         self.mrns_by_lane: dict[str, list[str]] = defaultdict(list)
+        self.countries: dict[str, str] = {}  # by authority
         self.has_old_records = False  # from before `escort` 4, which keep too little to give all their intervals
         self._waivers_ms = waivers_ms
         self._traffic: list[Traffic] = []

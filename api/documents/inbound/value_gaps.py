@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.attachments.opening import Fetch, open_sealed
 from comity._api.documents.inbound.comparison import has_sealed_values, value_totals
+from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.comparison import compare, six_digit_codes
 from comity._contracts.declaration.record import Declaration
@@ -40,10 +41,28 @@ class ValueGap(NamedTuple):
     exported: int
     imported: int
     import_numbers: tuple[str, ...] = ()
+    delivery_terms: str = ""  # of the export
 
     @property
     def difference(self) -> int:
         return self.imported - self.exported
+
+
+class CurrencyPair(NamedTuple):
+    """Both sides' totals by currency, for a declaration whose values are not all in one currency."""
+
+    subject: str
+    exported: Mapping[str, int]
+    imported: Mapping[str, int]
+    import_numbers: tuple[str, ...]
+    delivery_terms: str
+
+    @property
+    def rate(self) -> Fraction | None:
+        """The units of the import's currency for one of the export's, at which the values would be equal."""
+        if len(self.exported) > 1 or len(self.imported) > 1 or not any(self.exported.values()):
+            return None
+        return _whole_units(self.imported) / _whole_units(self.exported)
 
 
 class ValueComparison:
@@ -55,26 +74,38 @@ class ValueComparison:
         self._gaps: list[ValueGap] = []
         self._exported = Counter[tuple[str, str]]()  # by heading and currency
         self._imported = Counter[tuple[str, str]]()
+        self._pairs: list[CurrencyPair] = []
+        self._repeated: list[ValueGap] = []
+        self.growth = Counter[str]()  # by currency: what the period has added to the gaps that it repeats
         self.compared = 0
         self.not_compared: dict[str, list[str]] = defaultdict(list)  # UCRs by reason
 
-    def add(self, record: Declaration) -> None:
+    def add(self, record: Declaration, opening: Declaration | None = None) -> None:
+        """`opening` is the record as the period found it. What it lacked then is in an earlier period's total."""
         lines = trade_lines(record)
         if not lines or (lines[0].flow == TRANSIT and not record.imports):
             return
-        if reason := self._compare(record):
+        if reason := self._compare(record, opening):
             self.not_compared[reason].append(record.ucr)
 
     def by_declaration(self) -> list[ValueGap]:
-        """Return the gaps beyond the allowances, the largest of each currency first."""
+        """Return the gaps beyond the allowances, except repeated ones, the largest of each currency first."""
         return sorted(self._gaps, key=_rank)
 
+    def repeated(self) -> list[ValueGap]:
+        """Return the lower values that were lower before the period too."""
+        return sorted(self._repeated, key=_rank)
+
+    def by_rate(self) -> list[CurrencyPair]:
+        """Return the values in different currencies, the lowest rate of each pair of currencies first."""
+        return sorted(self._pairs, key=_rank_by_rate)
+
     def by_goods(self) -> list[ValueGap]:
-        """Add up those gaps by heading. In a total of all declarations, the others' freight would hide them."""
+        """Add up the lower values by heading. In a total with higher ones, freight would hide them."""
         groups = self._exported.keys() | self._imported.keys()
         return sorted((ValueGap(*group, self._exported[group], self._imported[group]) for group in groups), key=_rank)
 
-    def _compare(self, record: Declaration) -> str | None:
+    def _compare(self, record: Declaration, opening: Declaration | None) -> str | None:
         """Count a declaration's values, or return one of `REASONS`."""
         imports = {found.number: found.figures_payload() or {} for found in record.imports if found.state != CANCELLED}
         if not imports:
@@ -90,20 +121,40 @@ class ValueComparison:
         imported = value_totals(figures)
         if not exported or not imported:
             return "sealed" if any(map(has_sealed_values, (export, *figures))) else "not_stated"
+        terms = _delivery_terms(export)
+        is_partial = _is_partial(record, export, figures)
         if len(exported.keys() | imported.keys()) > 1:
+            if is_partial and len(exported) == 1:
+                exported = Counter({code: _least_value(record, export, total) for code, total in exported.items()})
+                if not exported.total():
+                    return "partial"
+            self._pairs.append(CurrencyPair(record.ucr, exported, imported, tuple(imports), terms))
             return "other_currency"
         (currency,) = exported
-        gap = ValueGap(record.ucr, currency, exported[currency], imported[currency], tuple(imports))
-        if _is_partial(record, export, figures):
+        gap = ValueGap(record.ucr, currency, exported[currency], imported[currency], tuple(imports), terms)
+        if is_partial:
             # Otherwise an importer could hide any gap by also stating a little less mass.
             gap = gap._replace(exported=_least_value(record, export, gap.exported))
             if 100 * gap.difference >= -LOWER_PERCENT * gap.exported:
                 return "partial"
-        if not -LOWER_PERCENT * gap.exported <= 100 * gap.difference <= HIGHER_PERCENT * gap.exported:
+        if 100 * gap.difference > HIGHER_PERCENT * gap.exported:
             self._gaps.append(gap)
-            self._add_goods(gap, export, figures)
+        elif 100 * gap.difference < -LOWER_PERCENT * gap.exported:
+            if counted := self._earlier_shortfall(opening, currency):
+                self._repeated.append(gap)
+                self.growth[currency] += max(0, -gap.difference - counted)
+            else:
+                self._gaps.append(gap)
+                self._add_goods(gap, export, figures)
         self.compared += 1
         return None
+
+    def _earlier_shortfall(self, opening: Declaration | None, currency: str) -> int:
+        if opening is None:
+            return 0
+        earlier = ValueComparison(self._fetch, self._keys)
+        earlier.add(opening)
+        return sum(max(0, -gap.difference) for gap in earlier.by_declaration() if gap.currency == currency)
 
     def _open(self, ucr: str, signed: _Declared, is_import: bool) -> _Declared:
         # An envelope that holds only names is not needed.
@@ -157,3 +208,17 @@ def _least_value(record: Declaration, export: _Declared, total: int) -> int:
 
 def _rank(gap: ValueGap) -> tuple[str, int, str]:
     return gap.currency, -abs(gap.difference), gap.subject
+
+
+def _rank_by_rate(pair: CurrencyPair) -> tuple[list[str], list[str], Fraction, str]:
+    return sorted(pair.exported), sorted(pair.imported), pair.rate or Fraction(0), pair.subject
+
+
+def _whole_units(totals: Mapping[str, int]) -> Fraction:
+    ((currency, amount),) = totals.items()
+    return Fraction(amount, 10 ** MINOR_UNIT_DIGITS.get(currency, USUAL_MINOR_UNIT_DIGITS))
+
+
+def _delivery_terms(export: _Declared) -> str:
+    terms = export.get("delivery_terms", {})
+    return " ".join(terms[name] for name in ("code", "place") if name in terms)

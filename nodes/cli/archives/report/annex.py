@@ -3,13 +3,22 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
+from xml.etree.ElementTree import Element
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.certificates.translations import money
-from comity._api.documents.inbound.value_gaps import HIGHER_PERCENT, LOWER_PERCENT, REASONS, ValueComparison, ValueGap
+from comity._api.documents.inbound.value_gaps import (
+    HIGHER_PERCENT,
+    LOWER_PERCENT,
+    REASONS,
+    CurrencyPair,
+    ValueComparison,
+    ValueGap,
+)
 from comity._api.gateway.files.storage.file_format import decode_stored
+from comity._api.messages.formatting import decimal
 from comity._nodes.cli.archives.coverage import Coverage
 from comity._nodes.cli.archives.report import markup
 from comity._nodes.cli.archives.report.markup import Texts, add_section, add_table, add_text
@@ -17,6 +26,7 @@ from comity._nodes.cli.archives.tables import given_files
 from comity._nodes.cli.keys import read_pem
 
 _STORED_FILE = "??/" + "[0-9a-f]" * 64
+_RATE_DIGITS = 4  # significant ones
 
 
 def prepare_comparison(key_paths: Sequence[Path], attachments: Sequence[Path]) -> ValueComparison:
@@ -46,22 +56,68 @@ def annex_page(values: ValueComparison, origin: str, coverage: Coverage, languag
     add_text(body, "p", say("annex.about", lower=LOWER_PERCENT, higher=HIGHER_PERCENT))
     gaps = values.by_declaration()
     uncompared = {say(f"uncompared.{reason}"): values.not_compared[reason] for reason in REASONS}
-    counts = {say("annex.compared"): values.compared, say("annex.listed"): len(gaps)}
+    counts = {say("annex.compared"): values.compared, say("annex.listed"): len(gaps) + len(values.repeated())}
     counts |= {label: len(ucrs) for label, ucrs in uncompared.items()}
     add_table(body, (), [[(label, ""), (say.number(count), "number")] for label, count in counts.items()])
     shortfalls = Counter[str]()
     for gap in gaps:
         shortfalls[gap.currency] += max(0, -gap.difference)
-    for currency, amount in shortfalls.items():
-        add_text(body, "h3", say("annex.shortfall", amount=money({"amount": amount, "currency": currency}, language)))
+    for currency, amount in (+shortfalls).items():
+        add_text(body, "h3", say("annex.shortfall", amount=_money(say, {currency: amount})))
     for label, ucrs in uncompared.items():
         markup.add_subjects(body, say, label, ucrs)
-    titles = say("annex.exported"), say("annex.imported"), say("annex.difference"), "%"
     rows = [[(say.heading(gap.subject), ""), *_amounts(say, gap)] for gap in values.by_goods()]
-    add_table(add_section(body, "goods", say("annex.by_goods")), (say("tariff_heading"), *titles), rows)
-    rows = [[(" ".join((gap.subject, *gap.import_numbers)), "code"), *_amounts(say, gap)] for gap in gaps]
-    add_table(add_section(body, "gaps", say("annex.by_declaration")), (say("annex.declarations"), *titles), rows)
+    add_table(add_section(body, "goods", say("annex.by_goods")), (say("tariff_heading"), *_amount_titles(say)), rows)
+    _add_gaps(add_section(body, "gaps", say("annex.by_declaration")), say, [gap for gap in gaps if gap.difference < 0])
+    if repeated := values.repeated():
+        section = add_section(body, "repeated", say("annex.repeated"))
+        if growth := +values.growth:
+            add_text(section, "h3", say("annex.growth", amount=_money(say, growth)))
+        _add_gaps(section, say, repeated)
+    if pairs := values.by_rate():
+        _add_pairs(add_section(body, "currencies", say("annex.currencies")), say, pairs)
+    if higher := [gap for gap in gaps if gap.difference > 0]:
+        _add_gaps(add_section(body, "higher", say("annex.higher")), say, higher)
     return markup.page_bytes(page)
+
+
+def _add_gaps(section: Element, say: Texts, gaps: Sequence[ValueGap]) -> None:
+    rows = [_declaration_row(gap, _amounts(say, gap)) for gap in gaps]
+    add_table(section, (say("annex.declarations"), *_amount_titles(say), say("annex.terms")), rows)
+
+
+def _add_pairs(section: Element, say: Texts, pairs: Sequence[CurrencyPair]) -> None:
+    add_text(section, "p", say("annex.currencies_about"), kind="soft")
+    rows = []
+    for pair in pairs:
+        figures = _money(say, pair.exported), _money(say, pair.imported), _rate(say, pair)
+        rows.append(_declaration_row(pair, [(text, "number") for text in figures]))
+    titles = say("annex.exported"), say("annex.imported"), say("annex.rate")
+    add_table(section, (say("annex.declarations"), *titles, say("annex.terms")), rows)
+
+
+def _declaration_row(values: ValueGap | CurrencyPair, figures: Sequence[tuple[str, str]]) -> list[tuple[str, str]]:
+    return [(" ".join((values.subject, *values.import_numbers)), "code"), *figures, (values.delivery_terms or "—", "")]
+
+
+def _money(say: Texts, totals: Mapping[str, int]) -> str:
+    return " + ".join(money({"amount": totals[code], "currency": code}, say.language) for code in sorted(totals))
+
+
+def _rate(say: Texts, pair: CurrencyPair) -> str:
+    rate = pair.rate
+    if rate is None:
+        return "—"
+    decimals = 0
+    while 0 < rate * 10**decimals < 10 ** (_RATE_DIGITS - 1):
+        decimals += 1
+    (export_currency,) = pair.exported
+    (import_currency,) = pair.imported
+    return f"1 {export_currency} = {decimal(round(rate * 10**decimals), decimals, say.language)} {import_currency}"
+
+
+def _amount_titles(say: Texts) -> tuple[str, ...]:
+    return say("annex.exported"), say("annex.imported"), say("annex.difference"), "%"
 
 
 def _amounts(say: Texts, gap: ValueGap) -> list[tuple[str, str]]:

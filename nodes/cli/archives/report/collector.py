@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -19,6 +20,7 @@ from comity._ledger.archive.entries import read_entries
 from comity._ledger.audit.report import AuditReport
 from comity._ledger.errors import LedgerError
 from comity._ledger.tlog.checkpoint import Checkpoint
+from comity._ledger.tlog.entry import Genesis
 
 if TYPE_CHECKING:
     from comity._api.documents.inbound.value_gaps import ValueComparison
@@ -35,18 +37,20 @@ class ReportCollector:
     def add_movement(self, record: Movement, summary: MovementSummary, declarations: Sequence[Declaration]) -> None:
         self.figures.add_movement(record, summary, declarations)
 
-    def add_declaration(self, record: Declaration) -> None:
+    def add_declaration(self, record: Declaration, opening: Declaration | None = None) -> None:
         self.figures.add_declaration(record)
         if self._values is not None:
-            self._values.add(record)
+            self._values.add(record, opening)
 
     def finish(self, directory: Path, report: AuditReport) -> None:
         """Limit the statistics to the period, and give them exact durations."""
         if not report.holds or report.origin is None or report.root is None:
             return
+        checkpoint = Checkpoint(report.origin, report.size, report.root)
+        self.figures.countries = _countries(directory, checkpoint)
         measured = self.figures.measured
         if self.figures.has_old_records and report.period is None:
-            measured = _measure_again(directory, Checkpoint(report.origin, report.size, report.root))
+            measured = _measure_again(directory, checkpoint)
         elif report.before or (report.period and report.period.first):
             # The audit has not read the earlier waivers.
             measured = [found for found in measured if found.interval not in ("waiver", BORDER_WAIVED)]
@@ -54,6 +58,14 @@ class ReportCollector:
         statistics.first_ms = self.figures.from_ms
         statistics.replace_times(measured)
         statistics.days = {day: counts for day, counts in statistics.days.items() if day >= day_of(statistics.first_ms)}
+
+
+def _countries(directory: Path, checkpoint: Checkpoint) -> dict[str, str]:
+    """Return each authority's country. The audit of a period does not observe the genesis record."""
+    with suppress(LedgerError):  # if the archive has changed since it was audited, the page shows the ids
+        genesis = Genesis.decode(next(read_entries(directory, checkpoint)))
+        return {authority.name: authority.country for authority in genesis.authorities}
+    return {}
 
 
 def _measure_again(directory: Path, checkpoint: Checkpoint) -> list[Measurement]:

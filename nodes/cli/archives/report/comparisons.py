@@ -5,7 +5,7 @@ from __future__ import annotations
 from xml.etree.ElementTree import Element
 
 from comity._contracts.queries.dwell import day_of
-from comity._contracts.queries.figures.carriers import CarrierResult
+from comity._contracts.queries.figures.carriers import MIN_TRIPS, CarrierResult
 from comity._contracts.queries.figures.scales import LIMIT_PPM, SCALE_TRIPS, ScaleResult
 from comity._contracts.queries.figures.weighings import MILLION
 from comity._contracts.queries.period_figures import PeriodFigures
@@ -22,10 +22,21 @@ def scale_listing(say: Texts, result: ScaleResult) -> str:
 
 def carrier_listing(say: Texts, result: CarrierResult) -> str:
     if result.worst is None:
-        return say(f"comparison.{result.reason or 'usual'}")
+        return _unlisted_carrier(say, result)
     excess_g = result.worst.mean_excess_g
     mass = say.mass(abs(excess_g))
     return _dated(say, result, say("loses_more", mass=mass) if excess_g > 0 else say("loses_less", mass=mass))
+
+
+def _unlisted_carrier(say: Texts, result: CarrierResult) -> str:
+    """Give the mean loss of the trips that were not compared, because a theft on those lists nobody."""
+    if result.reason:
+        mass = say.mass(result.loss_g // len(result.mrns))
+        return say("carrier_not_compared", reason=say(f"comparison.{result.reason}"), mass=mass)
+    if other_trips := len(result.mrns) - result.compared_trips:
+        other_loss_g = result.loss_g - result.usual_loss_g - result.excess_g
+        return say("carrier_partly_compared", mass=say.mass(other_loss_g // other_trips))
+    return say("comparison.usual")
 
 
 def _dated(say: Texts, result: ScaleResult | CarrierResult, text: str) -> str:
@@ -39,6 +50,9 @@ def add_scales(body: Element, say: Texts, figures: PeriodFigures) -> None:
     section = add_section(body, "scales", say("scales"))
     if not figures.scales:
         add_text(section, "p", say("no_weighings"), kind="soft")
+        return
+    if (most := max(result.trips for result in figures.scales)) < SCALE_TRIPS:
+        add_text(section, "p", say("too_few_trips", needed=SCALE_TRIPS, most=most), kind="soft")
         return
     rows = []
     for result in sorted(figures.scales, key=lambda result: result.worst is None):
@@ -58,6 +72,9 @@ def add_carriers(body: Element, say: Texts, figures: PeriodFigures) -> None:
     section = add_section(body, "carriers", say("carriers"))
     if not figures.carriers:
         add_text(section, "p", say("no_weighings"), kind="soft")
+        return
+    if (most := max(len(result.mrns) for result in figures.carriers)) < MIN_TRIPS:
+        add_text(section, "p", say("too_few_trips", needed=MIN_TRIPS, most=most), kind="soft")
         return
     rows = [
         [

@@ -7,6 +7,7 @@ from collections import Counter, defaultdict
 from collections.abc import Sequence
 from xml.etree.ElementTree import Element
 
+from comity._api.messages.formatting import word
 from comity._contracts.queries.dwell import day_number, day_of
 from comity._contracts.queries.period_figures import PeriodFigures, ReportedCrossing
 from comity._ledger.audit.review import Review
@@ -18,10 +19,17 @@ _MAX_HEADINGS = 10
 _MAX_LISTED_DAYS = 31
 
 
+def _country(say: Texts, figures: PeriodFigures, authority: str) -> str:
+    """Name an authority's country, unless that would not tell it from another authority."""
+    code = figures.countries.get(authority, "")
+    return word(say.language, "country", code) if list(figures.countries.values()).count(code) == 1 else authority
+
+
 def add_traffic(body: Element, say: Texts, figures: PeriodFigures) -> None:
     days: dict[int, dict[str, int]] = defaultdict(dict)
     for row in figures.traffic["figures"]:
-        days[day_number(datetime.date.fromisoformat(row["day"]))][row["departure"]] = row["mass_g"]
+        country = _country(say, figures, row["departure"])
+        days[day_number(datetime.date.fromisoformat(row["day"]))][country] = row["mass_g"]
     if days:
         add_daily_bars(add_section(body, "traffic", say("traffic")), say, days, say("by_departure"), say.tonnes)
 
@@ -47,13 +55,17 @@ def add_lanes(body: Element, say: Texts, figures: PeriodFigures) -> None:
 
 def add_trade(body: Element, say: Texts, figures: PeriodFigures) -> None:
     largest = sorted(figures.trade_g.items(), key=lambda item: (-item[1], item[0]))[:_MAX_HEADINGS]
-    rows = [[(say.heading(code), ""), (home, ""), (say.tonnes(mass_g), "number")] for (code, home), mass_g in largest]
+    rows = [
+        [(say.heading(code), ""), (_country(say, figures, home), ""), (say.tonnes(mass_g), "number")]
+        for (code, home), mass_g in largest
+    ]
     if rows:
         section = add_section(body, "trade", say("trade"))
         add_table(section, (say("tariff_heading"), say("exporter"), say("net_mass")), rows)
         add_text(section, "p", say("trade_about", mass=say.tonnes(figures.trade_g.total())), kind="soft")
         for (code, home), _ in largest:
-            markup.add_subjects(section, say, f"{say.heading(code)}, {home}", figures.trade_ucrs[code, home])
+            title = f"{say.heading(code)}, {_country(say, figures, home)}"
+            markup.add_subjects(section, say, title, figures.trade_ucrs[code, home])
 
 
 def add_crossings(body: Element, say: Texts, figures: PeriodFigures, review: Review) -> None:

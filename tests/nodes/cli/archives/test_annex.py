@@ -53,9 +53,10 @@ def test_each_declaration_is_compared_or_counted_with_its_reason(trade):
     assert counts(body) == [4, 3, 1, 1, 1, 1, 1]
     assert [found.text for found in body.findall("details/div/p")] == [cancelled, partial, lost, bare, in_yuan]
     gaps = [(row[0].split()[0], row[3]) for row in rows_of(part(body, "gaps"))]
-    assert gaps == [(mixed, "-8,000.00 USD"), (trade.undervalued, "-600.00 USD"), (dearer, "10.00 USD")]
+    assert gaps == [(mixed, "-8,000.00 USD"), (trade.undervalued, "-600.00 USD")]
+    assert [(row[0].split()[0], row[3]) for row in rows_of(part(body, "higher"))] == [(dearer, "10.00 USD")]
     by_goods = [(row[0], row[3]) for row in rows_of(part(body, "goods"))]
-    assert by_goods == [("0202", "-8,000.00 USD"), ("8433", "-590.00 USD")]
+    assert by_goods == [("0202", "-8,000.00 USD"), ("8433", "-600.00 USD")]
     assert "lack 8,600.00 USD" in body.findtext("h3")
     assert (trade.folder / "annex").stat().st_mode & 0o077 == 0
 
@@ -135,3 +136,36 @@ def test_less_mass_hides_no_gap_if_the_export_states_only_its_whole_net_mass(tra
     trade.imported(lighter, item(5000, 19))
     gaps = [(row[0].split()[0], row[3]) for row in rows_of(part(annex(trade, *trade.opening), "gaps"))]
     assert gaps == [(trade.undervalued, "-600.00 USD"), (lighter, "-140.00 USD")]
+
+
+def test_values_in_different_currencies_are_listed_by_the_rate_that_they_imply(trade):
+    for imported in (
+        [item(710_000_00, currency="CNY")],
+        [item(15_000_000, currency="JPY")],
+        [item(10_000_00, currency="CNY")],
+        [item(360_000_00, 10, currency="CNY")],
+        [item(100, 10, currency="CNY"), item(200, 10)],
+    ):
+        trade.imported(trade.exported(item(100_000_00), delivery_terms={"code": "FCA", "place": "Semey"}), *imported)
+    assert [row[1:] for row in rows_of(part(annex(trade, *trade.opening), "currencies"))] == [
+        ["100,000.00 USD", "10,000.00 CNY", "1 USD = 0.1 CNY", "FCA Semey"],
+        ["100,000.00 USD", "710,000.00 CNY", "1 USD = 7.1 CNY", "FCA Semey"],
+        ["50,000.00 USD", "360,000.00 CNY", "1 USD = 7.2 CNY", "FCA Semey"],
+        ["100,000.00 USD", "1.00 CNY + 2.00 USD", "—", "FCA Semey"],
+        ["100,000.00 USD", "15,000,000 JPY", "1 USD = 150 JPY", "FCA Semey"],
+    ]
+
+
+def test_a_later_period_counts_only_what_it_has_added_to_a_gap(trade):
+    released, lowered, once_honest = (trade.exported(item(1000)) for _ in range(3))
+    amounts = {released: 500, lowered: 900, once_honest: 1000}
+    numbers = {ucr: trade.imported(ucr, item(amount)) for ucr, amount in amounts.items()}
+    size = trade.book.chain.size
+    trade.decide("release_import", released, number=numbers[released])
+    for ucr in (lowered, once_honest):
+        trade.decide("amend_import", ucr, number=numbers[ucr], figures=trade.figures(ucr, item(200)))
+    body = annex(trade, *trade.opening, "--from", size)
+    assert "lack 8.00 USD" in body.findtext("h3")
+    assert [row[3] for row in rows_of(part(body, "goods"))] == ["-8.00 USD"]
+    assert [row[0].split()[0] for row in rows_of(part(body, "repeated"))] == [lowered, released]
+    assert "by 7.00 USD" in part(body, "repeated").findtext("h3")
