@@ -1,7 +1,10 @@
 """A month of the mixed fleet in both directions, through real lanes and contracts, with four patterns planted.
 
-One carrier takes 300 kg from each load of grain, within the tolerance. One entry scale drifts low. One quiet lane has a
-dirty camera. One importer declares 60 % of the sealed export value. All the noise is assumed.
+One carrier takes 300 kg from each load of wheat, within the tolerance. One entry scale drifts low. One quiet lane has a
+dirty camera. One importer declares 60 % of the sealed export value.
+
+The rest is honest, but varied: one carrier hauls tomatoes, which dry out, and the others onions of the same chapter.
+Imports are in three currencies, may include freight, and are released days later. All noise and prices are assumed.
 """
 
 import argparse
@@ -9,8 +12,9 @@ import asyncio
 import json
 import random
 import tempfile
-from collections import Counter, defaultdict
+from collections import Counter, defaultdict, deque
 from pathlib import Path
+from typing import NamedTuple
 from unittest import mock
 
 from comity._api.bridge.lane.shell.state_file import StateFile
@@ -26,7 +30,7 @@ from comity._ledger.tlog.checkpoint import Checkpoint
 from tests.border_day.day import CLEARING_S, Day
 from tests.border_day.post import ENTRY, EXIT, OPEN, YARD, Gate, Ledger
 from tests.border_day.round_trips import ABROAD, OFFICERS, SYSTEMS, note_change, skip_proofs_and_uploads
-from tests.border_day.world import DRIVER_KG, GOODS, PRODUCE_LOSS, STEPS_OUT_RATE, make_truck, misread
+from tests.border_day.world import DRIVER_KG, PRODUCE_LOSS, STEPS_OUT_RATE, make_truck, misread
 from tests.contracts import corridor as c
 from tests.contracts.crossings import COSIGNERS
 from tests.contracts.escort.v4.post_support import AGRO, DAY, MILL, SILK, STEPPE, WHY, intact
@@ -34,14 +38,34 @@ from tests.contracts.escort.v8.customs_support import in_order, second_answers
 from tests.figures.ledger_support import ChainedBorder
 from tests.ledger import corridor
 
+
+class Goods(NamedTuple):
+    hs: str
+    tonnes: tuple[int, int]  # at least 12, so that the scales' steps never make a load exceed its declaration
+    cents_per_kg: int
+
+
+DAYS = 34  # past the month's end
 START_MS = 1_796_083_200_000  # 1 December 2026
 AUTHORITIES = {"kz": "kz-kgd", "cn": "cn-gacc"}
 LANES = {"yard": ("weigh_in", *YARD), "exit": EXIT, "exit-2": EXIT, "entry": ENTRY, "depot": ("arrive", "weigh_out")}
 CARRIERS = {side: [f"{side}/carrier/c{number}" for number in range(1, 7)] for side in AUTHORITIES}
-EXPORTS = {"kz": ("grain", "grain", "grain", "meat"), "cn": ("vegetables", "machinery")}
-CENTS_PER_KG = {"grain": 25, "meat": 500, "vegetables": 90, "machinery": 700}
-LEAST_TONNES = 12  # so that the scales' steps never make a load exceed its declaration
-THIEF = "kz/carrier/c3"
+GOODS = {
+    "wheat": Goods("100199", (22, 30), 25),
+    "barley": Goods("100390", (22, 30), 18),
+    "meat": Goods("020230", (17, 21), 500),
+    "tomatoes": Goods("070200", (18, 22), 90),
+    "onions": Goods("070310", (18, 22), 20),
+    "machinery": Goods("843351", (12, 20), 700),
+}
+EXPORTS = {"kz": ("wheat", "wheat", "wheat", "barley", "meat"), "cn": ("onions", "onions", "machinery")}
+CURRENCIES = {"kz": "KZT", "cn": "CNY"}
+RATES = {"USD": 1, "CNY": 7.1, "KZT": 520}
+OWN_CURRENCY_RATE = 0.25
+FREIGHT_CENTS = (1000_00, 2200_00)
+RELEASE_AFTER_MS = 3 * DAY_MS
+THIEF = "kz/carrier/c1"
+ONLY_GOODS = {THIEF: "wheat", "cn/carrier/c1": "tomatoes"}
 TAKEN_KG = 300
 WRONG_SCALE = "kz/lane/kz-entry"
 SCALE_ERROR = -0.006
@@ -84,11 +108,13 @@ class _LedgerForLanes:
 class Month(Day):
     """`drift_days` are the days on which the wrong scale begins to drift, and on which it reaches its full error."""
 
-    def __init__(self, folder, seed=1, drift_days=(12, 22), homes=("kz", "cn")):
+    def __init__(self, folder, seed=1, drift_days=(12, 22), homes=("kz", "cn"), carriers=6):
         super().__init__(folder, [], ledger=MonthLedger())
         self.drift_days = drift_days
         self._seed = seed
         self._homes = homes
+        self._carriers = carriers  # on each side
+        self._unreleased = deque()
         self.keys = {authority: EnvelopePrivateKey.generate() for authority in AUTHORITIES.values()}
         self._public_keys = {authority: key.public for authority, key in self.keys.items()}
         self.envelopes = []
@@ -104,7 +130,7 @@ class Month(Day):
         dice = random.Random(seed)
         self._errors = {gate.who: dice.uniform(-0.0005, 0.0005) for gate in self.gates.values()}
 
-    def play(self, days=30, trucks_a_day=24):
+    def play(self, days=DAYS, trucks_a_day=24):
         """Play some days. A further call continues with new trucks."""
         self._due = [(number * DAY_MS // trucks_a_day, self.add_truck()) for number in range(int(days * trucks_a_day))]
         with mock.patch("os.fsync", id), mock.patch.object(StateFile, "save", note_change):
@@ -115,9 +141,9 @@ class Month(Day):
         truck = make_truck(self._seed, len(self.trucks))
         truck.home = truck.dice.choice(self._homes)
         truck.is_diesel = truck.has_driver
-        truck.carrier = truck.dice.choice(CARRIERS[truck.home])
-        truck.kind = "grain" if truck.carrier == THIEF else truck.dice.choice(EXPORTS[truck.home])
-        truck.goods_kg = round(max(LEAST_TONNES, truck.dice.uniform(*GOODS[truck.kind][2:])) * 100) * 10
+        truck.carrier = truck.dice.choice(CARRIERS[truck.home][: self._carriers])
+        truck.kind = ONLY_GOODS.get(truck.carrier) or truck.dice.choice(EXPORTS[truck.home])
+        truck.goods_kg = round(truck.dice.uniform(*GOODS[truck.kind].tonnes) * 100) * 10
         self.trucks.append(truck)
         return truck
 
@@ -141,7 +167,7 @@ class Month(Day):
             if place == "exit":
                 ledger.do("start", SYSTEMS[home], truck.mrn)
                 yield truck.drive_to_border()
-                truck.goods_kg *= 1 - truck.dice.uniform(0, PRODUCE_LOSS) * (truck.kind == "vegetables")
+                truck.goods_kg *= 1 - truck.dice.uniform(0, PRODUCE_LOSS) * (truck.kind == "tomatoes")
                 truck.goods_kg -= truth["taken_kg"]
             yield truck.dice.randint(200, 900)
             await self._visit(truck, place, self.gates[lane])
@@ -149,13 +175,15 @@ class Month(Day):
         if ledger.do("unload", SYSTEMS[abroad], truck.mrn, unloading) != "discharged":
             ledger.do("discharge", OFFICERS[abroad], truck.mrn, WHY)
         self._declare_import(truck)
+        self._release_imports()
         if truck.number % 2:  # the other dismissals still await a second source
             second_answers(ledger, truck.mrn)
 
     def _plan(self, truck):
         home = truck.home
-        cents = truck.goods_kg * CENTS_PER_KG[truck.kind]
-        ucr = self._declare(truck, cents)
+        cents = truck.goods_kg * GOODS[truck.kind].cents_per_kg
+        freight_cents = truck.dice.choice((0, truck.dice.randint(*FREIGHT_CENTS)))
+        ucr = self._declare(truck, cents, "FCA" if freight_cents else "DAP")
         terms = {
             "vehicle": truck.marks["plate"][0],
             "trailer": truck.marks["trailer"][0],
@@ -176,20 +204,21 @@ class Month(Day):
             "declared_kg": truck.goods_kg,
             "taken_kg": TAKEN_KG * (truck.carrier == THIEF),
             "export_cents": cents,
-            # An honest import's value includes freight and insurance.
-            "import_cents": int(cents * (0.6 if is_undervalued else truck.dice.uniform(1, 1.06))),
+            "import_cents": int(0.6 * cents) if is_undervalued else cents + freight_cents,
+            "import_currency": CURRENCIES[ABROAD[home]] if truck.dice.random() < OWN_CURRENCY_RATE else "USD",
             "weighings": {},
             "stops": truck.people,
         }
         return self.trips[truck.mrn]
 
-    def _declare(self, truck, cents):
+    def _declare(self, truck, cents, delivery_terms):
         ledger = self.ledger
         home = truck.home
         abroad = ABROAD[home]
         ucr = f"{home.upper()}26-{truck.number + 1:06}"
         fields = {"origin": home.upper(), "destination": abroad.upper(), "value": {"amount": cents, "currency": "USD"}}
-        content = ledger.content(truck.goods_kg / 1000, truck.marks["containers"], GOODS[truck.kind][1], **fields)
+        fields["delivery_terms"] = {"code": delivery_terms}
+        content = ledger.content(truck.goods_kg / 1000, truck.marks["containers"], GOODS[truck.kind].hs, **fields)
         sealed = seal_content(ucr, content, ["value"], self._public_keys)
         self.envelopes.append(sealed.envelope)
         sides = {"home": AUTHORITIES[home], "partner": AUTHORITIES[abroad]}
@@ -202,12 +231,19 @@ class Month(Day):
     def _declare_import(self, truck):
         truth = self.trips[truck.mrn]
         abroad = ABROAD[truck.home]
-        goods = [{"hs": GOODS[truck.kind][1], "mass_g": truth["declared_kg"] * 1000}]
-        value = {"amount": truth["import_cents"], "currency": "USD"}
+        goods = [{"hs": GOODS[truck.kind].hs, "mass_g": truth["declared_kg"] * 1000}]
+        currency = truth["import_currency"]
+        value = {"amount": round(truth["import_cents"] * RATES[currency]), "currency": currency}
         figures, envelope = seal_figures(truth["ucr"], {"goods": goods, "value": value}, self._public_keys)
         self.envelopes.append(envelope)
         payload = {"number": _number(truck, abroad), "figures": figures}
         self.ledger.do("declaration.declare_import", SYSTEMS[abroad], truth["ucr"], payload)
+        self._unreleased.append((self.ledger.now_ms, SYSTEMS[abroad], truth["ucr"], payload["number"]))
+
+    def _release_imports(self):
+        while self._unreleased[0][0] + RELEASE_AFTER_MS < self.ledger.now_ms:
+            _, system, ucr, number = self._unreleased.popleft()
+            self.ledger.do("declaration.release_import", system, ucr, {"number": number})
 
     def _weigh(self, truck, gate, kg):
         error = self._errors[gate.who]
@@ -288,11 +324,13 @@ def _number(truck, side):
 def main():
     parser = argparse.ArgumentParser(prog="python -m tests.border_day.month", description=__doc__)
     parser.add_argument("folder", type=Path, help="a new folder, for the archives, the keys and the truth")
-    for name, default in (("days", 30), ("trucks-a-day", 24), ("seed", 1)):
+    for name, default in (("days", DAYS), ("trucks-a-day", 24), ("carriers", 6), ("seed", 1)):
         parser.add_argument(f"--{name}", type=int, default=default)
     given = parser.parse_args()
     with tempfile.TemporaryDirectory() as lanes:
-        month = Month(Path(lanes), given.seed, drift_days=(0.4 * given.days, 0.75 * given.days))
+        month = Month(
+            Path(lanes), given.seed, drift_days=(0.4 * given.days, 0.75 * given.days), carriers=given.carriers
+        )
         month.play(given.days, given.trucks_a_day).write(given.folder)
 
 

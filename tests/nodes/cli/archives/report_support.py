@@ -22,3 +22,7 @@ def rows_of(element):
 
 def headlines(body):
     return [link.text for link in body.iterfind(".//a[@class='headline']")]
+
+
+def listed(body, anchor):
+    return [row[0].text for row in part(body, anchor).findall("table/tbody/tr/td[@class='listed']/..")]

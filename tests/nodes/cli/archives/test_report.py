@@ -12,9 +12,10 @@ import pytest
 
 from comity._api.messages import LANGUAGES
 from tests.border_day.month import Month
+from tests.border_day.month_trial import found_and_planted, undervalued_in
 from tests.commands import run_command
 from tests.contracts.crossings import POLICY, crossed
-from tests.nodes.cli.archives.report_support import body_of, headlines, part, rows_of, text_of
+from tests.nodes.cli.archives.report_support import body_of, headlines, listed, part, rows_of, text_of
 from tests.nodes.cli_support import run_light
 from tests.releases import ROOT
 
@@ -29,10 +30,6 @@ def in_a_folder(tmp_path, monkeypatch):
 def report(*arguments):
     run_command("audit", *arguments, "--jobs", 1, "--html", "page", status=0)
     return body_of(Path("page"))
-
-
-def listed(body, anchor):
-    return [row[0].text for row in part(body, anchor).findall("table/tbody/tr/td[@class='listed']/..")]
 
 
 def test_the_first_page_sets_the_figures_against_the_goals_and_leads_to_the_crossings():
@@ -60,12 +57,37 @@ def test_a_ledger_from_before_timelines_has_its_times_too():
     crossed().export_for_audit(Path("archive"))
     Path("policy").write_bytes(POLICY)
     counts = {row[0]: row[1] for row in rows_of(report("archive", "--policy", "policy")) if len(row) == 4}
-    assert [counts[interval] for interval in ("offer", "answer", "border")] == ["1"] * 3
+    intervals = "until the exit side offers the truck", "waiting for the entry side's answer", "at the border in all"
+    assert [counts[interval] for interval in intervals] == ["1"] * 3
 
 
 @pytest.mark.parametrize("language", LANGUAGES[1:])
 def test_the_first_page_is_translated(language):
     assert not re.search("[a-z]{2}", text_of(part(report(*SAMPLE, "--language", language), "summary")))
+
+
+def test_the_sides_are_named_by_their_countries_in_a_period_too():
+    body = report(*SAMPLE, "--from", 30, "--language", "ru")
+    assert {row[1] for row in rows_of(part(body, "trade"))} == {"Казахстан", "Китай"}
+    assert "Казахстан" in text_of(part(body, "traffic"))
+
+
+def short_report(folder, trucks):
+    Month(folder, homes=("kz",), carriers=1).play(1, trucks).write(folder / "month")
+    return report(*archive_of(folder / "month", "kz-kgd"))
+
+
+def test_a_section_with_too_few_trips_says_so_in_one_line(tmp_path):
+    body = short_report(tmp_path, 2)
+    for anchor, needed in (("scales", 60), ("carriers", 5)):
+        _, line = part(body, anchor)
+        assert f"needs {needed} fully weighed trips, and the busiest has 2." in line.text
+
+
+def test_a_thief_without_peers_is_not_compared_but_has_its_mean_loss(tmp_path):
+    (row,) = rows_of(part(short_report(tmp_path, 5), "carriers"))
+    loss_kg = re.fullmatch(r"not compared \(too few carriers\); mean loss (\d+) kg a trip", row[-1])[1]
+    assert int(loss_kg) == pytest.approx(300, abs=40)
 
 
 @pytest.fixture(scope="module")
@@ -101,9 +123,11 @@ def test_both_sides_name_what_was_planted_in_a_month_and_nothing_else(month):
     assert sorted(behind_trade) == sorted(trip["ucr"] for trip in trips)
     first_page = text_of(part(body, "summary"))
     assert re.findall(r"\w+/\w+/[\w-]+", first_page) == [truth["scale"], truth["carrier"]]
-    assert sorted(row[0].split()[0] for row in rows_of(part(annex, "gaps"))) == sorted(truth["undervalued"])
+    assert undervalued_in(annex) == set(truth["undervalued"])
     gap_cents = sum(int(re.sub("[^-0-9]", "", row[3])) for row in rows_of(part(annex, "goods")))
-    assert gap_cents == sum(min(0, trip["import_cents"] - trip["export_cents"]) for trip in trips)
+    in_dollars = [trip for trip in trips if trip["import_currency"] == "USD"]
+    assert gap_cents == sum(min(0, trip["import_cents"] - trip["export_cents"]) for trip in in_dollars)
+    assert {row[-1] for row in rows_of(part(annex, "higher"))} == {"FCA"}
     verdicts = Counter(trip["in_order"] for trip in trips)
     assert f"In order: {verdicts['yes']} " in first_page
     for text in (first_page, result.stdout):
@@ -112,6 +136,12 @@ def test_both_sides_name_what_was_planted_in_a_month_and_nothing_else(month):
     with_key = Path("page").read_bytes()
     report(*archive_of(month, side))
     assert Path("page").read_bytes() == with_key, "so no sealed value is in it"
+
+
+def test_each_planted_value_is_in_one_months_total(month):
+    found, planted = found_and_planted(month, carriers=6)
+    assert found == planted
+    assert rows_of(part(body_of(month / "2027-01-annex.html"), "repeated"))
 
 
 def test_a_week_has_the_figures_of_the_traffic_and_the_tables(month):
