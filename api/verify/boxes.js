@@ -12,7 +12,7 @@ import { equipmentAt, observationsOf, witnessedFacts } from "./witnesses.js";
 const MAX_RECORD_BYTES = 1024 * 1024;
 const NOTHING = "–";
 // Positions in the records of a declaration and of a participant.
-const [NUMBER, CONTENT, DESCRIPTION] = [15, 16, 8];
+const [NUMBER, CONTENT, ROLES, DESCRIPTION] = [15, 16, 4, 8];
 // The fields of an amendment after which a scale no longer weighs the same load.
 const LOAD_FIELDS = ["declarations", "goods_g", "removed_g"];
 const COLUMNS = {
@@ -84,12 +84,20 @@ function stepOf({ event, mass_g, tare_g }) {
   return tare_g ? "tare" : mass_g ? "weighing" : "read";
 }
 
+// Return the signers whom the certificate shows to be officers and nothing else.
+function provenOfficers({ movement, record }) {
+  const signers = (movement.timeline?.readings ?? []).map(({ by }) => by);
+  return signers.filter((by) => record(`registry/${by}`)?.[ROLES].join() === "customs.officer");
+}
+
 class Filler {
   constructor(form, language) {
     this.form = form;
     this.language = language;
     this.timeline = form.movement.timeline;
-    this.observations = observationsOf(this.timeline);
+    // That remark rests on the movement's record alone, and no box may contradict it.
+    const isUnweighed = form.remarks.some(({ value }) => value === "trade_only");
+    this.observations = observationsOf(this.timeline, isUnweighed ? [] : provenOfficers(form));
     this.facts = witnessedFacts(form.movement);
   }
 

@@ -23,9 +23,11 @@ export function witnessedFacts(movement) {
 }
 
 // Return each reading with its source. `goods_g` is null unless it is a weighing of its own that still stands.
-export function observationsOf(timeline) {
+// `officers` are the signers whose role is proven by other means than this record.
+export function observationsOf(timeline, officers = []) {
   if (!timeline) return [];
   const roles = rolesOf(timeline);
+  for (const by of officers) if (!roles.has(by)) roles.set(by, "customs");
   const dismissed = timeline.findings.filter(({ kind, verdict }) => kind === "mass" && verdict === "misread");
   return timeline.readings.map((reading, position) => {
     let source = roleOf(reading, timeline.readings.slice(0, position), roles);

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
 from comity._api.documents.assessment_text import _time
-from comity._api.documents.certificates.names import proven_names
+from comity._api.documents.certificates.names import proven_names, proven_officers
 from comity._api.messages import catalogue
 from comity._api.messages.formatting import labelled, mass, translate, word
 from comity._contracts.corridors.in_force import corridor_of
@@ -119,7 +119,10 @@ class _Filler:
         self._names = {who: _one_line(name) for who, name in proven_names(form.certificate).items()}
         self._countries = {each.name: each.country for each in form.certificate.genesis.authorities}
         record = form.story.record if isinstance(form.story, RecordedHistory) else None
-        self._observations = witnesses.observations_of(record) if record else []
+        # That remark rests on the movement's record alone, and no box may contradict it.
+        is_unweighed = any(remark.value == "trade_only" for remark in form.assessment.remarks)
+        officers = () if is_unweighed else proven_officers(form.certificate)
+        self._observations = witnesses.observations_of(record, officers) if record else []
         self._facts = witnesses.witnessed_facts(record) if record else ()
 
     def rows(self) -> dict[str, list[Row]]:

@@ -1,15 +1,16 @@
 """Decides whose records a certificate carries, so that it proves the names of its firms and terminals.
 
-A record is proven only as a whole. So that of a person, or one with anything but a name, roles and keys, is left out.
+It also proves that an unloading is an officer's, which the movement's record does not show. A record is proven only as
+a whole. So one that may name a person, or has anything but a name, roles and keys, is left out.
 """
 
 from __future__ import annotations
 
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.kernel.machine import CARRIER, DECLARANT, TERMINAL
+from comity._contracts.kernel.machine import CARRIER, DECLARANT, OFFICER, TERMINAL
 from comity._contracts.proofs.certificate import MAX_CERTIFICATE_STATES, Certificate, ProvenState
-from comity._contracts.registry.record import decode_participant, participant_key
+from comity._contracts.registry.record import Participant, decode_participant, participant_key
 
 _PREFIX = participant_key("")
 _FIRMS = frozenset((CARRIER, DECLARANT, TERMINAL))
@@ -22,18 +23,27 @@ def with_name_keys(keys: list[str], movement: Movement) -> list[str]:
 
 
 def may_be_included(state: ProvenState) -> bool:
-    """Return False for a participant's record that proves no firm's name, or that says more than a reader may know."""
+    """Return False for a participant's record that proves nothing of use, or says more than a reader may know."""
     key, raw, _ = state
     if not key.startswith(_PREFIX):
         return True
     if raw is None:
         return False
-    firm = decode_participant(raw)
-    says_more = firm.notes or firm.flagged or any(each.state == "suspended" for each in firm.keys)
-    return bool(firm.description) and _FIRMS.issuperset(firm.roles) and not says_more
+    record = decode_participant(raw)
+    if record.notes or record.flagged or any(key.state == "suspended" for key in record.keys):
+        return False
+    return _FIRMS.issuperset(record.roles) if record.description else record.roles == (OFFICER,)
 
 
 def proven_names(certificate: Certificate) -> dict[str, str]:
     """Return the enrolled names in a verified certificate, by participant id."""
-    raws = (raw for key, raw, _ in certificate.states or () if raw and key.startswith(_PREFIX))
-    return {each.id: each.description for each in map(decode_participant, raws)}
+    return {record.id: record.description for record in _participants(certificate) if record.description}
+
+
+def proven_officers(certificate: Certificate) -> set[str]:
+    """Return the ids of those whom a verified certificate shows to be officers and nothing else."""
+    return {record.id for record in _participants(certificate) if record.roles == (OFFICER,)}
+
+
+def _participants(certificate: Certificate) -> list[Participant]:
+    return [decode_participant(raw) for key, raw, _ in certificate.states or () if raw and key.startswith(_PREFIX)]

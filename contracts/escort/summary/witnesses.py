@@ -15,7 +15,8 @@ mass, the vehicle, the trailer, and each container and seal.
 A customs lane is one that offered or accepted the truck. An officer is known by an officer's step on this movement, or
 by an id that begins with the authority's name, so give no yard such an id. An unloading that repeats an earlier
 weighing witnesses nothing, and for any other the id is not enough, because a customs system may only pass on a yard's
-figures. A plate has only *matched the plan*, because a lane may have completed it.
+figures. So a certificate proves the signer's role, as of its own date, [unless that would reveal a
+name](docs/explanations/privacy.md). A plate has only *matched the plan*, because a lane may have completed it.
 
 A truck that has crossed gets a notice if no weighing by customs stands. It gets another for each attested part that
 customs did not read, and its tare then counts as not attested. The audit lists both. Neither changes the verdict.
@@ -93,11 +94,12 @@ def unwitnessed_remarks(record: Movement) -> Iterator[Remark]:
             yield from classified("unread", part, subject)
 
 
-def observations_of(record: Movement) -> list[Observation]:
+def observations_of(record: Movement, officers: Iterable[str] = ()) -> list[Observation]:
+    """`officers` are the signers whose role is proven by other means than this record."""
     timeline = record.timeline
     if timeline is None:
         return []
-    roles = _roles(timeline)
+    roles = dict.fromkeys(officers, "customs") | _roles(timeline)
     dismissed = {found.statement for found in timeline.findings if (found.kind, found.verdict) == ("mass", MISREAD)}
     observations = []
     for position, reading in enumerate(timeline.readings):

@@ -13,7 +13,7 @@ from tests.api.documents.certificates.witness_support import TRAILER, WitnessedP
 from tests.browser.cases import Case
 from tests.browser.modules_support import assert_same_answers, run
 from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import box
+from tests.contracts.escort.v4.post_support import CN, box
 
 CHINA = "weighed by: Customs of China; less 15,000 kg booked as tare"
 YARD = "weighed by: Yard, not customs; less 15,000 kg booked as tare"
@@ -28,6 +28,9 @@ TRIPS = {
     "unweighed": {"border": UNWEIGHED, "yard_kg": None},
     "yards only": {"border": UNWEIGHED},
     "bags": {"unload": {"as_declared": False, "findings": ["200 of 600 bags are missing"]}},
+    "system unloads": {"unload": {"mass_g": 44_980_000}},
+    "officer unloads": {"unload": {"mass_g": 44_980_000}, "unloader": CN},
+    "only officer weighs": {"border": UNWEIGHED, "unload": {"mass_g": 44_980_000}, "unloader": CN},
     "trailer": {"border": {"trailer": None}},
     "one side": {"entry": {"trailer": None}},
     "officer": {"border": {"trailer": None}, "officer": {"trailer": TRAILER}},
@@ -91,6 +94,26 @@ def test_each_check_gives_what_its_scale_read():
         ("At the entry", "45,300 kg"),
     ]
     assert "45,300 kg weighed by: Customs of China" in rows["arrived"][0]
+
+
+@pytest.mark.parametrize(
+    ("name", "source"),
+    [
+        ("officer unloads", "Customs of China"),
+        ("system unloads", "Source not shown"),
+        ("only officer weighs", "Source not shown"),
+    ],
+)
+def test_an_unloading_is_that_of_customs_only_if_the_file_proves_an_officer(name, source):
+    rows, _ = filled(name)
+    assert source in rows["checks"][-1]
+    assert source in rows["arrived"][-1]
+
+
+def test_an_officers_name_is_not_revealed_to_prove_the_role():
+    post = WitnessedPost()
+    post.describe(CN, "An officer's name")
+    assert b"An officer's name" not in post.certificate(post.crossing(unloader=CN))
 
 
 def test_a_later_trailer_does_not_replace_the_one_that_crossed():

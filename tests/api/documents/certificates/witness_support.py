@@ -19,7 +19,7 @@ class WitnessedPost(NamedPost):
         attest(self, TRAILER, 7_000)
 
     def crossing(self, hs=MACHINES, containers=(), yard_kg=45_000, manned=False, ucr=None, arrives=True, **changes):
-        """`changes` replace fields at the `border`, at the `entry` or in `unload`, or add `officer` or `amend`."""
+        """`changes` replace fields at `border`, `entry` or `unload`, or set `officer`, `amend` or `unloader`."""
         ucrs = [ucr or self.declare(hs=hs)] if hs else []
         mrn, plan = self.plan(ucrs, containers, vehicle=PLATE, trailer=TRAILER, burns_fuel=manned, empty=not hs or None)
         self.do("plan", KZ_SYSTEM, mrn, plan if hs else plan | {"partner": "cn-gacc"})
@@ -44,7 +44,12 @@ class WitnessedPost(NamedPost):
             delivered = {"seals": seals, "mass_g": yard_kg and yard_kg * 1000}
             self.do("read", self.far_yard, mrn, delivered)
             self.do("arrive", self.far_yard, mrn)
-            self.do("unload", CN_SYSTEM, mrn, delivered | {"as_declared": True} | changes.get("unload", {}))
+            self.do(
+                "unload",
+                changes.get("unloader", CN_SYSTEM),
+                mrn,
+                delivered | {"as_declared": True} | changes.get("unload", {}),
+            )
         else:
             self.do("arrive", self.far_yard, mrn)
         return mrn
