@@ -41,7 +41,7 @@ def lead(assessment: Assessment, language: str = "en") -> list[str]:
     return lines
 
 
-def answers(assessment: Assessment, language: str = "en") -> list[Answer]:
+def answers(assessment: Assessment, language: str = "en", *, is_known_kind: bool = True) -> list[Answer]:
     """Return whether a file is authentic, in order and current."""
 
     def answer(question: str, key: str, is_good: bool | None, details: tuple[str, ...] = (), **values: str) -> Answer:
@@ -50,6 +50,8 @@ def answers(assessment: Assessment, language: str = "en") -> list[Answer]:
 
     if not assessment.authentic:
         unknown = (answer(question, "unknown", None) for question in ("in_order", "current"))
+        if not is_known_kind:
+            return [answer("authentic", "authentic.unknown_kind", None), *unknown]
         if assessment.pdf in ("no_proof", "unreadable"):
             return [answer("authentic", f"authentic.{assessment.pdf}", None), *unknown]
         return [answer("authentic", "authentic.later" if assessment.later_format else "authentic.no", False), *unknown]

@@ -7,14 +7,19 @@ import { TOPICS } from "./tables.js";
 export const word = (language, prefix, name) =>
   known(`${prefix}.${name}`) ? say(language, `${prefix}.${name}`) : name.replaceAll("_", " ");
 
+// `fraction` has the decimal digits, if there are any.
+export function number(whole, fraction, language) {
+  const separator = { en: ",", zh: "" }[language] ?? "\u00a0";
+  const grouped = String(whole).replace(/\B(?=(\d{3})+$)/g, separator);
+  return fraction ? `${grouped}${["ru", "kk"].includes(language) ? "," : "."}${fraction}` : grouped;
+}
+
 export function mass(mass_g, language) {
   if (mass_g < 0) return `-${mass(-mass_g, language)}`;
-  const separator = { en: ",", zh: "" }[language] ?? "\u00a0";
-  const whole = String(Math.floor(mass_g / 1000)).replace(/\B(?=(\d{3})+$)/g, separator);
   const fraction = String(mass_g - 1000 * Math.floor(mass_g / 1000))
     .padStart(3, "0")
     .replace(/0+$/, "");
-  const n = fraction ? `${whole}${["ru", "kk"].includes(language) ? "," : "."}${fraction}` : whole;
+  const n = number(Math.floor(mass_g / 1000), fraction, language);
   return say(language, "unit.kg", { n }).replaceAll(" ", "\u00a0");
 }
 
@@ -75,7 +80,7 @@ function goodsLine(goods, language) {
 }
 
 // Return whether a file is authentic, in order and current. `is_good` is null if an answer is neither good nor bad.
-export function answers(assessment, language) {
+export function answers(assessment, language, isKnownKind = true) {
   const { authentic, in_order, current, remarks, comparisons, as_of_ms, pdf } = assessment;
   /** @type {(question: string, key: string, is_good: boolean | null, details?: string[], values?: any) => any} */
   const answer = (question, key, is_good, details = [], values = {}) => ({
@@ -86,8 +91,8 @@ export function answers(assessment, language) {
   });
   if (!authentic)
     return [
-      ["no_proof", "unreadable"].includes(pdf)
-        ? answer("authentic", `authentic.${pdf}`, null)
+      !isKnownKind || ["no_proof", "unreadable"].includes(pdf)
+        ? answer("authentic", `authentic.${isKnownKind ? pdf : "unknown_kind"}`, null)
         : answer("authentic", assessment.later_format ? "authentic.later" : "authentic.no", false),
       answer("in_order", "unknown", null),
       answer("current", "unknown", null),

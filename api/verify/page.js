@@ -4,8 +4,9 @@
 import { NOT_AUTHENTIC } from "./assessment.js";
 import { answers, lead } from "./assessment_text.js";
 import { boxesOf, outcomeOf } from "./boxes.js";
-import { equal, hex, messageOf } from "./cbor.js";
+import { equal, messageOf } from "./cbor.js";
 import { isTypedInRussian, kindOf, verify } from "./checks.js";
+import { fieldText } from "./field_text.js";
 import { askGateway, NoAnswer, recordsOf } from "./freshness.js";
 import { MAX_JOURNEY_BYTES, verifyJourney } from "./journey.js";
 import { known, LANGUAGES, Said, said, say, words } from "./languages.js";
@@ -281,7 +282,8 @@ function written(shown, name, found) {
   const isGood = found.holds && (isPass || (assessment.in_order === "yes" && assessment.current !== "no"));
   const isBad = !found.holds || [assessment.in_order, assessment.current].includes("no");
   // A PDF is never marked as good, because its page may be forged. One without a proof is not marked as a forgery.
-  const isUnverified = ["no_proof", "unreadable"].includes(assessment.pdf);
+  const isKnownKind = found.kind !== "unknown";
+  const isUnverified = !isKnownKind || ["no_proof", "unreadable"].includes(assessment.pdf);
   shown.className = `report ${isGood && !assessment.pdf ? "holds" : isBad && !isUnverified ? "fails" : "undecided"}`;
   shown.replaceChildren(make("h2", "file", `${name}: ${KINDS[found.kind] ? t(KINDS[found.kind]) : found.kind}`));
   if (isPass) shown.append(make("p", `gate ${isGood ? "holds" : "fails"}`, isGood ? own.mayPass : own.mayNotPass));
@@ -295,7 +297,7 @@ function written(shown, name, found) {
   const form = found.holds ? found.form : null;
   if (form) shown.append(make("p", "summary", `${t("box.number")} ${form.crossing.mrn}`), banner(form, assessment));
   else shown.append(...lead(assessment, language).map((line) => make("p", "lead", line)));
-  shown.append(answerList(assessment));
+  shown.append(answerList(assessment, isKnownKind));
   if (paperCode && legs.length) shown.append(codeAnswer(compareWithCode(paperCode, legs)));
   for (const leg of legs) if (leg.form) shown.append(...provenBoxes(leg.form, leg !== found));
   const checks = make("ol", "checks");
@@ -383,18 +385,12 @@ function provenBoxes(form, isLeg) {
   const boxes = make("div", "boxes");
   boxes.append(...boxesOf(form, language).map(box));
   const fields = [...form.disclosed.values()].filter(({ isInForce }) => isInForce);
-  const lines = fields.map(({ ucr, name, value }) => `${ucr}, ${name}: ${JSON.stringify(value, asJson)}`);
+  const lines = fields.map(({ ucr, name, value }) => `${ucr}, ${fieldText(name, value, language)}`);
   return [
     ...(isLeg ? [make("p", "summary", `${t("box.number")} ${form.crossing.mrn}`)] : []),
     boxes,
     ...(lines.length ? [list(t("paper.disclosed"), lines, true)] : []),
   ];
-}
-
-function asJson(_, value) {
-  if (value instanceof Map) return Object.fromEntries(value);
-  if (value instanceof Uint8Array) return hex(value);
-  return typeof value === "bigint" ? String(value) : value;
 }
 
 function box({ number, key, label, headings, rows }) {
@@ -418,9 +414,9 @@ function box({ number, key, label, headings, rows }) {
   return shown;
 }
 
-function answerList(assessment) {
+function answerList(assessment, isKnownKind) {
   const shown = make("dl", "answers");
-  for (const { question, text, is_good, details } of answers(assessment, language)) {
+  for (const { question, text, is_good, details } of answers(assessment, language, isKnownKind)) {
     const answer = make("dd");
     answer.append(make("strong", is_good === null ? "undecided" : is_good ? "holds" : "fails", text));
     if (details.length) answer.appendChild(make("ul")).append(...details.map((line) => make("li", "", line)));

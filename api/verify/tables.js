@@ -817,6 +817,51 @@ export const MAX_PDF_BYTES = 25165824;
 
 export const MAX_PDF_ATTACHMENTS = 256;
 
+export const FIRST_MEMBERS = [
+  "role",
+  "kind",
+  "id",
+  "name",
+  "number",
+  "per_unit"
+];
+
+export const TERM_MEMBERS = [
+  "role",
+  "certificate"
+];
+
+export const MINOR_UNIT_DIGITS = {
+  "BIF": 0,
+  "CLP": 0,
+  "DJF": 0,
+  "GNF": 0,
+  "ISK": 0,
+  "JPY": 0,
+  "KMF": 0,
+  "KRW": 0,
+  "PYG": 0,
+  "RWF": 0,
+  "UGX": 0,
+  "UYI": 0,
+  "VND": 0,
+  "VUV": 0,
+  "XAF": 0,
+  "XOF": 0,
+  "XPF": 0,
+  "BHD": 3,
+  "IQD": 3,
+  "JOD": 3,
+  "KWD": 3,
+  "LYD": 3,
+  "OMR": 3,
+  "TND": 3,
+  "CLF": 4,
+  "UYW": 4
+};
+
+export const USUAL_MINOR_UNIT_DIGITS = 2;
+
 export const BY_RULE = "rule";
 
 export const EXTENSION = [

@@ -155,6 +155,7 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "course_sections": "_api.documents.certificates.timeline_sections:timeline_sections",
         "escape_markup": "_api.documents.certificates.typography:escape_markup",
         "leaf_hash": "_ledger.merkle:leaf_hash",
+        "money": "_api.documents.certificates.translations:money",
         "parse_disclosure": "_contracts.proofs.disclosure:parse_disclosure",
         "register_fonts": "_api.documents.certificates.typography:register_fonts",
         "style_of": "_api.documents.certificates.typography:style_of",

@@ -6,7 +6,9 @@ import json
 from dataclasses import fields
 from typing import Any
 
+from comity._api.documents.certificates.field_text import FIRST_MEMBERS, TERM_MEMBERS
 from comity._api.documents.certificates.translations import EVENTS
+from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.escort.incidents import INCIDENTS
@@ -107,6 +109,10 @@ def tables_js() -> str:
         "MAX_READINGS_KEPT": MAX_READINGS_KEPT,
         "MAX_PDF_BYTES": MAX_PDF_BYTES,
         "MAX_PDF_ATTACHMENTS": MAX_PDF_ATTACHMENTS,
+        "FIRST_MEMBERS": FIRST_MEMBERS,
+        "TERM_MEMBERS": TERM_MEMBERS,
+        "MINOR_UNIT_DIGITS": MINOR_UNIT_DIGITS,
+        "USUAL_MINOR_UNIT_DIGITS": USUAL_MINOR_UNIT_DIGITS,
         "BY_RULE": BY_RULE,
         "EXTENSION": [each.name for each in fields(MovementExtension)],
         "DOCUMENT": [each.name for each in fields(OfficialDocument)],

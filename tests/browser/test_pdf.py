@@ -1,18 +1,34 @@
 """A clerk verifies a PDF in the browser, and a declarant prints one with the names of seller and buyer."""
 
+import re
+import zipfile
+from io import BytesIO
+
 import pytest
 from playwright.sync_api import expect
+from pypdf import PdfReader
 
 from comity._api.documents.certificates.journey_pdf import journey_pdf
-from comity._api.documents.certificates.pdf import qr_code_text
+from comity._api.documents.certificates.pdf import certificate_pdf, qr_code_text
+from comity._api.messages import LANGUAGES
 from comity._api.messages.formatting import translate
 from comity._contracts.proofs.certificate_check import check_certificate
 from comity._contracts.proofs.journey.file import encode_journey
 from comity._ledger.cbor import decode, encode
 from comity.verify import Context, proven_boxes, verify_file
-from tests.api.documents.certificates.pdf_support import BUYER, FORMER_BUYER, REFUSED, REWRITES, forged, rewritten, sale
+from tests.api.documents.certificates.pdf_support import (
+    BUYER,
+    FORMER_BUYER,
+    REFUSED,
+    REWRITES,
+    FullySealedSale,
+    forged,
+    rewritten,
+    sale,
+)
 from tests.browser.console_support import downloaded, go, sign, upload
 from tests.browser.served_support import served_verifier
+from tests.commands import run_command
 from tests.contracts.crossings import POLICY
 
 # Chromium on Linux has no scanner. This one takes the bytes of a picture for the text of its code.
@@ -72,6 +88,49 @@ def test_a_missing_proof_damage_and_forgery_are_told_apart(page):
         expect(report, name).to_contain_text(answer)
         expect(report, name).not_to_contain_text("was not read within")
         expect(report.locator(".box")).to_have_count(0)
+
+
+def command_on(folder, data, *options, status=0):
+    (folder / "file").write_bytes(data)
+    (folder / "policy").write_bytes(POLICY)
+    return run_command("verify", folder / "file", "--policy", folder / "policy", *options, status=status).stdout
+
+
+def without_spaces(text):
+    return "".join(text.split())
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_the_paper_and_both_verifiers_show_every_disclosed_field_alike(page, tmp_path, language):
+    sold = FullySealedSale()
+    pdf = certificate_pdf(POLICY, sold.proof, [sold.present], language=language)
+    title = translate(language, "paper.disclosed")
+    lines = re.findall(f"^  {title}, (.*)", command_on(tmp_path, pdf, "--language", language), re.MULTILINE)
+    assert len(lines) == len(sold.names)
+    assert not re.search(r"[{}\[\]_]|720050|150005|374426000|/0", " ".join(lines))
+
+    page.select_option("#language", language)
+    shown = report_on(page, pdf).locator(f"details:has(summary:text-is('{title}')) li").all_text_contents()
+    assert [line.replace("\u00a0", " ") for line in shown] == lines
+
+    paper = without_spaces("".join(sheet.extract_text() for sheet in PdfReader(BytesIO(pdf)).pages))
+    alone = without_spaces(command_on(tmp_path, sold.present, "--language", language))
+    for line in lines:
+        value = without_spaces(re.split("[:：]", line, maxsplit=1)[1])
+        assert value in paper
+        assert value in alone
+    assert without_spaces(translate(language, "paper.stays_attached")) in paper
+
+
+def test_a_pdf_in_a_container_is_not_called_a_forgery(page, tmp_path):
+    with zipfile.ZipFile(packed := BytesIO(), "w") as archive:
+        archive.writestr("a.pdf", forged())
+    start_of_cms = bytes.fromhex("308006092a864886f70d010702")
+    for name, data in (("a.zip", packed.getvalue()), ("a.pdf.cms", start_of_cms + forged())):
+        report = report_on(page, data, name)
+        expect(report).to_contain_text("take the PDF out first")
+        expect(report).to_have_class("report undecided")
+        assert "take the PDF out first" in command_on(tmp_path, data, status=1)
 
 
 def test_padding_is_no_damage(page):

@@ -46,6 +46,7 @@ from comity._api.documents.certificates.answers import GOOD as GOOD
 from comity._api.documents.certificates.answers import answer_texts
 from comity._api.documents.certificates.boxes import Form
 from comity._api.documents.certificates.check_summary import check_findings, not_checked, signers
+from comity._api.documents.certificates.field_text import field_text, value_text
 from comity._api.documents.certificates.first_page import FirstPage
 from comity._api.documents.certificates.graphics import (
     AUTHORITY_COLORS,
@@ -72,7 +73,6 @@ from comity._api.documents.certificates.translations import (
     legal_basis,
     local,
     mass,
-    money,
     offset,
     place,
     state_words,
@@ -301,7 +301,8 @@ class _Document:
         yield from (*TITLES, *catalogue_texts(_OWN_WORDS, languages), *answer_texts(self._assessment, languages))
         yield from (self._corridor.post_name(story.plan[name], each) for name in _POSTS for each in languages)
         yield from _texts([statement.payload for _, statement in self._certificate.statements])
-        yield from _texts([field.opening.value for field in self._form.disclosed])
+        for _, opening, _ in self._form.disclosed:
+            yield from (field_text(opening.name, opening.value, language) for language in languages)
         if isinstance(story, RecordedHistory):
             yield from _texts([timeline_sections(story, each) for each in languages])
 
@@ -423,7 +424,7 @@ class _Document:
 
         def field(name: str) -> str:
             if name in opened:
-                return f"{self._value(opened[name])} ({t('paper.disclosed').lower()})"
+                return f"{value_text(opened[name])} ({t('paper.disclosed').lower()})"
             if name in content:
                 return str(content[name])
             return t("paper.committed" if name in committed else "paper.not_stated")
@@ -464,14 +465,13 @@ class _Document:
             )
             rows.insert(3, (label, f"{utc(parted.block_time_ms)} UTC"))
         described = {f"goods/{number}/description" for number in range(len(content.get("goods", ())))}
-        more = sorted(set(opened) - _SHOWN_FIELDS - described)
-        rows += [(t("paper.disclosed"), f"{name}: {self._value(opened[name])}") for name in more]
+        more = sorted(opened.keys() - _SHOWN_FIELDS - described)
+        rows += [
+            (t("paper.disclosed"), self._in_all_languages(partial(field_text, name, opened[name]))) for name in more
+        ]
+        if any(field.ucr == declaration.ucr and not self._first_page.shows(field) for field in self._form.disclosed):
+            rows.append(("", t("paper.stays_attached")))
         return _pairs(rows)
-
-    def _value(self, value: Any) -> str:
-        """Format a disclosed field: text, an amount of money, or a document."""
-        is_money = isinstance(value, dict) and value.keys() == {"amount", "currency"}
-        return self._in_all_languages(partial(money, value)) if is_money else _plain(value)
 
     def _goods(self, content: Mapping[str, Any], opened: Mapping[str, Any], committed: set[str]) -> str:
         lines = []
@@ -639,9 +639,3 @@ class _Document:
             ),
         ]
         return parts
-
-
-def _plain(value: Any) -> str:
-    if isinstance(value, dict):
-        return ", ".join(f"{name} {_plain(each)}" for name, each in sorted(value.items()))
-    return value.hex() if isinstance(value, bytes) else str(value)

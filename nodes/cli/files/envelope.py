@@ -392,8 +392,9 @@ def printable(value: Any) -> str:
 
 
 def _print_fields(openings: tuple[Opening, ...]) -> None:
-    for name, value in _fields_as_json(openings).items():
-        click.echo(f"  {name}: {printable(value)}")
+    from comity._nodes.cli.proofs.answers import echo_fields
+
+    echo_fields({opening.name: opening.value for opening in openings})
 
 
 # ---- disclosure to third parties

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-import json
+from collections.abc import Mapping
+from typing import Any
 
 import click
 
@@ -29,6 +30,7 @@ def echo_answer(answer: Answer) -> None:
 def echo_proven_boxes(found: Verification, language: str) -> None:
     """Print what the pages of a PDF must say."""
     from comity._api.documents.certificates.boxes import proven_boxes
+    from comity._api.documents.certificates.field_text import field_text
 
     click.secho(f"\n  {translate(language, 'verify.pageNotChecked')}", fg="yellow", bold=True)
     proven = proven_boxes(found, language)
@@ -44,5 +46,13 @@ def echo_proven_boxes(found: Verification, language: str) -> None:
                 click.echo(f"       {' | '.join(cells)}")
     for field in found.facts["disclosed"]:
         if field["in_force"]:
-            value = json.dumps(field["value"], ensure_ascii=False)
-            click.echo(plain(f"  {translate(language, 'paper.disclosed')}, {field['ucr']}, {field['name']}: {value}"))
+            text = field_text(field["name"], field["value"], language)
+            click.echo(plain(f"  {translate(language, 'paper.disclosed')}, {field['ucr']}, {text}"))
+
+
+def echo_fields(fields: Mapping[str, Any], language: str = "en") -> None:
+    """Print opened fields under the names by which commands select them."""
+    from comity._api.documents.certificates.field_text import value_text
+
+    for name, value in fields.items():
+        click.echo(plain(f"  {name}: {value_text(value, language)}"))

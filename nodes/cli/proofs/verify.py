@@ -229,7 +229,7 @@ def report(
 
 def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> None:
     from comity._api.documents.assessment_text import answers, lead
-    from comity._nodes.cli.proofs.answers import echo_answer, echo_proven_boxes, plain
+    from comity._nodes.cli.proofs.answers import echo_answer, echo_fields, echo_proven_boxes, plain
 
     # At a gate, the only question is whether the truck may pass now.
     at_gate = "" if found.kind != "pass" else ": MAY PASS" if found.holds else ": MAY NOT PASS"
@@ -237,7 +237,7 @@ def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> 
     for line in lead(found.assessment, language):
         click.echo(f"  {plain(line)}")
     click.echo()
-    for answer in answers(found.assessment, language):
+    for answer in answers(found.assessment, language, is_known_kind=found.kind != "unknown"):
         echo_answer(answer)
     for each in found.assessment.comparisons:
         age = timedelta(seconds=max(0, int(time.time()) - each.as_of_ms // 1000))
@@ -249,7 +249,9 @@ def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> 
         click.echo("\n  checks:")
     for check in checks:
         click.echo(f"  {check.number} {check.name:<10} {check.verdict.value:<11} {escape_controls(check.detail)}")
-    if found.summary and (verbose or not lead(found.assessment)):
+    if found.kind == "disclosure":  # its summary has the values as they are stored
+        echo_fields(found.facts.get("fields", {}) if found.holds else {}, language)
+    elif found.summary and (verbose or not lead(found.assessment)):
         click.echo(f"  {escape_controls(found.summary)}")
     click.echo()
 

@@ -12,6 +12,7 @@ from pypdf.generic import NameObject
 from reportlab.pdfgen.canvas import Canvas
 
 from comity._api.documents.certificates.pdf import certificate_pdf
+from comity._contracts.declaration.field_forms import SEALABLE_FIELDS, SEALABLE_ITEM_FIELDS
 from comity._contracts.declaration.private_fields import conceal
 from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.proofs.disclosure import Disclosure
@@ -66,6 +67,40 @@ class Sale(WitnessedPost):
 
 
 sale = cache(Sale)
+VALUATION = {
+    "unit_price": {"per_unit": "240.5", "currency": "USD", "unit": "TNE"},
+    "freight": {"amount": 150_005, "currency": "KWD", "unit": "TNE"},
+    "insurance": {"percent": "0.3"},
+    "other_charges": {"amount": 990},
+    "customs_value": {"amount": 374_426_000, "currency": "KZT"},
+    "statistical_value": {"amount": 1_080_075, "currency": "JPY"},
+}
+SEALABLE_VALUES = {
+    "consignor": SELLER,
+    "consignee": BUYER,
+    "description": "Mowers",
+    "specification": "<b>KRN-2.1</b>",
+    "value": {"amount": 720_050, "currency": "USD"},
+    "valuation": VALUATION,
+    "parties": [{"role": "seller", "name": "Flax Farms", "address": {"city": "Semey"}}, {"role": "payer"}],
+    "vehicles": [{"id": "778ABC18", "country": "KZ"}],
+    "national_fields": [{"name": "CN:CutMode", "text": "101"}],
+}
+
+
+class FullySealedSale(Sale):
+    """Every field that can be sealed is."""
+
+    def content(self, *arguments, **more):
+        content = WitnessedPost.content(
+            self, *arguments, **{name: SEALABLE_VALUES[name] for name in SEALABLE_FIELDS} | more
+        )
+        content["goods"][0] |= {name: SEALABLE_VALUES[name] for name in SEALABLE_ITEM_FIELDS}
+        content["documents"] = [{"kind": "invoice", "number": "17", "sha256": bytes(range(32)), "items": [1]}]
+        self.names = (*SEALABLE_FIELDS, *(f"goods/0/{name}" for name in SEALABLE_ITEM_FIELDS), "documents/0")
+        concealed, openings = conceal(content, self.names, self._salts.randbytes)
+        self._openings.append(openings)
+        return concealed | {"envelope_sha256": self._salts.randbytes(32)}
 
 
 @cache

@@ -238,8 +238,8 @@ def test_disclosed_values_are_formatted_including_those_of_items(listed: bool) -
     proof = format_proof(Proof(index, tuple(book.chain.inclusion_proof(index, book.size)), book.note()))
     shown = disclose(signed.raw, proof, openings, names, None if goods is None else goods.encode()).encode()
     page = words(certificate_pdf(POLICY, raw, [shown]))
-    assert "value: 7,200.50 USD" in page
-    assert "goods/0/value: 3,000,000 JPY" in page
+    assert "Value: 7,200.50 USD" in page
+    assert "Goods 1, Value: 3,000,000 JPY" in page
     assert content["goods"][0]["description"] in page
 
 
