@@ -123,6 +123,7 @@ _SEVERITIES_AND_DELAYS = {
     "answers_slow": (WARNING, 900),
     "border_slow": (WARNING, 900),
     "single_cosigner": (ADVICE, 0),
+    "single_membership_key": (ADVICE, 0),
     "binding_optional": (ADVICE, 0),
     "decisions_unnamed": (ADVICE, 0),
     "terminals_unrestricted": (ADVICE, 0),

@@ -107,7 +107,8 @@ def test_two_administrators_reach_a_verified_crossing_and_add_a_post(tmp_path, p
     for policy in (china.folder / "cn-gacc/policy").iterdir():
         assert "Authentic: Yes" in china.run(f"comity verify trips/$MRN.crossing --policy {policy}")
     for side in (russia, china):
-        assert [each for each in side.get("/v1/status")["conditions"] if each["severity"] == "advice"] == []
+        advice = [each["code"] for each in side.get("/v1/status")["conditions"] if each["severity"] == "advice"]
+        assert advice == ["single_membership_key"]
     assert "quorum majority" in (china.folder / "cn-gacc/policy/cn-gacc.trust").read_text()
 
     russia.run("comity crossing pdf $MRN.crossing --out a.pdf")

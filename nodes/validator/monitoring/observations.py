@@ -199,6 +199,9 @@ def _lax_settings(sources: StatusSources) -> Iterator[Observation]:
     _, needs_several = sources.participation.trust_terms()
     if not needs_several:
         yield Observation("single_cosigner", "", "one validator of each side can make an entry final")
+    if len(sources.roster.committed.signers.get(sources.config.authority, ())) == 1:
+        cause = "if its only key for membership changes is lost, no validator of either side can be replaced"
+        yield Observation("single_membership_key", sources.config.authority, cause)
     with suppress(LedgerError, UnreadableRecord):
         for name, (wanted, code) in production.PARAMETERS.items():
             if (value := parameter_value(sources.chain.state.get, name)) != wanted:

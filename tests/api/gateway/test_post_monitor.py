@@ -4,9 +4,10 @@ import re
 from types import SimpleNamespace
 
 import pytest
-from prometheus_client import CollectorRegistry, Gauge
+from prometheus_client import CollectorRegistry, Gauge, generate_latest
 
 from comity._api.gateway.config import WatchedProgram
+from comity._api.gateway.expiry import DAY_MS, ExpiryGauges, ExpiryTime
 from comity._api.gateway.metric_rules import RULES, MetricHistory, observe_metrics
 from comity._api.gateway.post_monitor import PostMonitor, _parse
 from comity._api.messages import LANGUAGES, catalogue
@@ -94,3 +95,14 @@ async def test_a_watched_program_shows_its_release_its_trouble_and_its_silence()
     assert monitor.observations[0][:2] == ("connector_dead_letters", "system")
     await monitor.poll()
     assert [each.code for each in monitor.observations] == ["program_unreachable", "backup_stale", "backup_stale"]
+
+
+@pytest.mark.parametrize(("days", "codes"), [(91, []), (59, ["expiry_near"]), (6, ["expiry_imminent"])])
+def test_another_gateways_certificate_is_named_before_it_expires(days, codes):
+    registry = CollectorRegistry()
+    expiry = ExpiryTime("certificate of gateway-2", NOW_S * 1000 + days * DAY_MS)
+    ExpiryGauges("comity_gateway", registry).set([expiry], NOW_S * 1000)
+    history = MetricHistory()
+    history.update(_parse(generate_latest(registry)), NOW_S)
+    found = observe_metrics({"gateway-2": history}, expects_backups=False)
+    assert [(seen.code, seen.subject) for seen in found] == [(code, expiry.what) for code in codes]

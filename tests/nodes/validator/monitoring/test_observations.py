@@ -1,5 +1,7 @@
 """What a validator makes of its peers' messages, and of expiring keys."""
 
+from dataclasses import replace
+
 import pytest
 
 from comity._api.gateway.expiry import DAY_MS, ExpiryTime
@@ -68,5 +70,15 @@ async def test_a_network_is_advised_unless_it_was_founded_for_production(tmp_pat
     status = validator.report.status()
     validator.stores.ledger.close()
     advice = [each.code for each in status.conditions if each.severity == "advice"]
+    advice.remove("single_membership_key")  # a deputy can be added only after the founding
     assert advice == ([] if production else ["single_cosigner", "binding_optional", "decisions_unnamed"])
     assert [each.cosigners_needed for each in status.authorities] == [2 if production else 1] * 2
+
+
+async def test_an_authority_is_advised_until_a_second_key_may_sign_membership_changes(validator, monkeypatch):
+    assert list(seen(validator, "single_membership_key")) == ["kz-kgd"]
+    roster = validator.report._sources.roster
+    signers = roster.committed.signers
+    with_deputy = replace(roster.committed, signers={**signers, "kz-kgd": signers["kz-kgd"] + signers["cn-gacc"]})
+    monkeypatch.setattr(type(roster), "committed", with_deputy)
+    assert seen(validator, "single_membership_key") == {}
