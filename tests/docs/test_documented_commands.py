@@ -101,5 +101,5 @@ def _replace_a_stolen_key(operator):
     operator.run("comity keys new firm.key")
     assert operator.attempt(enrol).exit_code == 1
     assert "final" in operator.run(
-        enrol.replace("-c kz-registrar", "--gateway $GATEWAY --as kz-kgd/registrar --key registrar-2.key")
+        enrol.replace("-c kz-registrar", "--gateway $GATEWAY --as kz-kgd/registrar --key $KEYS/kz-kgd/registrar-2.key")
     )

@@ -16,6 +16,7 @@ from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
+    from comity._nodes.config.installation import Installation
     from comity._nodes.setup.installation.changes import Changes
 
 _FOLDER = click.Path(path_type=Path, file_okay=False, exists=True)
@@ -108,14 +109,29 @@ def _planned(file: Path) -> Iterator[Changes]:
         if not status["ready"]:
             faults.append(f"{url}: {status['state'] or 'not ready'}")
             continue
-        with connect(
-            url, participant=site.registrar, key=private_key(site.registrar_key), trust=site.trust, verify=verify
-        ) as registrar:
+        key = private_key(site.registrar_key)
+        with (
+            _advising_on_key(site),
+            connect(url, participant=site.registrar, key=key, trust=site.trust, verify=verify) as registrar,
+        ):
             yield Planner(site, LedgerView(registrar)).plan()
         return
     changes = Planner(site, None).plan()
     changes.warnings.append(f"the enrolments were not compared, because no gateway is ready ({'; '.join(faults)})")
     yield changes
+
+
+@contextmanager
+def _advising_on_key(site: Installation) -> Iterator[None]:
+    from comity._api.client.http import ProblemError
+
+    try:
+        yield
+    except ProblemError as error:
+        if error.code != "token_untrusted":
+            raise
+        advice = f"If the key of {site.registrar} was replaced, name the new one as `registrar_key` in {site.path.name}"
+        stop(f"{error}. {advice}", EXIT_FAILED)
 
 
 def _status(url: str, *, verify: Path | bool) -> dict[str, Any]:

@@ -7,6 +7,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
+from comity._ledger.algorithms import PrivateKey
 from comity._ledger.errors import LedgerError
 from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import Installation, Program
@@ -34,6 +35,17 @@ def keep_replaced_keys(site: Installation, program: Program, files: Mapping[str,
                 replaced[backup_path(site.folder / "replaced" / program.folder / copy.name, key)] = key
     for path, key in replaced.items():
         changes.write(path, key)
+
+
+def public_keys(site: Installation, program: Program, name: str) -> set[bytes]:
+    """Return the public key of everything that a program has ever got as its key file of this name."""
+    paths = [folder / name for folder in _copies(site, program).values()]
+    paths += (site.folder / "replaced" / program.folder).glob(f"{name}.previous-*")
+    keys = set()
+    for path in paths:
+        with suppress(FileNotFoundError, LedgerError):
+            keys.add(PrivateKey.from_pem(path.read_bytes()).public.cose_key)
+    return keys
 
 
 def first_starts(site: Installation, program: Program) -> dict[str, bool]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
@@ -13,6 +14,7 @@ from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.escort.summary.witnesses import BORDER_STEPS
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_signable
+from comity._contracts.registry.payloads import MAX_OVERLAP_S
 from comity._contracts.registry.record import ACTIVE, REVOKED
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.errors import LedgerError
@@ -41,6 +43,7 @@ class Enrolment:
     key: bytes | None
     post: str = ""
     steps: list[str] = field(default_factory=list)
+    delivered_keys: set[bytes] = field(default_factory=set)  # all that its program has ever got
 
     def draft(self, *, with_steps: bool) -> Draft:
         fields = {"key": self.key, "roles": list(self.roles), "post": self.post, "steps": with_steps and self.steps}
@@ -117,9 +120,21 @@ class LedgerView:
             return
         if wanted.key and (state := states.get(wanted.key, "not enrolled")) != ACTIVE:
             yield f"{wanted.id} has another key on the ledger, and the one here is {state}"
+        elif wanted.key:
+            yield from _replaced_but_active(wanted, record["keys"])
         if set(record["roles"]) != set(wanted.roles):
             yield f"{wanted.id} has the roles {', '.join(record['roles'])}: see comity participant change-roles"
         elif self.has_steps and wanted.steps and set(record.get("steps", ())) != set(wanted.steps):
             yield Draft("registry.assign_steps", wanted.id, {"steps": wanted.steps, "reason": REASON})
         if (wanted.post or wanted.steps) and (record["post"] or "") != wanted.post:
             yield f"{wanted.id} is bound to {record['post'] or 'no post'}: see comity participant assign-post"
+
+
+def _replaced_but_active(wanted: Enrolment, keys: Iterable[dict[str, Any]]) -> Iterator[str]:
+    replaced = wanted.delivered_keys - {wanted.key}
+    soon_ms = time.time_ns() // 1_000_000 + 1000 * MAX_OVERLAP_S  # the end of any `rotate --replaces`
+    for key in keys:
+        ends_by_itself = key["valid_until_ms"] is not None and key["valid_until_ms"] <= soon_ms
+        if bytes.fromhex(key["cose_key"]) in replaced and key["state"] == ACTIVE and not ends_by_itself:
+            revoke = command("participant", "revoke", wanted.id, "--kid", key["kid"], "--reason", "replaced")
+            yield f"{wanted.id} still has an active key that its folder has replaced. After the roll-out: {revoke}"

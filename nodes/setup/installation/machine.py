@@ -28,6 +28,8 @@ from __future__ import annotations
 import hashlib
 import os
 import pwd
+import re
+import shlex
 import subprocess
 import time
 from copy import deepcopy
@@ -232,6 +234,8 @@ class MachinePlanner:
             self._plan_store(name, config, wanted["attachments"], program["units"])
         elif name.startswith("validators/") and is_new:
             self._plan_first_start(name, config.parent)
+        if "data" in wanted and (is_new or wanted["data"] != values.get("data")):
+            self._check_writable(name, program["units"][0], str(wanted["data"]))
         after = merged_file(before, wanted, values, config)
         if after == before and not is_new:
             return any(written)
@@ -242,6 +246,23 @@ class MachinePlanner:
             self._updates.note("set", f"{name}: {changed_settings(values, wanted)}")
         self._updates.add("create" if is_new else "update", config, partial(self._write, config, after, replace=True))
         return True
+
+    def _check_writable(self, name: str, unit: str, data: str) -> None:
+        """Refuse a new data folder to which the program's unit does not let it write."""
+        home = Path("/", HOME, name)
+        folder = Path(os.path.normpath(home / data))
+        units = self._host.root / "etc/systemd/system"
+        template = unit.replace(f"@{home.name}.", "@.")
+        allowed = [str(home)]
+        for pattern in (unit, template, f"{unit}.d/*.conf", f"{template}.d/*.conf"):
+            for path in units.glob(pattern):
+                for line in re.findall(r"^\s*(?:ReadWrite|Bind)Paths\s*=(.*)", path.read_text(), re.MULTILINE):
+                    allowed += (word.lstrip("-+") for word in shlex.split(line.replace("%i", home.name)))
+        if not any(map(folder.is_relative_to, allowed)):
+            raise ConfigError(
+                f"{name}: {unit} may not write to {folder}: mount that disk at {home}/data instead, or add the folder "
+                f"as BindPaths= and ReadWritePaths= under [Service] in {units}/{unit}.d/data.conf"
+            )
 
     def _is_adopted_secret(self, name: str, program: dict[str, Any]) -> bool:
         """An adopted connector keeps its own secret. `apply` makes one only in case it has none."""
@@ -297,7 +318,10 @@ class MachinePlanner:
                 )
             self._additions.add("remove", str(marker), marker.unlink)
         elif not any((home / "data").glob("*")):
-            raise ConfigError(f"{home} has no data, but this validator has run before: see docs/guides/repair.md")
+            raise ConfigError(
+                f"{home} has no data, but this validator has run before: mount its disk. If that is lost, delete the "
+                "validator from the installation's file, and apply again (docs/guides/repair.md#when-a-site-is-lost)"
+            )
 
     def _plan_folder(self, folder: Path) -> None:
         if not folder.exists():

@@ -15,6 +15,9 @@ on the ledger: such a difference is a warning. So is a participant or a validato
 ledger. Neither command sees the machines, so carry a folder over whenever it has changed. `machines` is rewritten, and
 a key that you have replaced is kept in `replaced`. `applied.toml` records what the file has said before.
 
+Every node gets your CA from `authorities/AUTHORITY/ca.pem`. A certificate from no CA in that file is refused, and so is
+one for HTTPS that `gateway_ca` does not cover, unless its gateway has a `url` or keeps it outside its folder.
+
 The founding validators are `AUTHORITY-1`, `AUTHORITY-2` and so on. For hardware keys, run `comity network part`
 yourself before the first `apply`. A later validator [needs both sides](docs/guides/change.md#add-a-validator): create
 its folder in `FOLDER/validators`, and then add it to the file. Older validators dial it at the address in the
@@ -54,7 +57,7 @@ from comity._ledger.tlog.entry import Genesis, parse_entry
 from comity._nodes.config import ConfigError
 from comity._nodes.config.contexts import Context, ContextFolder
 from comity._nodes.config.installation import Installation, Program
-from comity._nodes.setup.installation import delivered, machine_folders, programs
+from comity._nodes.setup.installation import certificate_trust, delivered, machine_folders, programs
 from comity._nodes.setup.installation.changes import Changes, files_in
 from comity._nodes.setup.installation.enrolments import REASON, Draft, Enrolment, LedgerView
 from comity._nodes.setup.installation.history import HISTORY, NEW_INSTALLATION, History
@@ -249,9 +252,13 @@ class Planner:
                 merge(managed, programs.key_setting(program), {})
         if is_new_gateway and config not in files and not is_adopted:
             new |= programs.new_gateway_files(site, program, self._network.origin)
-        for name in sorted(new.keys() - files.keys()):
-            self._changes.write(home / name, new[name])
-        files = new | files
+        written = {name: content for name, content in new.items() if name not in files}
+        if config in files or config in new:
+            written |= certificate_trust.ca_copy(site, program, self._changes)
+        for name in sorted(written):
+            self._changes.write(home / name, written[name])
+        files |= written
+        self._changes.warnings += certificate_trust.check_certificates(site, program, settings)
         if program.kind == "validators":
             files |= self._first_start(program, home)
         else:
@@ -270,7 +277,8 @@ class Planner:
         if signer:
             steps = list(settings.get("signs", ())) if program.kind == "lanes" else []
             public = programs.public_key(files, key) if is_used else files.get(f"{key}.pub")
-            self._want(Enrolment(participant, (_ROLES[program.kind],), public, program.post, steps))
+            earlier_keys = delivered.public_keys(site, program, key)
+            self._want(Enrolment(participant, (_ROLES[program.kind],), public, program.post, steps, earlier_keys))
         return files, source
 
     def _is_adopted(self, participant: str, home: Path) -> bool:
@@ -321,6 +329,7 @@ class Planner:
         first = self._enrolments.setdefault(enrolment.id, enrolment)
         if (first.key, first.roles, first.post) != (enrolment.key, enrolment.roles, enrolment.post):
             raise ConfigError(f"{self._site.path}: {enrolment.id} is named twice, with different keys, roles or posts")
+        first.delivered_keys |= enrolment.delivered_keys
         first.steps = list(dict.fromkeys([*first.steps, *enrolment.steps]))
 
     def _plan_contexts(self) -> None:

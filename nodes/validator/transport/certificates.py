@@ -83,15 +83,19 @@ def certificates_by_sha256(pem: bytes) -> dict[bytes, bytes]:
 
 
 def load_authority(certificate_pem: bytes, key_pem: bytes) -> CertificateAuthority:
-    """Load a CA from its PEM certificate and private key. Raises ValueError."""
-    certificate = x509.load_pem_x509_certificate(certificate_pem)
+    """Load a CA from its PEM certificate and private key. Raises ValueError.
+
+    While one CA replaces another, the file has both, and the key decides.
+    """
+    candidates = x509.load_pem_x509_certificates(certificate_pem)
     try:
         key = parse_private_key(key_pem)
     except Malformed as error:
         raise ValueError(error.args[0]) from error
-    if not isinstance(key, ec.EllipticCurvePrivateKey) or key.public_key() != certificate.public_key():
-        raise ValueError("the private key does not match the certificate")
-    return CertificateAuthority(certificate, key)
+    for certificate in candidates:
+        if isinstance(key, ec.EllipticCurvePrivateKey) and key.public_key() == certificate.public_key():
+            return CertificateAuthority(certificate, key)
+    raise ValueError("the private key does not match the certificate")
 
 
 def certificate_pem(der: bytes) -> bytes:

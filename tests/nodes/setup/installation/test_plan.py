@@ -1,8 +1,6 @@
 """Planning at the desk and on a machine, with no network and no services."""
 
-import contextlib
 import inspect
-import json
 import os
 import shutil
 import tomllib
@@ -12,76 +10,25 @@ import pytest
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._nodes.config.installation import load_installation
-from comity._nodes.setup.installation import delivered, machine
-from comity._nodes.setup.installation.changes import files_in
+from comity._nodes.setup.installation import delivered
 from tests.commands import run_command
+from tests.nodes.setup.installation.desk_support import (
+    FILE,
+    HOME,
+    MACHINES,
+    RecordingHost,
+    apply,
+    contents,
+    founded_desk,
+    install,
+)
 from tests.nodes.setup.installation.post_support import restore_listed_files
-from tests.once import prepared
-from tests.releases import RELEASES, ROOT, Checkout
-
-FILE, MACHINES, HOME = Path("ru-fts.toml"), Path("ru-fts/machines"), Path("root/var/lib/comity")
-
-
-class RecordingHost(machine.Host):
-    def __init__(self):
-        self.root, self.running, self.stopped = Path("root").resolve(), set(), []
-
-    def run(self, _program, verb, *rest):
-        if verb == "enable":
-            self.running.add(rest[-1])
-        if verb == "stop":
-            self.stopped.append(rest[-1])
-
-    def unit_is(self, state, unit):
-        return state != "failed" and unit in self.running
-
-    def sleep(self, seconds):
-        pass
-
-    def has_user(self):
-        return True
-
-    def belongs_to_root(self, path):
-        return False
-
-    def hand_over(self, path):
-        pass
-
-
-def found_network(folder):
-    with contextlib.chdir(folder):
-        for side in ("ru-fts", "cn-gacc"):
-            run_command("install", "apply", shutil.copy(ROOT / f"docs/examples/{side}.toml", "."), status=0)
-        run_command("keys", "new", "firm.key", status=0)
-        corridor = ROOT / "docs/examples/corridor.toml"
-        run_command("network", "terms", "terms", "--origin", "a.example/b", "--corridor", corridor, status=0)
-        heard = json.loads(run_command("network", "agree", "cn-gacc", "terms", "ru-fts/ru-fts.part", "--json").stdout)
-        run_command("network", "agree", "ru-fts", "terms", "cn-gacc/cn-gacc.part", "--fingerprint", heard["read_out"])
+from tests.releases import RELEASES, Checkout
 
 
 @pytest.fixture(autouse=True)
 def host(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("comity._nodes.cli.servers.install._status", lambda *_, **__: {"ready": False, "state": "down"})
-    host = RecordingHost()
-    monkeypatch.setattr(machine, "Host", lambda: host)
-    with prepared("founded-installation", found_network) as folder:
-        shutil.copytree(folder, tmp_path, dirs_exist_ok=True)
-    return host
-
-
-def contents(folder="."):
-    return {name: path.read_bytes() for name, path in files_in(Path(folder)).items()}
-
-
-def apply(old="", new="", status=0):
-    assert old in FILE.read_text()
-    FILE.write_text(FILE.read_text().replace(old, new, 1))
-    return run_command("install", "apply", FILE, status=status).output
-
-
-def install(name="post", *options, status=0):
-    return run_command("install", "machine", MACHINES / name, *options, status=status).output
+    return founded_desk(tmp_path, monkeypatch)
 
 
 def test_a_plan_writes_nothing_and_a_second_run_changes_nothing():
@@ -416,13 +363,6 @@ def test_only_the_published_envelope_key_or_its_marker_counts():
         path.write_bytes(Path("new.key").read_bytes() if path.suffix == ".key" else b"")
         assert delivered.has_envelope_key(site, published)
         path.unlink()
-
-
-@pytest.mark.parametrize("ca", ["validators/ru-fts-1/ca/ru-fts.pem", "gateways/ru-fts-gateway-1/ca.pem"])
-def test_a_certificate_that_is_not_from_its_nodes_ca_is_reported(ca):
-    assert "is not from the CA" not in apply()
-    shutil.copy("cn-gacc/authorities/cn-gacc/ca.pem", f"ru-fts/{ca}")
-    assert "is not from the CA" in apply()
 
 
 def test_another_nodes_certificate_is_refused_even_if_the_key_is_kept_elsewhere():

@@ -1,0 +1,98 @@
+"""Copies the authority's CA to its nodes, and checks each certificate against those who must trust it."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from cryptography import x509
+from cryptography.exceptions import InvalidSignature
+
+from comity._api.gateway.expiry import expiring_soon, file_expiries
+from comity._api.runtime.credentials import CredentialError, read_certificates
+from comity._nodes.config import ConfigError
+from comity._nodes.config.installation import Installation, Program
+from comity._nodes.setup.installation.changes import Changes
+
+
+def ca_copy(site: Installation, node: Program, changes: Changes) -> dict[str, bytes]:
+    """Return a node's copy of the authority's CA, by its name in the node's folder.
+
+    Raises ConfigError if the post's nodes would then refuse this one, or would lose a CA that is being introduced.
+    """
+    name = {"gateways": "ca.pem", "validators": f"ca/{site.authority}.pem"}.get(node.kind)
+    source = site.keys / "ca.pem"
+    if name is None or not source.exists():
+        return {}
+    trusted = _read(source)
+    home = site.folder / node.folder
+    certificate = home / "certificate.pem"
+    if certificate.exists() and not _is_trusted(_read(certificate), trusted):
+        raise ConfigError(
+            f"{certificate} is from no CA in {source}, so the post's programs would refuse it: "
+            "renew it, or put its CA into that file, which must have no retired CA"
+        )
+    copy = home / name
+    if copy.exists() and (present := set(_read(copy))) != set(trusted):
+        # Up to release 0.8.0, operators appended a new CA to each copy, and not to the source.
+        if max(ca.not_valid_before_utc for ca in present) > max(ca.not_valid_before_utc for ca in trusted):
+            raise ConfigError(f"{copy} has a newer CA than {source}: append it there, or delete this copy")
+        reminder = f"{source} has changed: send it to the other side, and to whoever else trusts your gateways by it"
+        if reminder not in changes.warnings:
+            changes.warnings.append(reminder)
+    return {name: source.read_bytes()}
+
+
+def check_certificates(site: Installation, node: Program, settings: Mapping[str, Any]) -> Iterator[str]:
+    """Yield warnings about a node's certificates. Raise ConfigError if the post's programs would refuse its HTTPS."""
+    home = site.folder / node.folder
+    paths = {home / "certificate.pem"}
+    tls = settings.get("public_tls")
+    public = home / str(tls.get("certificate")) if isinstance(tls, dict) else None
+    # A file outside the folder is on the gateway's machine, and not here.
+    if public is not None and public.is_relative_to(home) and public.is_file():
+        paths.add(public)
+        if node.url == f"https://{node.address}":  # under another URL, a proxy may show its own certificate
+            yield from _check_https(site, public)
+    now_ms = time.time_ns() // 1_000_000
+    for expiry in expiring_soon(file_expiries((str(path), path) for path in paths), now_ms):
+        yield f"{expiry.in_words(now_ms)}: renew it"
+
+
+def _check_https(site: Installation, certificate: Path) -> Iterator[str]:
+    chain = _read(certificate)
+    own_ca = site.keys / "ca.pem"
+    if site.gateway_ca is None:
+        if own_ca.exists() and _is_trusted(chain, _read(own_ca)):
+            yield f"{certificate} is from your CA, which lanes do not trust by default: set `gateway_ca` to {own_ca}"
+    elif not _is_trusted(chain, _read(site.gateway_ca)):
+        raise ConfigError(
+            f"{certificate} is from no CA in {site.gateway_ca}, so lanes, connectors and backups would refuse it: "
+            "set `gateway_ca` to a file with the CAs of all your gateways"
+        )
+
+
+def _is_trusted(chain: Sequence[x509.Certificate], trusted: Sequence[x509.Certificate]) -> bool:
+    """Return whether the first certificate leads to a trusted one, directly or through those that follow it."""
+    certificate, *rest = chain
+    if certificate in trusted or any(_is_issued_by(certificate, ca) for ca in trusted):
+        return True
+    rest.sort(key=lambda issuer: not _is_issued_by(certificate, issuer))
+    return bool(rest) and _is_issued_by(certificate, rest[0]) and _is_trusted(rest, trusted)
+
+
+def _is_issued_by(certificate: x509.Certificate, issuer: x509.Certificate) -> bool:
+    with suppress(ValueError, TypeError, InvalidSignature):
+        certificate.verify_directly_issued_by(issuer)
+        return True
+    return False
+
+
+def _read(path: Path) -> list[x509.Certificate]:
+    try:
+        return read_certificates(path)
+    except CredentialError as error:
+        raise ConfigError(str(error)) from error
