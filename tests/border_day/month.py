@@ -24,6 +24,7 @@ from comity._api.documents.inbound.figures import seal_figures
 from comity._contracts.catalogue import default_versions
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.queries.dwell import DAY_MS
+from comity._contracts.queries.figures.weighings import WeighedTrip, Weighing
 from comity._contracts.queries.mentions import mentions
 from comity._ledger.archive.export import export_archive
 from comity._ledger.tlog.checkpoint import Checkpoint
@@ -154,21 +155,11 @@ class Month(Day):
         ledger = self.ledger
         home = truck.home
         abroad = ABROAD[home]
-        truth = self._plan(truck)
-        way = {
-            "weigh_in": (home, "yard"),
-            "load": (home, "yard"),
-            "exit": (home, "exit-2" if truck.dice.random() < 0.2 else "exit"),
-            "entry": (abroad, "entry"),
-            "arrival": (abroad, "depot"),
-            "weigh_out": (abroad, "depot"),
-        }
-        for place, lane in way.items():
+        self._plan(truck)
+        for place, lane in _way(truck).items():
             if place == "exit":
                 ledger.do("start", SYSTEMS[home], truck.mrn)
-                yield truck.drive_to_border()
-                truck.goods_kg *= 1 - truck.dice.uniform(0, PRODUCE_LOSS) * (truck.kind == "tomatoes")
-                truck.goods_kg -= truth["taken_kg"]
+                yield _drive_to_border(truck)
             yield truck.dice.randint(200, 900)
             await self._visit(truck, place, self.gates[lane])
         unloading = {"as_declared": True, "seals": intact(*truck.marks["seals"]), "not_weighed": "by the lane"}
@@ -209,7 +200,6 @@ class Month(Day):
             "weighings": {},
             "stops": truck.people,
         }
-        return self.trips[truck.mrn]
 
     def _declare(self, truck, cents, delivery_terms):
         ledger = self.ledger
@@ -245,7 +235,23 @@ class Month(Day):
             _, system, ucr, number = self._unreleased.popleft()
             self.ledger.do("declaration.release_import", system, ucr, {"number": number})
 
-    def _weigh(self, truck, gate, kg):
+    def weighings_only(self, days=31, trucks_a_day=24):
+        """Yield the same kind of trips without lanes and contracts, which is far faster."""
+        for number in range(days * trucks_a_day):
+            truck = self.add_truck()
+            self.ledger.now_ms = START_MS + number * DAY_MS // trucks_a_day
+            weighings = {}
+            for place, lane in _way(truck).items():
+                if place == "exit":
+                    self.ledger.now_ms += int(1000 * _drive_to_border(truck))
+                gate = self.gates[lane]
+                weighings[place] = Weighing(gate.who, self._weigh(truck, place, gate), self.ledger.now_ms)
+            yield WeighedTrip(str(number), truck.carrier, GOODS[truck.kind].hs[:4], **weighings)
+
+    def _weigh(self, truck, place, gate):
+        steps_out = place in ("exit", "entry") and truck.dice.random() < STEPS_OUT_RATE
+        driver_kg = DRIVER_KG * (truck.has_driver and not steps_out)
+        kg = truck.tare_kg + driver_kg + truck.goods_kg * (place not in ("weigh_in", "weigh_out"))
         error = self._errors[gate.who]
         if gate.who == WRONG_SCALE and self.drift_days:
             first, last = self.drift_days
@@ -260,9 +266,7 @@ class Month(Day):
         if place == "exit" and truck.dice.random() < (0.25 if gate.who == DIRTY_LANE else 0.03):
             marks["trailer"] = [misread(truck.dice, marks["trailer"][0])]
             self.poorly_read[gate.who] += 1
-        steps_out = place in ("exit", "entry") and truck.dice.random() < STEPS_OUT_RATE
-        driver_kg = DRIVER_KG * (truck.has_driver and not steps_out)
-        mass_g = self._weigh(truck, gate, truck.tare_kg + driver_kg + truck.goods_kg * is_loaded)
+        mass_g = self._weigh(truck, place, gate)
         self.trips[truck.mrn]["weighings"][place] = gate.who, mass_g
         gate.enter(mass_g, **marks)
         entered_ms = ledger.now_ms
@@ -312,6 +316,27 @@ def with_wrong_scale(folder):
     mrn = ledger.trip(ledger.declare(), "started")
     ledger.do("read", WRONG_SCALE, mrn, ledger.weighed(mrn, 44.7))
     return month, mrn
+
+
+def _way(truck):
+    home = truck.home
+    abroad = ABROAD[home]
+    return {
+        "weigh_in": (home, "yard"),
+        "load": (home, "yard"),
+        "exit": (home, "exit-2" if truck.dice.random() < 0.2 else "exit"),
+        "entry": (abroad, "entry"),
+        "arrival": (abroad, "depot"),
+        "weigh_out": (abroad, "depot"),
+    }
+
+
+def _drive_to_border(truck):
+    """Let the goods dry out or be taken, and return the seconds of the drive."""
+    seconds = truck.drive_to_border()
+    truck.goods_kg *= 1 - truck.dice.uniform(0, PRODUCE_LOSS) * (truck.kind == "tomatoes")
+    truck.goods_kg -= TAKEN_KG * (truck.carrier == THIEF)
+    return seconds
 
 
 def _number(truck, side):

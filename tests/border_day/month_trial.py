@@ -1,6 +1,7 @@
-"""Audits simulated months with one to six carriers a side, and compares the report and its annex with the truth.
+"""Compares the report with the truth of simulated months that have one to six carriers a side.
 
-The exit status is 1 if anything that was planted is missed, or anything honest is named.
+`--months` go through the comparisons alone. Each of the `--audits` takes ten days around a month's end through real
+lanes, contracts and audits, which needs minutes. The exit status is 1 if an audit's report differs from the truth.
 """
 
 import argparse
@@ -8,10 +9,14 @@ import json
 import re
 import sys
 import tempfile
+from collections import Counter
 from pathlib import Path
 
+from comity._contracts.queries.dwell import DAY_MS
+from comity._contracts.queries.figures.carriers import compare_carriers
 from comity._contracts.queries.figures.peers import MIN_CARRIERS
-from tests.border_day.month import RATES, Month
+from comity._contracts.queries.figures.scales import compare_scales
+from tests.border_day.month import RATES, THIEF, WRONG_SCALE, Month
 from tests.commands import run_command
 from tests.nodes.cli.archives.report_support import body_of, listed, part, rows_of
 
@@ -61,16 +66,34 @@ def found_and_planted(folder, carriers):
     return found, planted
 
 
+def count_listings(seeds):
+    counts = Counter()
+    for seed in seeds:
+        carriers = 1 + seed % 6
+        with tempfile.TemporaryDirectory() as lanes:
+            trips = list(Month(Path(lanes), seed, carriers=carriers).weighings_only())
+        counts["months"] += 1
+        counts["months with three carriers or more"] += carriers >= MIN_CARRIERS
+        for result in (*compare_scales(trips, 0, 2**62), *compare_carriers(trips, 0, 2**62)):
+            if result.worst:
+                counts[f"{result[0]} ({'planted' if result[0] in (WRONG_SCALE, THIEF) else 'HONEST'})"] += 1
+    return counts
+
+
 def main():
     parser = argparse.ArgumentParser(prog="python -m tests.border_day.month_trial", description=__doc__)
-    for name, default in (("seed", 600), ("months", 6)):
+    for name, default in (("seed", 600), ("months", 60), ("audits", 4)):
         parser.add_argument(f"--{name}", type=int, default=default)
     given = parser.parse_args()
+    for name, count in count_listings(range(given.seed, given.seed + given.months)).items():
+        print(f"{name}: {count}", flush=True)  # noqa: T201
     status = 0
-    for seed in range(given.seed, given.seed + given.months):
+    for seed in range(given.seed, given.seed + given.audits):
         carriers = 1 + seed % 6
         with tempfile.TemporaryDirectory() as lanes, tempfile.TemporaryDirectory() as folder:
-            Month(Path(lanes), seed, carriers=carriers).play().write(Path(folder))
+            month = Month(Path(lanes), seed, drift_days=(23, 25), carriers=carriers)
+            month.ledger.now_ms += 23 * DAY_MS
+            month.play(10).write(Path(folder))
             found, planted = found_and_planted(Path(folder), carriers)
         wrong = {name: value for name, value in found.items() if value != planted[name]}
         result = f"WRONG: {wrong}" if wrong else "as planted"
