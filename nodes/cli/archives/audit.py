@@ -7,25 +7,25 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from datetime import UTC, datetime
+from dataclasses import dataclass, field
 from functools import partial
 from hashlib import sha256
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, NamedTuple
 
 import click
 
 from comity._ledger.safe_text import escape_controls
+from comity._nodes.cli.archives.audit_files import write_annex, write_audited_tables, write_evidence, write_file
 from comity._nodes.cli.archives.coverage import Coverage, partial_option
-from comity._nodes.cli.archives.periods import PLACE, Span, prepare_join, prepare_period, scope_sentences
+from comity._nodes.cli.archives.periods import PLACE, Span, prepare_join, prepare_period
 from comity._nodes.cli.offline import (
     genesis_option,
     progress_bar,
     read_policy,
     read_small_file,
-    stale_policy_hint,
     stop,
 )
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -35,9 +35,54 @@ if TYPE_CHECKING:
     from comity._ledger.audit.run import AuditReport, BundleRunner
     from comity._ledger.audit.saved_audit import SavedAudit
     from comity._ledger.audit.saved_states import SavedStates
+    from comity._nodes.cli.archives.report.collector import ReportCollector
 
 _file = click.Path(path_type=Path, dir_okay=False)
 _folder = click.Path(path_type=Path, file_okay=False)
+
+
+class _Scope(NamedTuple):
+    """The options that say which entries are audited, and from which state."""
+
+    first: Span | int | None
+    last: Span | int | None
+    join: Sequence[Path]
+    since: Path | None
+    states: Path | None
+
+    @property
+    def is_period(self) -> bool:
+        return self.first is not None or self.last is not None
+
+
+class _Outputs(NamedTuple):
+    """The options that say which files are written, and how."""
+
+    save: Path | None
+    html: Path | None
+    values: Path | None
+    tables: Path | None
+    evidence: Path | None
+    language: str
+    target_t: int | None
+    baseline: tuple[int, str] | None
+
+
+class _Inputs(NamedTuple):
+    directory: Path
+    policy_path: Path
+    policy: bytes
+    program: str
+    since: SavedAudit | None
+
+
+@dataclass(slots=True)
+class _Result:
+    report: AuditReport
+    coverage: Coverage | None = None  # None if the archive is invalid
+    save_failed: bool = False
+    evidence: list[str] = field(default_factory=list)  # a line for each bundle
+    unwritten: list[str] = field(default_factory=list)  # an error for each file
 
 
 @click.command()
@@ -176,20 +221,52 @@ def audit(
     Exit status: 0 the archive is valid, 1 it is invalid, 2 usage error or a wrong state, 3 a file cannot be read or
     written, the archive ends before a past period does, or it needs a later release.
     """
-    from comity._contracts.audit.replay import ContractReplay, ObservedReplay
-    from comity._ledger.archive.export import is_archive
-    from comity._ledger.audit.processes import ProcessRunner
-    from comity._ledger.audit.run import AuditNotSaved, SaveTarget, audit_archive
-    from comity._ledger.errors import Misuse
-    from comity._ledger.store.interface import StoreUnavailable
-    from comity._nodes.cli.archives.later_release import later_release_needed, stop_as_not_verified
     from comity._nodes.cli.archives.report.collector import ReportCollector
-    from comity._nodes.cli.archives.report.summary import Goals
 
-    for page in filter(None, (html_path, values_path)):
+    scope = _Scope(first, last, join_paths, since_path, states_path)
+    outputs = _Outputs(save_path, html_path, values_path, tables_path, evidence_path, language, target_t, baseline)
+    # 1. Whatever is wrong with the options fails now, and not after hours of auditing.
+    _check_pages(outputs)
+    inputs = _read_inputs(directory, policy_path, genesis_path, scope, outputs)
+    passed_on = (html_path, tables_path, directory, policy_path, save_path, since_path, *join_paths)
+    values = _prepare_values(values_path, envelope_keys, attachments, passed_on)
+    collector = ReportCollector(values) if html_path or values_path else None
+
+    # 2. Audit, write the files, and print the verdict.
+    result = _run(inputs, scope, collector, save_path, jobs, dask)
+    _write_outputs(inputs, outputs, result, collector, values)
+    _print_result(directory, outputs, result, as_json=as_json)
+
+    # 3. Choose the exit status.
+    if result.coverage is not None:
+        result.coverage.require(allow_partial)
+    if not result.report.holds:
+        raise SystemExit(EXIT_FAILED)
+    raise SystemExit(EXIT_UNAVAILABLE if result.unwritten else EXIT_OK)
+
+
+def _check_pages(outputs: _Outputs) -> None:
+    for page in filter(None, (outputs.html, outputs.values)):
         _warn_unless_replaced(page)
-    if html_path is None and (target_t or baseline):
+    if outputs.html is None and (outputs.target_t or outputs.baseline):
         stop("--target and --baseline are for the page: add --html", EXIT_USAGE)
+
+
+def _check_options(scope: _Scope, outputs: _Outputs) -> None:
+    if scope.since is not None and scope.states is not None:
+        stop("--since resumes an earlier audit and --states re-executes everything: give only one", EXIT_USAGE)
+    if scope.is_period + bool(scope.join) + (scope.since is not None) > 1:
+        stop("give only one of --from or --to, --join and --since", EXIT_USAGE)
+    for path in (outputs.save, outputs.html, outputs.values):
+        if path is not None and not path.parent.is_dir():
+            stop(f"{path}: there is no folder {path.parent}", EXIT_UNAVAILABLE)
+
+
+def _read_inputs(
+    directory: Path, policy_path: Path, genesis_path: Path | None, scope: _Scope, outputs: _Outputs
+) -> _Inputs:
+    from comity._ledger.archive.export import is_archive
+
     policy = read_policy(policy_path)
     if not directory.is_dir():
         stop(f"{directory}: there is no such directory", EXIT_UNAVAILABLE)
@@ -197,98 +274,137 @@ def audit(
         stop(f"{directory}: is not an archive: expected `checkpoint`, `policy` and `tile` in it", EXIT_UNAVAILABLE)
     program = program_id()
     policy, *earlier = _policies(policy, directory, genesis_path)
-    since = None if since_path is None else _load_saved_audit(since_path, program, [policy, *earlier])
-    if since_path is not None and states_path is not None:
-        stop("--since resumes an earlier audit and --states re-executes everything: give only one", EXIT_USAGE)
-    is_period = first is not None or last is not None
-    if is_period + bool(join_paths) + (since_path is not None) > 1:
-        stop("give only one of --from or --to, --join and --since", EXIT_USAGE)
-    for path in (save_path, html_path, values_path):
-        if path is not None and not path.parent.is_dir():  # fail now, not after hours of auditing
-            stop(f"{path}: there is no folder {path.parent}", EXIT_UNAVAILABLE)
+    since = None if scope.since is None else _load_saved_audit(scope.since, program, [policy, *earlier])
+    _check_options(scope, outputs)
     if policy_path.resolve().is_relative_to(directory.resolve()):
         click.echo(f"warning: {policy_path} came with the archive: get a trust file from your authority", err=True)
-    if since is not None and (html_path or tables_path or values_path) and not _has_its_entries(directory, policy):
-        # The page and the tables are made from the old entries too, so the verdict must cover those.
+    # The page and the tables are made from the old entries too, so the verdict must cover those.
+    uses_old_entries = outputs.html or outputs.tables or outputs.values
+    if since is not None and uses_old_entries and not _has_its_entries(directory, policy):
         click.echo(f"{directory}: its entries do not match its checkpoint, so all of them are audited", err=True)
         since = None
-    passed_on = (html_path, tables_path, directory, policy_path, save_path, since_path, *join_paths)
-    values = _prepare_values(values_path, envelope_keys, attachments, passed_on)
-    collector = ReportCollector(values) if html_path or values_path else None
-    kept = coverage = None
-    if is_period:
-        run, coverage = prepare_period(directory, states_path, first, last, collector)
+    return _Inputs(directory, policy_path, policy, program, since)
+
+
+def _choose_audit(
+    inputs: _Inputs, scope: _Scope, collector: ReportCollector | None, jobs: int
+) -> tuple[Callable[..., AuditReport], Coverage | None, SavedStates | None]:
+    """Return the function that audits this scope, what a period covers, and the saved states of a full audit."""
+    from comity._ledger.audit.run import audit_archive
+
+    if scope.is_period:
+        run, coverage = prepare_period(inputs.directory, scope.states, scope.first, scope.last, collector)
         if collector is not None and coverage.from_ms is not None:
             # For a number of entries, this is the time of the last block before the period.
-            collector.figures.from_ms = coverage.from_ms + isinstance(first, int)
-    elif join_paths:
-        run = prepare_join(directory, states_path, join_paths)
-    else:
-        kept = None if states_path is None else _open_state_folder(states_path, directory)
-        run = partial(audit_archive, jobs=jobs, since=since, kept=kept)
-    unwritten: list[str] = []
-    saved = True
+            collector.figures.from_ms = coverage.from_ms + isinstance(scope.first, int)
+        return run, coverage, None
+    if scope.join:
+        return prepare_join(inputs.directory, scope.states, scope.join), None, None
+    kept = None if scope.states is None else _open_state_folder(scope.states, inputs.directory)
+    return partial(audit_archive, jobs=jobs, since=inputs.since, kept=kept), None, kept
+
+
+def _run(
+    inputs: _Inputs,
+    scope: _Scope,
+    collector: ReportCollector | None,
+    save_path: Path | None,
+    jobs: int,
+    dask: str | None,
+) -> _Result:
+    from comity._contracts.audit.replay import ContractReplay, ObservedReplay
+    from comity._ledger.audit.processes import ProcessRunner
+    from comity._ledger.audit.run import AuditNotSaved, SaveTarget
+    from comity._ledger.errors import Misuse
+    from comity._ledger.store.interface import StoreUnavailable
+    from comity._nodes.cli.archives.later_release import later_release_needed, stop_as_not_verified
+
+    run, coverage, kept = _choose_audit(inputs, scope, collector, jobs)
     try:
         with _dask_cluster(dask) as spread, progress_bar("entries") as progress:
             report = run(
-                directory,
-                policy,
+                inputs.directory,
+                inputs.policy,
                 ContractReplay() if collector is None else ObservedReplay(collector),
                 progress=progress,
-                save=None if save_path is None else SaveTarget(save_path, program),
+                save=None if save_path is None else SaveTarget(save_path, inputs.program),
                 spread=spread or ProcessRunner(jobs),
                 observe=None if collector is None else collector.statistics.observe,
             )
+        result = _Result(report)
     except Misuse as error:
         stop(str(error), EXIT_USAGE)
     except StoreUnavailable as error:
         stop(str(error), EXIT_UNAVAILABLE)
     except AuditNotSaved as error:
-        report, saved = error.report, False
-        unwritten.append(f"{save_path}: {error.strerror}")
-    if kept is not None and kept.unwritten is not None:
-        unwritten.append(f"{kept.unwritten.filename or states_path}: {kept.unwritten.strerror}: no states were saved")
+        result = _Result(error.report, save_failed=True, unwritten=[f"{save_path}: {error.strerror}"])
+    if kept is not None and (failure := kept.unwritten) is not None:
+        result.unwritten.append(f"{failure.filename or scope.states}: {failure.strerror}: no states were saved")
     if kept is not None and kept.written:
         # Printed on standard error, so that the report is the same with and without --states.
-        click.echo(f"{states_path}: saved the states for the next audit", err=True)
-    if reason := later_release_needed(directory, report):
+        click.echo(f"{scope.states}: saved the states for the next audit", err=True)
+    if reason := later_release_needed(inputs.directory, result.report):
         stop_as_not_verified(reason)
-    coverage = (coverage or Coverage(None, None, report.last_time_ms)) if report.holds else None
-    bundles = []
-    if evidence_path is not None:
-        bundles = _write_evidence(evidence_path, directory, policy, report, since, unwritten)
-    tables = _write_tables(directory, report, coverage, tables_path, unwritten)
-    if html_path is not None and collector is not None:
-        from comity._nodes.cli.archives.audit_html import AuditPageHeader, audit_page
+    if result.report.holds:
+        result.coverage = coverage or Coverage(None, None, result.report.last_time_ms)
+    return result
 
-        collector.finish(directory, report)
-        links = tuple((Path(os.path.relpath(path, html_path.parent)).as_posix(), rows) for path, rows in tables.items())
-        digest = sha256(policy).hexdigest()
-        goals = Goals(target_t, baseline)
-        heading = AuditPageHeader(str(directory), str(policy_path), digest, program, language, links, coverage, goals)
-        _write(html_path, audit_page(report, collector.statistics, heading, collector.figures), unwritten)
-    if values_path is not None and values is not None and coverage is not None:
-        _write_annex(values_path, values, report, coverage, language, unwritten)
+
+def _write_outputs(
+    inputs: _Inputs,
+    outputs: _Outputs,
+    result: _Result,
+    collector: ReportCollector | None,
+    values: ValueComparison | None,
+) -> None:
+    report = result.report
+    unwritten = result.unwritten
+    if outputs.evidence is not None:
+        result.evidence = write_evidence(
+            outputs.evidence, inputs.directory, inputs.policy, report, inputs.since, unwritten
+        )
+    tables = write_audited_tables(inputs.directory, report, result.coverage, outputs.tables, unwritten)
+    if outputs.html is not None and collector is not None:
+        from comity._nodes.cli.archives.audit_html import AuditPageHeader, audit_page
+        from comity._nodes.cli.archives.report.summary import Goals
+
+        collector.finish(inputs.directory, report)
+        folder = outputs.html.parent
+        heading = AuditPageHeader(
+            archive=str(inputs.directory),
+            policy=str(inputs.policy_path),
+            policy_sha256=sha256(inputs.policy).hexdigest(),
+            program=inputs.program,
+            language=outputs.language,
+            tables=tuple((Path(os.path.relpath(path, folder)).as_posix(), rows) for path, rows in tables.items()),
+            coverage=result.coverage,
+            goals=Goals(outputs.target_t, outputs.baseline),
+        )
+        write_file(outputs.html, audit_page(report, collector.statistics, heading, collector.figures), unwritten)
+    if outputs.values is not None and values is not None and result.coverage is not None:
+        write_annex(outputs.values, values, report, result.coverage, outputs.language, unwritten)
+
+
+def _print_result(directory: Path, outputs: _Outputs, result: _Result, *, as_json: bool) -> None:
+    from comity._nodes.cli.archives.audit_text import print_report
+
+    report = result.report
     if as_json:
-        shown = report.as_dict() | {"coverage": coverage and coverage.as_dict()}
-        if evidence_path is not None:
-            shown["evidence"] = bundles
+        shown = report.as_dict() | {"coverage": result.coverage and result.coverage.as_dict()}
+        if outputs.evidence is not None:
+            shown["evidence"] = result.evidence
         click.echo(json.dumps(shown, indent=2))
     else:
-        _print(directory, report, coverage)
-        for line in bundles:
+        print_report(directory, report, result.coverage)
+        for line in result.evidence:
             click.echo(f"evidence: {line}")
-        if save_path is not None and saved:
+        if outputs.save is not None and not result.save_failed:
             outcome = (
                 "saved for the next audit" if report.holds else "nothing was saved, because the audit found faults"
             )
-            click.echo(f"{save_path}: {outcome}")
-    for line in unwritten:
+            click.echo(f"{outputs.save}: {outcome}")
+    for line in result.unwritten:
         click.echo(f"error: {line}", err=True)
-    if coverage is not None:
-        coverage.require(allow_partial)
-    held = EXIT_UNAVAILABLE if unwritten else EXIT_OK
-    raise SystemExit(held if report.holds else EXIT_FAILED)
 
 
 def _prepare_values(
@@ -306,21 +422,6 @@ def _prepare_values(
         if path.resolve().is_relative_to(other.resolve()):
             stop(f"--values: the annex is confidential: name a file apart from {other}", EXIT_USAGE)
     return prepare_comparison(keys, attachments)
-
-
-def _write_annex(
-    path: Path, values: ValueComparison, report: AuditReport, coverage: Coverage, language: str, unwritten: list[str]
-) -> None:
-    from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
-    from comity._nodes.cli.archives.report.annex import annex_page
-
-    try:
-        replace_file(path, annex_page(values, report.origin or "", coverage, language), PRIVATE_FILE_MODE)
-    except OSError as error:
-        unwritten.append(f"{path}: {error.strerror or error}")
-    if count := len(values.not_compared["sealed"]):
-        advice = "check --envelope-key and --attachment"
-        click.echo(f"warning: the values of {count} declarations could not be opened: {advice}", err=True)
 
 
 def _warn_unless_replaced(page: Path) -> None:
@@ -349,27 +450,6 @@ def _has_its_entries(directory: Path, policy: bytes) -> bool:
     except LedgerError:
         return False
     return True
-
-
-def _write_tables(
-    directory: Path, report: AuditReport, coverage: Coverage | None, folder: Path | None, unwritten: list[str]
-) -> dict[Path, int]:
-    """Write the tables of exactly the audited entries, and return the number of rows in each file."""
-    from comity._ledger.errors import LedgerError
-    from comity._ledger.tlog.checkpoint import Checkpoint
-    from comity._nodes.cli.archives.tables import TableRequest, write_tables
-
-    if folder is None or coverage is None or report.origin is None or report.root is None:
-        return {}
-    checkpoint = Checkpoint(report.origin, report.size, report.root)
-    first = None if coverage.from_ms is None else datetime.fromtimestamp(coverage.from_ms // 1000, UTC).date()
-    size = report.period.end if report.period else None
-    try:
-        result = write_tables(directory, checkpoint, TableRequest(folder, days=(first, None)), anew=True, size=size)
-    except (LedgerError, OSError) as error:
-        unwritten.append(f"{folder}: no tables were written: {error}")
-        return {}
-    return {folder / name: rows for name, rows in result.files.items()}
 
 
 def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list[bytes]:
@@ -460,99 +540,3 @@ def _dask_cluster(address: str | None) -> Iterator[BundleRunner | None]:
             yield spread
     except ClusterUnavailable as error:
         stop(f"--dask {address}: {error}", EXIT_UNAVAILABLE)
-
-
-def _write(path: Path, data: bytes, unwritten: list[str]) -> bool:
-    """Write a file and return whether that succeeded. Errors go to `unwritten`, so the report is still printed."""
-    try:
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_bytes(data)
-    except OSError as error:
-        unwritten.append(f"{path}: {error.strerror or error}")
-        return False
-    return True
-
-
-def _write_evidence(
-    folder: Path, directory: Path, policy: bytes, report: AuditReport, since: SavedAudit | None, unwritten: list[str]
-) -> list[str]:
-    """Write an evidence bundle, named by its id, for each provable fault. Return one line of text for each file."""
-    from comity._ledger.audit.archive_tree import ArchiveTree
-    from comity._ledger.errors import LedgerError
-    from comity._ledger.evidence.builder import conflicting_heads, evidence_in_archive
-    from comity._ledger.evidence.bundle import SUFFIX, SignedHead
-    from comity._ledger.evidence.check import check_evidence
-
-    found = [] if report.holds else list(evidence_in_archive(directory, policy, report))
-    if since is not None:
-        # Compare the checkpoint of the earlier audit with that of this archive: both were final.
-        try:
-            tree = ArchiveTree(directory)
-            conflict = conflicting_heads(SignedHead(since.header.note), SignedHead(tree.note), tree)
-            if conflict is not None and check_evidence([policy], conflict.encode()).holds:
-                found.append(conflict)
-        except LedgerError:
-            pass  # the archive cannot be read that far; the report gives the reason
-    written = []
-    for each in found:
-        path = folder / f"{each.id}{SUFFIX}"
-        raw = each.encode()
-        if _write(path, raw, unwritten):
-            written.append(f"{path}: {check_evidence([policy], raw).words}")
-    return written
-
-
-def _print(directory: Path, report: Any, coverage: Coverage | None) -> None:
-    from comity._ledger.audit.report import AuditCheck
-    from comity._ledger.time_format import signed_text
-    from comity._nodes.cli.archives.attention import text_lines
-
-    origin = report.origin or "no readable checkpoint"
-    subject = "" if report.period is None else "the period "
-    if coverage is not None and not coverage.is_complete:
-        click.echo(coverage.sentence())
-        subject = "the covered part "
-    click.echo(f"{directory}: {subject}{'holds' if report.holds else 'DOES NOT HOLD'}")
-    counts = "" if report.period else f", {report.statements} statements, {report.blocks} blocks"
-    click.echo(f"  {origin}: {report.size} entries{counts}")
-    if coverage is not None and coverage.is_complete:
-        click.echo(f"  {coverage.sentence()}")
-    for sentence in scope_sentences(report, "en"):
-        click.echo(f"  {escape_controls(sentence)}")
-    if report.attention is not None:
-        click.echo("\n".join(text_lines(report.attention, report.before, report.movements)))
-    if report.before:
-        again = "only hashed again" if report.joined else "not read again"
-        click.echo(f"  the first {report.before} entries were audited before, and {again}")
-    if report.root is not None:
-        click.echo(f"  root {report.root.hex()}")
-    for name, at_s in report.signed.items():
-        click.echo(f"  cosigned by {signed_text(name, at_s)}")
-    enough = all(fault.check is not AuditCheck.QUORUM for fault in report.faults)
-    for name in report.missing:
-        click.echo(f"  not cosigned by {name}{': the policy is satisfied without it' if enough else ''}")
-    for held in report.log_keys:
-        click.echo(f"  log key of {held}")
-    if report.further_cosigners is not None:
-        click.echo(f"  agreed extra cosigners: {escape_controls(str(report.further_cosigners))}")
-    for number in report.membership_undecided:
-        steps = ", ".join(report.membership[number - 1])
-        click.echo(
-            f"  membership change {number} ({steps}): its signatures are valid, but no proposal on the log decided it"
-        )
-    for remark in report.remarks:
-        click.echo(f"  remark: {escape_controls(remark)}")
-    for check in AuditCheck:
-        faults = report.fault_count(check)
-        verdict = f"{faults} FAULTS" if faults else report.verdict(check).value
-        click.echo(f"  {int(check):>2} {verdict:<10} {check.sentence}")
-    for fault in report.faults:
-        click.echo(f"fault: {escape_controls(str(fault))}")
-    if any(fault.check is AuditCheck.QUORUM for fault in report.faults):
-        click.echo(f"{stale_policy_hint('the policy file')}; or run the audit with --genesis")
-    for check, count in report.uncounted.items():
-        click.echo(f"fault: check {int(check)}: {count} more")
-    if report.not_comparable_from is not None:
-        click.echo(
-            f"from entry {report.not_comparable_from} on, execution was not compared: {report.not_comparable_because}"
-        )

@@ -132,50 +132,78 @@ def erase(
         _refuse(gateway, participant_id, key, signer, subject, refuse, as_json)
         return
     with open_client(gateway, participant_id, key) as client:
-        found: dict[str, dict[str, Any]] = {}
-        subjects = list(_subjects(client, subject))
-        if not only_list:
-            _stop_if_held(client, subjects)
-        for about in subjects:
-            for attachment in client.attachments_about(about):
-                found.setdefault(attachment["sha256"], {"about": about, **attachment})
-        related = _related_files(client, subjects)
-        if not found and not _is_known(client, subject):
-            stop(f"{_unknown_subject_message(subject)}; nothing was deleted or recorded", EXIT_USAGE)
+        found, related = _find_files(client, subject, to_delete=not only_list)
         # Include absent files: the other side may have them, and a copy may be in transit.
         left = [each for each in found.values() if each["state"] != "deleted"]
         if not as_json:
-            for each in found.values():
-                click.echo(f"{each['state']:8} {each['kind'] or 'unknown':9} {each['sha256']}  about {each['about']}")
-            click.echo(f"{len(found)} found, {len(left)} to delete")
+            _show_files(list(found.values()), len(left))
         if left and not only_list:
-            if not yes and (as_json or not click.confirm("Delete them permanently?", default=False, err=True)):
-                stop("nothing was deleted; --yes deletes without asking", EXIT_FAILED)
+            _confirm_deletion(yes=yes, may_ask=not as_json)
             _delete(client, left)
-            left = []
         signed = [] if only_list else _record(client, signer, participant_id, subject, list(found))
     if not as_json and not only_list:
-        record = (
-            f"; it keeps a record, signed by {participant_id}"
-            if signed
-            else "; its release is too old to keep a record"
-        )
-        click.echo(f"{subject}: this gateway has no file about it any more{record}\n\n{RETENTION_NOTICE}")
+        _show_deletion(subject, participant_id, is_recorded=bool(signed))
     if related and not as_json:
         _show_related(related)
-    asked = None
+    report: dict[str, Any] = {
+        "subject": subject,
+        "attachments": list(found.values()),
+        "signed": signed,
+        "asked": None,
+        "related": related,
+    }
     try:
-        asked = None if ask is None else _send_request(ask, participant_id, key, signer, subject)
+        if ask is not None:
+            report["asked"] = _send_request(ask, participant_id, key, signer, subject)
     finally:  # the deletion is reported even if the request fails
-        if as_json:
-            report = {"subject": subject, "attachments": list(found.values()), "signed": signed, "asked": asked}
-            click.echo(json.dumps(report | {"related": related}, indent=2))
-        if ask and not asked:
-            click.echo("the files here are deleted, but the other authority was not asked: run this again", err=True)
-    if asked and not as_json:
-        click.echo(f"\n{asked} was asked to do the same: `comity erase {subject} --requests --gateway {ask}` shows it.")
-    if left:
+        _show_result(report, ask, as_json=as_json)
+    if left and only_list:
         raise SystemExit(EXIT_FAILED)
+
+
+def _find_files(
+    client: Client, subject: str, *, to_delete: bool
+) -> tuple[dict[str, dict[str, Any]], list[dict[str, Any]]]:
+    """Return a subject's files by hash, and the related ones. Exit if it is unknown, or held against a deletion."""
+    subjects = list(_subjects(client, subject))
+    if to_delete:
+        _stop_if_held(client, subjects)
+    found: dict[str, dict[str, Any]] = {}
+    for about in subjects:
+        for attachment in client.attachments_about(about):
+            found.setdefault(attachment["sha256"], {"about": about, **attachment})
+    related = _related_files(client, subjects)
+    if not found and not _is_known(client, subject):
+        stop(f"{_unknown_subject_message(subject)}; nothing was deleted or recorded", EXIT_USAGE)
+    return found, related
+
+
+def _show_files(files: list[dict[str, Any]], to_delete: int) -> None:
+    for file in files:
+        click.echo(f"{file['state']:8} {file['kind'] or 'unknown':9} {file['sha256']}  about {file['about']}")
+    click.echo(f"{len(files)} found, {to_delete} to delete")
+
+
+def _confirm_deletion(*, yes: bool, may_ask: bool) -> None:
+    is_confirmed = yes or (may_ask and click.confirm("Delete them permanently?", default=False, err=True))
+    if not is_confirmed:
+        stop("nothing was deleted; --yes deletes without asking", EXIT_FAILED)
+
+
+def _show_deletion(subject: str, who: str, *, is_recorded: bool) -> None:
+    record = f"it keeps a record, signed by {who}" if is_recorded else "its release is too old to keep a record"
+    click.echo(f"{subject}: this gateway has no file about it any more; {record}\n\n{RETENTION_NOTICE}")
+
+
+def _show_result(report: dict[str, Any], ask: str | None, *, as_json: bool) -> None:
+    asked = report["asked"]
+    if as_json:
+        click.echo(json.dumps(report, indent=2))
+    elif asked:
+        listing = f"comity erase {report['subject']} --requests --gateway {ask}"
+        click.echo(f"\n{asked} was asked to do the same: `{listing}` shows it.")
+    if ask and not asked:
+        click.echo("the files here are deleted, but the other authority was not asked: run this again", err=True)
 
 
 def _delete(client: Client, files: list[dict[str, Any]]) -> None:
