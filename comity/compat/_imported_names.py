@@ -413,6 +413,10 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "search": "_contracts.queries:search",
         "search_terms": "_contracts.queries.mentions:search_terms",
     },
+    "_nodes.cli.archives.audit": {
+        "scope_sentences": "_nodes.cli.archives.periods:scope_sentences",
+        "stale_policy_hint": "_nodes.cli.offline:stale_policy_hint",
+    },
     "_nodes.cli.archives.audit_html": {
         "EPOCH": "_contracts.queries.dwell:EPOCH",
         "ReportWords": "compat._removed:ReportWords",
