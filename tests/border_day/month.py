@@ -309,9 +309,9 @@ class Month(Day):
         (folder / "truth.json").write_text(json.dumps(self.truth(), indent=1))
 
 
-def with_wrong_scale(folder):
+def with_wrong_scale(folder, carriers=6):
     """Return just enough traffic to list the wrong scale, and the MRN of one more truck that it has stopped."""
-    month = Month(folder, drift_days=(-2, -1), homes=("cn",)).play(2, 32)
+    month = Month(folder, drift_days=(-2, -1), homes=("cn",), carriers=carriers).play(2, 32)
     ledger = month.ledger
     mrn = ledger.trip(ledger.declare(), "started")
     ledger.do("read", WRONG_SCALE, mrn, ledger.weighed(mrn, 44.7))

@@ -41,7 +41,7 @@ def test_the_tables_and_figures_have_what_each_lane_saw_in_both_directions(tmp_p
 
 def test_a_wrong_scale_is_named_to_customs_until_it_is_repaired(tmp_path, monkeypatch):
     monkeypatch.setattr("comity._api.gateway.records.scales.MAX_WAIT_S", None)
-    month, stopped = with_wrong_scale(tmp_path)
+    month, stopped = with_wrong_scale(tmp_path, carriers=2)
     ledger = month.ledger
     command = commands_of(ledger, tmp_path)
     asyncio.run(check_figures(month, command))

@@ -137,10 +137,8 @@ def test_both_sides_name_what_was_planted_in_a_month_and_nothing_else(month):
     report(*archive_of(month, side))
     assert Path("page").read_bytes() == with_key, "so no sealed value is in it"
 
-
-def test_each_planted_value_is_in_one_months_total(month):
     found, planted = found_and_planted(month, carriers=6)
-    assert found == planted
+    assert found == planted, "each planted value is in one month's total"
     assert rows_of(part(body_of(month / "2027-01-annex.html"), "repeated"))
 
 
