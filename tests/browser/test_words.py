@@ -91,7 +91,7 @@ def test_every_node_state_and_evidence_claim_has_a_translation() -> None:
     expected = [f"node.state.{code}" for code in (*get_args(StateCode), *CONDITION_TYPES)] + [
         f"claim.{claim.value}" for claim in Claim
     ]
-    assert [key for key in expected if key not in WORDS] == []
+    assert [key for key in expected if key not in WORDS | catalogue("remedies")] == []
 
 
 def test_every_state_that_a_page_shows_has_a_translation() -> None:
