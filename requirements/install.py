@@ -15,6 +15,7 @@ import contextlib
 import fcntl
 import hashlib
 import os
+import platform
 import re
 import subprocess
 import sys
@@ -25,6 +26,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 _ROOT = Path(__file__).resolve().parent.parent
+# The last minor version of Python 3 for which the locked binding of LevelDB has wheels.
+_NEWEST_PYTHON = 14
 
 # pip's settings that uv takes unchanged, and its variables for each. Unlike arguments, variables do not show a
 # password in the list of processes.
@@ -205,6 +208,28 @@ def _install(environment: Path, steps: Sequence[Sequence[str]]) -> None:
             _pip_install(environment, arguments)
 
 
+def _unsupported(version: tuple[int, ...], machine: str, locks: Sequence[str]) -> str | None:
+    """Say why this Python cannot install these locks. Without a wheel of LevelDB, a compiler would fail much later."""
+    if not any(re.search(r"(?m)^plyvel", Path(lock).read_text(encoding="utf-8")) for lock in locks):
+        return None
+    oldest = 12 if machine == "aarch64" else 11
+    if (3, oldest) <= version <= (3, _NEWEST_PYTHON):
+        return None
+    return (
+        f"Comity's servers need Python 3.{oldest} to 3.{_NEWEST_PYTHON} on {machine}, got {version[0]}.{version[1]}. "
+        "Name another, as in `make demo PYTHON=python3.12`"
+    )
+
+
+def _python_version(environment: Path) -> tuple[int, ...]:
+    """Return the version that an existing environment has, or else the one that a new one will have."""
+    with contextlib.suppress(OSError):
+        settings = (environment / "pyvenv.cfg").read_text(encoding="utf-8")
+        if found := re.search(r"(?m)^version(?:_info)? = (\d+)\.(\d+)", settings):
+            return int(found[1]), int(found[2])
+    return sys.version_info[:2]
+
+
 def _main() -> None:
     if sys.version_info < (3, 11):  # noqa: UP036 (the user's Python has not been checked yet)
         sys.exit(f"comity needs Python 3.11 or later, got {sys.version.split()[0]}")
@@ -213,6 +238,9 @@ def _main() -> None:
     parser.add_argument("locks", nargs="+", metavar="lock", help="a requirements file with hashes")
     parser.add_argument("--checkout", choices=("editable", "copy"), help="also install Comity from this checkout")
     arguments = parser.parse_args()
+    if reason := _unsupported(_python_version(arguments.environment), platform.machine(), arguments.locks):
+        stale = f". First remove {arguments.environment}" if arguments.environment.exists() else ""
+        sys.exit(f"error: {reason}{stale}")
     steps = [["--require-hashes", *(f"--requirement={lock}" for lock in arguments.locks)]]
     environment, editable = arguments.environment.absolute(), arguments.checkout == "editable"
     if arguments.checkout:

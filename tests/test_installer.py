@@ -19,6 +19,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
+from packaging.requirements import Requirement
 from uv import find_uv_bin
 
 from comity._nodes.validator.transport import certificates
@@ -236,3 +237,33 @@ def planned_locks(tmp_path, *arguments):
 )
 def test_a_target_installs_only_what_it_needs(tmp_path, arguments, locks):
     assert planned_locks(tmp_path, *arguments) == locks
+
+
+@pytest.mark.parametrize(
+    ("minor", "machine", "binding"),
+    [
+        (11, "x86_64", "plyvel"),
+        (12, "x86_64", "plyvel"),
+        (14, "x86_64", "plyvel-next"),
+        (15, "x86_64", None),
+        (11, "aarch64", None),
+        (12, "aarch64", "plyvel-next"),
+    ],
+)
+def test_a_python_gets_the_leveldb_that_has_a_wheel_or_is_refused(minor, machine, binding):
+    unsupported = runpy.run_path(str(ROOT / "requirements/install.py"))["_unsupported"]
+    lock = ROOT / "requirements/demo.txt"
+    assert unsupported((3, minor), machine, [ROOT / "requirements/auditor.txt"]) is None
+    assert (unsupported((3, minor), machine, [lock]) is None) == (binding is not None)
+    if binding:
+        pins = [Requirement(line.rstrip(" \\")) for line in lock.read_text().splitlines() if line.startswith("plyvel")]
+        python = {"python_full_version": f"3.{minor}.1", "platform_machine": machine}
+        assert [each.name for each in pins if each.marker.evaluate(python)] == [binding]
+
+
+def test_an_unsupported_python_is_refused_before_anything_is_installed(tmp_path):
+    (tmp_path / "pyvenv.cfg").write_text("version = 3.15.0\n")
+    command = [sys.executable, "requirements/install.py", tmp_path, "requirements/demo.txt"]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=PATIENCE_S)
+    assert (done.returncode, os.listdir(tmp_path)) == (1, ["pyvenv.cfg"])
+    assert "to 3.14" in done.stderr

@@ -18,6 +18,7 @@ import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from importlib.metadata import version
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
@@ -62,7 +63,7 @@ SHORT_OUTAGE_S: Final = 4
 TRUCKS_MAX: Final = 2000
 TIMELINES_SHOWN: Final = 12
 PIPE_WIDTH_COLUMNS: Final = 160
-PLYVEL: Final = "plyvel" if sys.version_info < (3, 13) else "plyvel-next"
+PLYVEL: Final = "plyvel" if find_spec("plyvel") else "plyvel-next"
 VERSIONS_OF: Final = ("comity", "cbor2", "cryptography", "fastapi", "grpcio", "httpx", PLYVEL, "pynacl", "uvicorn")
 
 
