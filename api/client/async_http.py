@@ -16,7 +16,7 @@ from comity._api.client.exchange import (
 from comity._api.client.httpx_transport import _tls_verification, request_timeout
 from comity._api.client.operations import AsyncOperations
 from comity._api.client.request_driver import RequestDriver, TokenSigner
-from comity._api.runtime.proxies import httpx_mounts
+from comity._api.runtime.http_clients import http_client
 
 T = TypeVar("T")
 
@@ -41,13 +41,14 @@ class AsyncClient(AsyncOperations):
         self._driver = RequestDriver(signer, retry or Retry(), rng)
         self._sleep = _sleep
         limits = httpx.Limits(max_connections=connections_max, max_keepalive_connections=connections_max)
-        self._http = httpx.AsyncClient(
+        self._http = http_client(
+            httpx.AsyncClient,
+            base_url,
             base_url=base_url,
             timeout=request_timeout(),
             transport=transport,
             verify=_tls_verification(verify, base_url),
             limits=limits,
-            mounts=httpx_mounts(base_url),
         )
 
     async def __aenter__(self) -> Self:

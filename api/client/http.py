@@ -54,7 +54,7 @@ from comity._api.client.httpx_transport import (
     request_timeout,
 )
 from comity._api.client.request_driver import RequestDriver, TokenSigner
-from comity._api.runtime.proxies import httpx_mounts
+from comity._api.runtime.http_clients import http_client
 
 __all__ = [
     "CONNECT_TIMEOUT_S",
@@ -119,12 +119,13 @@ class Client(Operations):
         rng: random.Random | None = None,
     ) -> None:
         self._driver = RequestDriver(signer, retry or Retry(), rng)
-        self._http = httpx.Client(
+        self._http = http_client(
+            httpx.Client,
+            base_url,
             base_url=base_url,
             timeout=request_timeout(),
             transport=transport,
             verify=_tls_verification(verify, base_url),
-            mounts=httpx_mounts(base_url),
         )
         self._sleep = sleep
 

@@ -61,7 +61,7 @@ _MODULES_OF_CLIENT: Final = ("httpx", "jwt")
 _MODULES_OF_NODE: Final = (
     "google",
     "grpc",
-    "plyvel" if sys.version_info < (3, 13) else "plyvel_next",
+    "plyvel" if sys.version_info < (3, 12) or importlib.util.find_spec("plyvel") else "plyvel_next",
     "prometheus_client",
     "structlog",
     "uvloop",
@@ -86,7 +86,15 @@ def require_extras(command: str) -> None:
 
 
 # Errors that are not bugs: the disk is full, read-only or failing, or too many files are open.
-_SYSTEM_ERRNOS: Final = (errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EIO, errno.EMFILE, errno.ENFILE)
+_SYSTEM_ERRNOS: Final = (
+    errno.ENOSPC,
+    errno.EDQUOT,
+    errno.EROFS,
+    errno.EIO,
+    errno.EMFILE,
+    errno.ENFILE,
+    errno.EPROTONOSUPPORT,
+)
 # Errors that are not bugs either: a path is forbidden to this user, or cannot exist.
 _PATH_ERRNOS: Final = (errno.EACCES, errno.EPERM, errno.ENAMETOOLONG, errno.ENOTDIR, errno.EISDIR)
 

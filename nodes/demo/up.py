@@ -26,7 +26,7 @@ from rich.console import Console
 
 from comity._api.client.http import AsyncClient, Client, ClientError, RejectedStatement, TokenSigner
 from comity._api.protocol.tokens import sign_token
-from comity._api.runtime.proxies import httpx_mounts
+from comity._api.runtime.http_clients import http_client
 from comity._contracts.corridors.in_force import corridor_of, pilot_corridor
 from comity._contracts.kernel.machine import AGENCY
 from comity._contracts.official_documents.kinds import BY_AGENCY
@@ -375,7 +375,7 @@ async def _enrol_visitors(
 ) -> None:
     """Act as the demo's registrar: approve every enrolment request without review."""
     registrar = f"{authority}/registrar"
-    async with httpx.AsyncClient(base_url=url, timeout=5.0, mounts=httpx_mounts(url)) as http:
+    async with http_client(httpx.AsyncClient, url, base_url=url, timeout=5.0) as http:
 
         async def ask(path: str) -> dict[str, Any]:
             """Fetch a JSON object as the registrar; an empty one if the request fails."""

@@ -15,7 +15,7 @@ import standardwebhooks
 from comity._api.connect.config import Webhook
 from comity._api.connect.errors import GoneError, NotTakenError, RefusedError, RetryAfterError
 from comity._api.connect.message import Message
-from comity._api.runtime.proxies import httpx_mounts
+from comity._api.runtime.http_clients import http_client
 
 _TIMEOUT_S = 30.0
 _ANSWER_BYTES = 4096
@@ -49,7 +49,7 @@ class WebhookSender:
         self._delivered_on_409 = webhook.delivered_on_409
         self._signers = [standardwebhooks.Webhook(secret) for secret in webhook.secrets]
         verify = True if webhook.ca_certificate is None else ssl.create_default_context(cafile=webhook.ca_certificate)
-        self._http = httpx.Client(timeout=_TIMEOUT_S, verify=verify, mounts=httpx_mounts(webhook.url))
+        self._http = http_client(httpx.Client, webhook.url, timeout=_TIMEOUT_S, verify=verify)
 
     def send(self, message: Message) -> None:
         now = datetime.datetime.now(datetime.UTC)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import socket
 import threading
 import urllib.request
@@ -107,3 +108,25 @@ def test_loopback_downloads_bypass_the_proxy(proxied: list[str]) -> None:
 )
 def test_loopback_addresses_are_recognised(address: str, here: bool) -> None:
     assert is_loopback(address) is here
+
+
+@pytest.mark.parametrize("scheme", ["socks", "socks5"])
+async def test_loopback_ignores_a_socks_proxy(running, proxied, monkeypatch, scheme):
+    monkeypatch.setenv("all_proxy", os.environ["all_proxy"].replace("http", scheme))  # noqa: SIM112
+    Client(running.url).close()
+    async with AsyncClient(running.url) as client:
+        assert await client.status()
+    assert proxied == []
+
+
+def test_an_unusable_proxy_is_named_only_where_it_applies(proxied, monkeypatch):
+    url = "http://gateway.x.invalid"
+    monkeypatch.setenv("all_proxy", os.environ["all_proxy"].replace("http://", "socks://me:secret@"))  # noqa: SIM112
+    with Client(url, retry=Retry(attempts=1)) as client, pytest.raises(Exception, match="403"):
+        client.status()
+    monkeypatch.delenv("http_proxy")
+    with pytest.raises(OSError, match="all_proxy: expected") as error:
+        Client(url)
+    assert "secret" not in str(error.value)
+    monkeypatch.setenv("no_proxy", "x.invalid")
+    Client(url).close()
