@@ -31,6 +31,7 @@ from comity._api.gateway.cache.tiles import TileCache
 from comity._api.gateway.citations.checker import CitationChecker
 from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.counts import StateCountCache
+from comity._api.gateway.endings import first_possible_ending, visible_endings
 from comity._api.gateway.enrolments import EnrolmentQueue
 from comity._api.gateway.expiry import ExpiryTime, file_expiries
 from comity._api.gateway.files.backup import pause_if_holds_are_lost
@@ -50,7 +51,7 @@ from comity._api.gateway.reference_check import ReferenceChecker
 from comity._api.gateway.rejection_filter import RejectionFilter
 from comity._api.gateway.signed_holds import SignedHolds
 from comity._api.gateway.signer_monitor import SignerMonitor
-from comity._api.gateway.upstream.feed import EntryFeed
+from comity._api.gateway.upstream.feed import EntryFeed, FeedEntry
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.read_barrier import ReadBarrier
 from comity._api.gateway.upstream.submission import IncomingStatement
@@ -59,7 +60,9 @@ from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem, problem_from_malformed
 from comity._api.runtime.store_record import StoreRecord
 from comity._contracts.queries.attachment_references import document_references
+from comity._contracts.queries.endings import ENDED
 from comity._contracts.release_history import current_release
+from comity._contracts.view_types.common import EndingView
 from comity._ledger.errors import Malformed
 from comity._ledger.merkle import leaf_hash
 from comity._ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_statement
@@ -78,7 +81,7 @@ STATUS_PROOF_TYPE = "application/vnd.comity.status-proof+cbor"
 
 @dataclass(frozen=True, slots=True)
 class StreamEvent:
-    """An item of an event stream: a final statement or, if `statement` is None, only the stream's position."""
+    """An item of an event stream: a final statement, the trips that one ended, or else only the stream's position."""
 
     index: int
     height: int = 0
@@ -86,6 +89,7 @@ class StreamEvent:
     statement: Statement | None = None
     version: int | None = None
     states: tuple[tuple[str, str], ...] = ()
+    endings: tuple[EndingView, ...] = ()
 
 
 def _own_expiries(config: GatewayConfig) -> list[ExpiryTime]:
@@ -385,8 +389,13 @@ class Gateway:
 
         At least every `heartbeat_s`, an event without a statement reports the stream's position. A stream that starts
         at the end of the log gets such an event immediately. `subject` and `kinds`, if given, select statements.
+        The kind `ENDED` selects the endings of trips instead.
         """
         position = first
+        fed_subject = subject
+        if subject and ENDED in kinds:
+            fed_subject = ""  # a ruling about another movement can end this one
+            position = max(first, await first_possible_ending(self.pool, self.access, principal, subject))
         finality = self.pool.finality
         clock_s = asyncio.get_running_loop().time
         checked_s = reported_s = clock_s()
@@ -406,7 +415,7 @@ class Gateway:
                     reported_s = clock_s()
                     yield StreamEvent(position - 1)
                 continue
-            page = await self.feed.page(position, subject)
+            page = await self.feed.page(position, fed_subject)
             if page.next <= position:
                 # The responding validator is behind the one that reported the checkpoint.
                 await asyncio.sleep(LAGGING_PAUSE_S)
@@ -416,29 +425,38 @@ class Gateway:
                 statement = entry.statement
                 # After a statement about the caller, its new rights apply. A stream filtered by subject does not see
                 # such statements, so it rechecks whenever the log has grown.
-                if is_changed or (subject and entry.index >= caller_size):
+                if is_changed or (fed_subject and entry.index >= caller_size):
                     caller_size = finality.size
                     principal = await self.access.refresh_principal(principal)
                     checked_s = clock_s()
                 is_changed = statement.sub == principal.id and statement.kind.startswith("registry.")
-                if kinds and statement.kind not in kinds:
-                    continue
-                if not await self.access.may_read(principal, statement, entry.index):
-                    continue
-                if clock_s() - checked_s >= self.shown_recheck_s:
+                event = await self._selected_event(principal, entry, subject, kinds)
+                if event is not None and clock_s() - checked_s >= self.shown_recheck_s:
                     principal = await self.access.refresh_principal(principal)
                     checked_s = clock_s()
-                    if not await self.access.may_read(principal, statement, entry.index):
-                        continue
-                shown, reported_s = entry.index, clock_s()
-                yield StreamEvent(
-                    entry.index, entry.height, entry.block_time_ms, statement, entry.version, entry.states
-                )
+                    event = await self._selected_event(principal, entry, subject, kinds)
+                if event is None:
+                    continue
+                if not event.endings:  # the id of an ending does not say that its entry has no further one
+                    shown, reported_s = entry.index, clock_s()
+                yield event
             position = page.next
             # Do not report every page: page boundaries depend on other listeners and would leak their activity.
             if shown != position - 1 and (position >= finality.size or clock_s() - reported_s >= self.heartbeat_s):
                 reported_s = clock_s()
                 yield StreamEvent(position - 1)
+
+    async def _selected_event(
+        self, principal: Principal, entry: FeedEntry, subject: str, kinds: Collection[str]
+    ) -> StreamEvent | None:
+        if ENDED in kinds:
+            endings = await visible_endings(self.pool, self.access, principal, entry, subject)
+            return StreamEvent(entry.index, endings=endings) if endings else None
+        if kinds and entry.statement.kind not in kinds:
+            return None
+        if not await self.access.may_read(principal, entry.statement, entry.index):
+            return None
+        return StreamEvent(entry.index, entry.height, entry.block_time_ms, entry.statement, entry.version, entry.states)
 
     def admit_stream(self, principal: Principal, address: str = "") -> None:
         """Raise a Problem unless this participant may open another event stream from this address."""

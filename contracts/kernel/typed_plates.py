@@ -71,6 +71,12 @@ def without_chinese(plate: str) -> str:
     return _CHINESE_CHARACTER.sub("", plate)
 
 
+def plate_spellings(vehicle: str) -> tuple[str, ...]:
+    """Return the texts that name a whole vehicle: its id, its plate, and that without its Chinese characters."""
+    plate = vehicle.partition("/")[2]
+    return vehicle, plate, without_chinese(plate)
+
+
 def plate_doubt(vehicle: str, field: str = "") -> str | None:
     """Return the code of the message that says why a plate is impossible. `field` may be `vehicle` or `trailer`."""
     country, _, plate = vehicle.partition("/")

@@ -35,9 +35,10 @@ from comity._contracts.declaration.record import CLEARED, Declaration
 from comity._contracts.declaration.recorded_citations import recorded_citations
 from comity._contracts.escort.account import crossed_at_ms
 from comity._contracts.escort.changeover import timeline_of
-from comity._contracts.escort.record import DISCHARGED, REFUSED, Movement, active_terminal_authorities, movement_parties
+from comity._contracts.escort.record import Movement, active_terminal_authorities, movement_parties
 from comity._contracts.kernel.machine import Contract
 from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.queries.endings import has_ended
 from comity._contracts.queries.figures.trade import BILATERAL, trade_lines
 from comity._contracts.queries.figures.trade import HEADING_DIGITS as HEADING_DIGITS
 from comity._contracts.queries.figures.trade import SEVERAL as SEVERAL
@@ -104,7 +105,7 @@ def all_terminals(authority: str) -> str:
 
 def phase_of(state: str) -> str:
     """Return `open` or `over`, which replaces a movement's state in a party's list."""
-    return OVER if state in (DISCHARGED, REFUSED) else OPEN
+    return OVER if has_ended(state) else OPEN
 
 
 def rows_of(

@@ -64,3 +64,25 @@ class EventView(TypedDict):
     states: dict[str, str]
     payload: dict[str, Any]
     statement: str
+
+
+class EndingView(TypedDict):
+    """The end of a trip: customs have closed its movement. Only its certificate says whether it is in order.
+
+    Attributes:
+        id: Where to resume: the entry that ended it, and the MRN. One joint ruling can end several trips.
+        state: `discharged`, or `refused` if it was cancelled before its start.
+        superseded: Whether this ending has been undone or replaced since.
+        masses_g: How much of the load is where now, such as `crossed`, `returned` or `lost`.
+        adverse: The topics of what stands against the movement now, worst first.
+    """
+
+    id: str
+    index: int
+    block_time_ms: int
+    mrn: str
+    vehicle: str
+    state: str
+    superseded: bool
+    masses_g: dict[str, int]
+    adverse: list[str]

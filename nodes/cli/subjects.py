@@ -12,7 +12,7 @@ import click
 from comity._api.documents.formats.names import plain_key
 from comity._contracts.catalogue import CONTRACTS, newest_versions
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
-from comity._contracts.kernel.typed_plates import typed_equipment, without_chinese
+from comity._contracts.kernel.typed_plates import plate_spellings, typed_equipment
 from comity._contracts.official_documents.ids import ID_PATTERN, document_id, parse_document_id
 from comity._nodes.cli.offline import canonical_identifier, stop
 from comity._nodes.cli.text import local_time
@@ -92,8 +92,7 @@ def mrn_of(client: Client, typed: str, purpose: Purpose) -> str:
 def _has_plate(found: dict[str, Any], typed: str) -> bool:
     """The search also finds parts of plates and former vehicles, and neither names a truck for certain."""
     vehicle = found["identifiers"]["vehicle"] if found["contract"] == "escort" else ""
-    plate = vehicle.partition("/")[2]
-    return plain_key(typed) in map(plain_key, (vehicle, plate, without_chinese(plate)))
+    return plain_key(typed) in map(plain_key, plate_spellings(vehicle))
 
 
 def _trip_text(found: dict[str, Any]) -> str:

@@ -26,6 +26,7 @@ from comity._contracts.catalogue import CONTRACT_NAMES, read_record
 from comity._contracts.declaration import record as declaration
 from comity._contracts.escort import record as escort
 from comity._contracts.payloads import SCHEMAS
+from comity._contracts.queries.endings import is_ending
 from comity._ledger import cbor
 
 IN_FORCE = "declaration.in_force"
@@ -101,15 +102,15 @@ def with_derived_events(event: RecordEvent, before: Summary) -> tuple[list[Recor
     if event.contract == "declaration" and event.state in _ACCEPTED and (event.version or 0) > before.version_in_force:
         after = after._replace(version_in_force=event.version or 0)
         events.append(replace(event, kind=IN_FORCE))
-    if event.contract == "escort" and event.state != before.state:
-        events += (replace(event, kind=kind) for kind in _movement_kinds(state))
+    if event.contract == "escort":
+        events += (replace(event, kind=kind) for kind in _movement_kinds(before.state, state))
     return events, after
 
 
-def _movement_kinds(state: str) -> Iterator[str]:
-    if state in _STOPS:
+def _movement_kinds(before: str | None, state: str) -> Iterator[str]:
+    if state in _STOPS and state != before:
         yield STOPPED
-    if state == escort.DISCHARGED:
+    if is_ending(before, state) and state == escort.DISCHARGED:
         yield CERTIFICATE
 
 

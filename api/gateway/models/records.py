@@ -440,10 +440,11 @@ class NationalDraft(Model):
 
 
 class MovementPage(Model):
-    """A page of movements, sorted by MRN. Follow `next` until it is null."""
+    """A page of movements, with the vehicle and period as `selection` if you gave any. Follow `next` until null."""
 
     movements: list[_Movement]
     next: str | None
+    selection: dict[str, Any] | None = None
 
 
 class DeclarationPage(Model):

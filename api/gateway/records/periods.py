@@ -2,15 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Sequence
+import datetime
+from collections.abc import AsyncIterator, Iterable, Sequence
 from typing import Annotated, NamedTuple
 
 from fastapi import Depends, Query
 
 from comity._api.gateway.core import Gateway
+from comity._api.gateway.records.lookup import NUMBER
+from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
-from comity._contracts.queries.lists import NUMBER_BYTES
+from comity._contracts.escort.record import decode_movement
+from comity._contracts.queries import dwell
+from comity._contracts.queries.lists import ALL, NUMBER_BYTES, TRIPS
+from comity._contracts.queries.search import TEXT
 
 END_OF_TIME_MS = 2**53
 # One more than the largest page, whose reader looks ahead to see whether another page follows.
@@ -22,6 +28,9 @@ class Period(NamedTuple):
 
     from_ms: int = 0
     until_ms: int = END_OF_TIME_MS
+
+    def includes(self, time_ms: int) -> bool:
+        return self.from_ms <= time_ms < self.until_ms
 
 
 async def _period(
@@ -57,3 +66,71 @@ async def records_within(
             yield listed
         if not reply.more or not reply.records:
             return
+
+
+async def _period_or_days(
+    period: PeriodDep,
+    first: Annotated[datetime.date | None, Query(alias="from", description="From this day on.")] = None,
+    to: Annotated[datetime.date | None, Query(description="Up to and including this day.")] = None,
+    utc_offset_min: Annotated[
+        int,
+        Query(
+            ge=dwell.MIN_UTC_OFFSET_MIN,
+            le=dwell.MAX_UTC_OFFSET_MIN,
+            description="How many minutes your days begin before those of UTC.",
+        ),
+    ] = 0,
+) -> Period:
+    from_ms, until_ms = period
+    if first is not None:
+        from_ms = max(from_ms, 1, dwell.day_start_ms(dwell.day_number(first), utc_offset_min))  # 0 means no filter
+    if to is not None:
+        until_ms = min(until_ms, dwell.day_start_ms(dwell.day_number(to) + 1, utc_offset_min))
+    if until_ms <= from_ms:
+        raise Problem("bad_request", "from, to: expected a period that ends after it begins")
+    return Period(from_ms, until_ms)
+
+
+PeriodOrDaysDep = Annotated[Period, Depends(_period_or_days)]
+
+
+class PeriodSource:
+    """A `RecordSource` for one request, which skips an identifier's history before and after a period.
+
+    The index is sorted by entry, and not by time. The nearest plans outside the period give the entries between which
+    to read. A few records outside it may remain.
+    """
+
+    def __init__(self, pool: ValidatorPool, period: Period) -> None:
+        self._pool = pool
+        self._period = period
+        self._bounds: tuple[bytes, bytes] | None = None
+
+    async def records(self, keys: Iterable[str]) -> dict[str, bytes]:
+        return await self._pool.records(keys)
+
+    async def find(self, kind: str, identifier: str, after: bytes, limit: int) -> wire.FindReply:
+        # Parts are sorted by their text, and an older declaration's number leads to newer movements.
+        if kind in (TEXT, NUMBER):
+            return await self._pool.find(kind, identifier, after, limit)
+        if self._bounds is None:
+            self._bounds = (
+                await self._nearest_plan(self._period.from_ms, is_before=True),
+                await self._nearest_plan(self._period.until_ms, is_before=False),
+            )
+        oldest, newest = self._bounds
+        reply = await self._pool.find(kind, identifier, after or newest, limit)
+        found = [each for each in reply.found if each.position[:NUMBER_BYTES] > oldest]
+        more = reply.more and len(found) == len(reply.found)
+        return wire.FindReply(found=found, more=more, size=reply.size, complete=reply.complete)
+
+    async def _nearest_plan(self, time_ms: int, *, is_before: bool) -> bytes:
+        """Return the position in the index of the last plan before a time, or of the first since; empty if none."""
+        if time_ms in (0, END_OF_TIME_MS):
+            return b""
+        after = time_ms.to_bytes(NUMBER_BYTES, "big")
+        reply = await self._pool.listed(TRIPS, ((ALL,),), after=after, limit=1, newest_first=is_before)
+        if not reply.records:
+            return b""
+        plan = await self._pool.statement(decode_movement(reply.records[0].value).plan.planned_statement)
+        return plan.index.to_bytes(NUMBER_BYTES, "big") if plan.found else b""

@@ -45,11 +45,16 @@ def position_of(cursor: str | None, filters: str, box: SecretBox = _PROCESS_BOX)
 
 
 def list_response(
-    name: str, views: list[dict[str, Any]], after: str | None, filters: str, box: SecretBox = _PROCESS_BOX
+    name: str,
+    views: list[dict[str, Any]],
+    after: str | None,
+    filters: str,
+    box: SecretBox = _PROCESS_BOX,
+    members: dict[str, Any] | None = None,
 ) -> Response:
     """Return a page of a list, with the cursor of the next page unless `after` is None."""
     following = None if after is None else encode_cursor(after, filters, box)
-    return json_response({name: views, "next": following}, 200, NO_STORE)
+    return json_response({name: views, "next": following, **(members or {})}, 200, NO_STORE)
 
 
 def encode_cursor(after: str, filters: str, box: SecretBox = _PROCESS_BOX) -> str:

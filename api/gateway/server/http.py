@@ -61,6 +61,7 @@ from comity._api.gateway.routes.records import whereabouts as _whereabouts
 from comity._api.gateway.routes.reports import mirror as _mirror
 from comity._api.gateway.routes.reports import statistics
 from comity._api.gateway.routes.reports import traffic as _traffic
+from comity._api.gateway.server import ignored_filters
 from comity._api.gateway.server.admission import RequestAdmission, needs_slot, reads_ledger
 from comity._api.gateway.server.fast_path import App, FastPathMiddleware, Message, Receive, Scope, Send
 from comity._api.gateway.server.openapi import complete
@@ -136,7 +137,8 @@ authority), `genesis_sha256` (as in `GET /v1/status`; binds it to this ledger), 
 later). `comity token` prints one. Without a token the answer is 401. If you may not see
 something, the answer is 404, as if it did not exist.
 
-Every `GET` also works as `HEAD`. `OPTIONS` lists the methods of an address.
+Every `GET` also works as `HEAD`. `OPTIONS` lists the methods of an address. If a route ignores a filter that another
+has, it says so in the header `Comity-Ignored-Filters`, and in JSON as `ignored_filters`.
 """
 
 
@@ -232,6 +234,7 @@ def create_app(gateway: Gateway) -> FastAPI:
         openapi_url="/openapi.json",
     )
     app.state.gateway = gateway
+    app.add_middleware(ignored_filters.IgnoredFiltersMiddleware)
     app.add_middleware(FastPathMiddleware, gateway=gateway)
     app.add_middleware(AdmissionMiddleware, gateway=gateway)  # the last is the outermost
     if gateway.config.cors_origins:
@@ -242,6 +245,7 @@ def create_app(gateway: Gateway) -> FastAPI:
             allow_methods=["*"],
             allow_headers=["*"],
             expose_headers=[
+                ignored_filters.HEADER,
                 "Content-Disposition",
                 "Date",
                 "ETag",

@@ -74,7 +74,7 @@ class FiniteStreamGateway(Gateway):
 
     async def events(self, principal: Principal, first: int, *filters: Any) -> AsyncIterator[StreamEvent]:
         async for event in super().events(principal, first, *filters):
-            if event.statement is None:
+            if event.statement is None and not event.endings:
                 return
             yield event
 

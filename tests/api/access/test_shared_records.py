@@ -114,3 +114,35 @@ async def test_a_declarants_certificate_has_only_its_own_documents(tmp_path):
             shown = certificate_facts(report)["documents" if who == KZ else "visible_documents"]
             assert [(each["id"], each["amount"]) for each in shown] == [(each, 15_000_000) for each in own]
             assert report.story.lists_documents == (who == KZ)
+
+
+async def test_a_carrier_hears_of_its_own_endings_even_from_a_ruling_on_another_firms_trip(tmp_path):
+    post = ChainedPost(8)
+    foreign = post.trip(post.declare(), "started", carrier="cn/carrier/silk")
+    own = post.trip(post.declare(), "started")
+    post.rule(foreign, "delivered", also=[{"mrn": own, "happened_ms": post.now_ms}])
+    cancelled = post.trip(post.declare(), "planned")
+    post.do("refuse_start", KZ, cancelled, WHY)
+    post.do("undo", KZ, cancelled, {"statement": post.last.id, **WHY})
+    post.do("refuse_start", KZ, cancelled, WHY)
+    async with both_gateways(post, tmp_path) as gateways:
+        kz = gateways["kz-kgd"]
+        body = (await kz.ask("GET", "/v1/events?kind=escort.ended", kz.token(CARRIER))).body
+    endings = [json.loads(line.removeprefix(b"data: ")) for line in body.splitlines() if line.startswith(b"data: ")]
+    expected = [(own, "discharged", False), (cancelled, "refused", True), (cancelled, "refused", False)]
+    assert [(each["mrn"], each["state"], each["superseded"]) for each in endings] == expected
+    assert foreign.encode() not in body
+
+
+async def test_a_plate_finds_an_exchanged_truck_but_not_a_mistyped_one(tmp_path):
+    post = ChainedPost(8)
+    exchanged = post.trip(post.declare(), "started", vehicle="KZ/111ABC18")
+    post.do("incident", KZ, exchanged, {"code": "vehicle_changed", "vehicle": "KZ/222ABC18"})
+    post.do("resume", KZ, exchanged, {"vehicle": "KZ/222ABC18", "mass_g": 45_000_000, **WHY})
+    mistyped = post.trip(post.declare(), "planned", vehicle="KZ/111ABC18")
+    post.do("amend", KZ, mistyped, {"vehicle": "KZ/333ABC18", "reason_code": "data_error"})
+    async with both_gateways(post, tmp_path) as gateways:
+        kz = gateways["kz-kgd"]
+        for plate, mrn in (("111ABC18", exchanged), ("222ABC18", exchanged), ("333ABC18", mistyped)):
+            answer = await kz.ask("GET", f"/v1/trips?vehicle={plate}", kz.token(CARRIER))
+            assert [each["mrn"] for each in json.loads(answer.body)["trips"]] == [mrn]

@@ -17,15 +17,21 @@ from comity._api.gateway.core import Gateway, StreamEvent
 from comity._api.gateway.models.examples import EXAMPLE_EVENT, EXAMPLE_UCR
 from comity._api.gateway.routes.common import AUTHENTICATION, CallerDep, GatewayDep, problems
 from comity._api.protocol.problems import Problem
+from comity._contracts.equipment.subjects import escape_plate
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_subject
+from comity._contracts.queries.endings import ENDED, parse_ending_id
 from comity._contracts.queries.kinds import UnknownKindError, select_kinds
 from comity._contracts.reference.view_schemas import REFERENCE
-from comity._contracts.view_types.common import EventView
+from comity._contracts.view_types.common import EndingView, EventView
 
 POSITION_MAX = 2**63 - 1
 RECONNECT_MS = 1_000
 _PARAMETERS = ("from", "subject", "kind")
+_CONNECTOR_KINDS = {
+    "escort.certificate": f"ask for {ENDED}, and then fetch the movement's certificate",
+    "escort.stopped": "ask for escort.*, and read the `state` of each event",
+}
 _EXAMPLE = f"id: 4711\nevent: statement\ndata: {json.dumps(EXAMPLE_EVENT)}\n\n: final up to 4713\nid: 4713\n\n"
 
 router = APIRouter(tags=["events"])
@@ -53,6 +59,10 @@ def encode_event(event: StreamEvent) -> bytes:
         "statement": base64.b64encode(statement.raw).decode(),
     }
     return f"id: {event.index}\nevent: statement\ndata: {json.dumps(data, separators=(',', ':'))}\n\n".encode()
+
+
+def _encode_ending(ending: EndingView) -> bytes:
+    return f"id: {ending['id']}\nevent: ended\ndata: {json.dumps(ending, separators=(',', ':'))}\n\n".encode()
 
 
 def first_event_index(from_index: int | None, last_event_id: str | None) -> int:
@@ -83,8 +93,16 @@ async def _kinds(
             raise Problem("bad_request", f"expected only the parameters {', '.join(_PARAMETERS)}, got {name!r:.60}")
         if name != "kind" and len(query.getlist(name)) > 1:
             raise Problem("bad_request", f"{name}: expected it at most once")
+    names = [each.strip() for listed in kind or () for each in listed.split(",")]
+    if set(names) == {ENDED}:
+        return frozenset(names)
+    for name in names:
+        if name == ENDED:
+            raise Problem("bad_request", f"kind: expected {ENDED} alone: open a second stream for statements")
+        if name in _CONNECTOR_KINDS:
+            raise Problem("bad_request", f"kind: only `comity connect` has {name}; here, {_CONNECTOR_KINDS[name]}")
     try:
-        return select_kinds(each.strip() for listed in kind or () for each in listed.split(","))
+        return select_kinds(names)
     except UnknownKindError as error:
         raise Problem("bad_request", f"kind: {error}") from error
 
@@ -108,13 +126,23 @@ def _fault(kind: str, subject: str) -> str | None:
 
 
 async def _stream(
-    gateway: Gateway, caller: Principal, first: int, subject: str, address: str, kinds: frozenset[str] = frozenset()
+    gateway: Gateway,
+    caller: Principal,
+    first: int,
+    subject: str,
+    address: str,
+    kinds: frozenset[str] = frozenset(),
+    last_ending: tuple[int, str] | None = None,
 ) -> AsyncIterator[bytes]:
     try:
         with gateway.listening(caller, address):
             yield f"retry: {RECONNECT_MS}\n: from {first}\n\n".encode()
             async for event in gateway.events(caller, first, subject, kinds):
-                yield encode_event(event)
+                if not event.endings:
+                    yield encode_event(event)
+                for ending in event.endings:
+                    if last_ending is None or (ending["index"], ending["mrn"]) > last_ending:
+                        yield _encode_ending(ending)
     except Problem as problem:
         # The response has started, so report the problem in the stream. The listener resumes from its last event.
         yield f"event: problem\ndata: {json.dumps(problem.document())}\n\n".encode()
@@ -130,7 +158,10 @@ async def _stream(
         "get only the statements that you may see. Comments keep the connection open; an id without data "
         "shows how far the stream has come. `version` and `state` are those in which the statement left its "
         "record; they are null if the validator received the block in a snapshot, or ran release 0.2. A deadline "
-        "that passes is no statement: `comity connect` reports those too. An unknown parameter or kind is refused."
+        "that passes is no statement: `comity connect` reports those too. An unknown parameter or kind is refused.\n\n"
+        f"With `kind={ENDED}`, you get an event `ended` instead, with an `Ending`, each time that customs close one "
+        "of your trips, whichever statement does it. An aborted or returned trip ends when it is discharged. If an "
+        "ending is undone, the trip can end again."
     ),
     response_class=StreamingResponse,
     responses={
@@ -154,11 +185,15 @@ async def get_events(
     address: Annotated[str, Depends(_address)] = "",
     kinds: Annotated[frozenset[str], Depends(_kinds)] = frozenset(),
 ) -> StreamingResponse:
-    first = first_event_index(from_index, last_event_id)
+    last_ending = parse_ending_id(last_event_id or "") if ENDED in kinds else None
+    first = first_event_index(from_index, last_event_id) if last_ending is None else last_ending[0]
+    subject = escape_plate(subject)  # only a plate can be other than ASCII
     if subject:
         _check_subject(subject, kinds)
     gateway.admit_stream(caller, address)
     headers = {"Cache-Control": "no-store", "X-Accel-Buffering": "no"}
     return StreamingResponse(
-        _stream(gateway, caller, first, subject, address, kinds), media_type="text/event-stream", headers=headers
+        _stream(gateway, caller, first, subject, address, kinds, last_ending),
+        media_type="text/event-stream",
+        headers=headers,
     )

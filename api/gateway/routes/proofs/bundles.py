@@ -17,8 +17,8 @@ from fastapi.responses import Response, StreamingResponse
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.queries import fetch_corridor
-from comity._api.gateway.records.periods import PeriodDep
-from comity._api.gateway.records.trips import board_row, planned_within, view_of
+from comity._api.gateway.records.trip_filter import TripFilterDep, scan_trips
+from comity._api.gateway.records.trips import board_row, view_of
 from comity._api.gateway.routes.common import AUTHENTICATION, CallerDep, GatewayDep, problems
 from comity._api.gateway.routes.downloads import download_headers
 from comity._api.gateway.routes.proofs.bundle_index import BundledTrip, index_csv
@@ -87,7 +87,7 @@ def _zip_response(gateway: Gateway, caller: Principal, name: str, files: Files) 
     "/v1/certificates",
     tags=["formats"],
     operation_id="getCertificates",
-    summary="The crossing certificates of a period, as a ZIP file",
+    summary="The crossing certificates of a period or a truck, as a ZIP file",
     description=(
         f"One for each trip that `GET /v1/trips` lists, at most {MAX_BUNDLED_CERTIFICATES}. If one cannot be made, "
         "`missing.txt` in the file says why."
@@ -102,7 +102,7 @@ def _zip_response(gateway: Gateway, caller: Principal, name: str, files: Files) 
 async def get_certificates(
     gateway: GatewayDep,
     caller: CallerDep,
-    period: PeriodDep,
+    wanted: TripFilterDep,
     post: PostDep,
     index: Annotated[bool, Query(description="Whether to add `index.csv`, with each trip and its verdict.")] = False,
     pdf: Annotated[
@@ -116,8 +116,8 @@ async def get_certificates(
         raise Problem("not_printed")
     limit = MAX_BUNDLED_PDFS if pdf else MAX_BUNDLED_CERTIFICATES
     trips: list[BundledTrip] = []
-    async for listed in planned_within(gateway, caller, period):
-        if post and not board_row(listed).passes(post):
+    async for _, listed in scan_trips(gateway, caller, wanted):
+        if listed is None or (post and not board_row(listed).passes(post)):
             continue
         if len(trips) == limit:
             raise Problem("too_many", f"expected at most {limit} trips: choose a shorter period")

@@ -16,9 +16,9 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.counts import UNDER_WAY
 from comity._api.gateway.models.examples import EXAMPLE_MRN, EXAMPLE_UCR
 from comity._api.gateway.models.records import Model
-from comity._api.gateway.records.lists import BATCH_MAX_RECORDS, SCAN_MAX_RECORDS, viewers_of
-from comity._api.gateway.records.periods import PeriodDep
-from comity._api.gateway.records.trips import BoardRow, Trip, board_row, planned_within
+from comity._api.gateway.records.lists import BATCH_MAX_RECORDS, viewers_of
+from comity._api.gateway.records.trip_filter import TripFilterDep, trip_page
+from comity._api.gateway.records.trips import BoardRow, Trip, board_row
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -277,24 +277,17 @@ def _corridors(rows: list[BoardRow]) -> list[dict[str, Any]]:
 async def list_trips(
     gateway: GatewayDep,
     caller: CallerDep,
-    period: PeriodDep,
+    wanted: TripFilterDep,
     post: PostDep,
     cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,
     limit: Limit = None,
 ) -> Response:
     limit = page_size(gateway, limit)
-    filters = f"{gateway.config.origin}\n{caller.id}\ntrips\n{period.from_ms}\n{period.until_ms}{post}"
-    after = position_of(cursor, filters, gateway.cursors).encode("latin-1")
-    trips: list[dict[str, Any]] = []
-    scanned, following = 0, None
-    async for listed in planned_within(gateway, caller, period, after):
-        if len(trips) == limit or scanned == SCAN_MAX_RECORDS:
-            following = after.decode("latin-1")
-            break
-        if (row := board_row(listed)).passes(post):
-            trips.append(row.trip)
-        scanned, after = scanned + 1, listed.position
-    trips = await _with_obstacles(gateway, caller, post, trips)
+    filters = f"{gateway.config.origin}\n{caller.id}\ntrips\n{wanted.period.from_ms}\n{wanted.period.until_ms}{post}"
+    filters += wanted.vehicle and f"\n{wanted.vehicle}"
+    after = position_of(cursor, filters, gateway.cursors)
+    found, following = await trip_page(gateway, caller, wanted, after, limit, lambda each: board_row(each).passes(post))
+    trips = await _with_obstacles(gateway, caller, post, [board_row(each).trip for each in found])
     return list_response("trips", trips, following, filters, gateway.cursors)
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import replace
 from typing import Annotated
 
@@ -11,6 +12,7 @@ from fastapi.responses import Response
 from comity._api.gateway.models.examples import EXAMPLE_MRN, EXAMPLE_UCR
 from comity._api.gateway.models.records import LookupPage
 from comity._api.gateway.records.lookup import INDEX_KINDS, LookupPosition, look_up, parse_queries
+from comity._api.gateway.records.periods import Period, PeriodOrDaysDep, PeriodSource
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -24,13 +26,16 @@ from comity._api.gateway.routes.paging import Limit, decode_cursor, encode_curso
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
 from comity._api.gateway.upstream.recent import RecentMovementSource, lacks_index
 from comity._api.protocol.problems import Problem
-from comity._contracts.kernel.identify import MAX_TEXT_CHARS
+from comity._contracts.kernel.identifiers import IdentifierError
+from comity._contracts.kernel.identify import MAX_TEXT_CHARS, identify
 from comity._contracts.kernel.machine import TERMINAL
+from comity._contracts.kernel.typed_plates import typed_vehicle
 from comity._contracts.queries.fingerprints import FINGERPRINT
 
 router = APIRouter(tags=["records"])
 
 _READ_BY_LANES = ("vehicle", "container", "seal", "mrn", "participant")
+_ALL_TIME = Period()
 EXAMPLE_CONTAINER = "CSQU3054383"
 _EXAMPLE = {
     "looked_for": [{"kind": "container", "identifier": EXAMPLE_CONTAINER}],
@@ -77,7 +82,8 @@ def _identifier_query(description: str) -> object:
         "only records that you may see, each with all its identifiers, its key in the state, and the "
         "numbers of two entries: the one that began the record, and the last one that mentions the "
         "identifier. You can get a proof of both. A terminal that names a vehicle, container, seal, MRN or "
-        "participant gets only its open movements and the two newest closed ones."
+        "participant gets only its open movements and the two newest closed ones. A period selects the "
+        "records that began in it."
     ),
     response_model=LookupPage,
     responses={
@@ -114,7 +120,11 @@ async def get_lookup(
     fingerprint: Annotated[
         str, Query(pattern="^([0-9a-f]{32})?$", description="Of an imported declaration, as `comity import` sends it.")
     ] = "",
+    period: PeriodOrDaysDep = _ALL_TIME,
 ) -> Response:
+    if vehicle and not identify(vehicle, ("vehicle",)).readings:
+        with suppress(IdentifierError):  # `parse_queries` refuses it, with advice
+            vehicle = typed_vehicle(vehicle)
     given = (ucr, number, kz_number, cn_number, mrn, container, seal, vehicle, truck, participant)
     named = {name: text for name, text in zip(INDEX_KINDS, given, strict=True) if text}
     named |= {FINGERPRINT: fingerprint} if fingerprint else {}
@@ -122,6 +132,7 @@ async def get_lookup(
         raise Problem("bad_request", f"expected one identifier, got {', '.join(named)}")
     questions = parse_queries(named, q)
     filters = "\n".join((gateway.config.origin, caller.id, *(f"{each.kind} {each.identifier}" for each in questions)))
+    filters += "" if period == _ALL_TIME else f"\n{period.from_ms} {period.until_ms}"
     start = (
         LookupPosition() if cursor is None else LookupPosition.decode(decode_cursor(cursor, filters, gateway.cursors))
     )
@@ -138,11 +149,12 @@ async def get_lookup(
         # A lane reads to the end, and wants only today's movements. Nobody else may take these for the whole history.
         page = replace(page, next=None if is_lane else start)
     else:
-        page = await look_up(gateway.pool, gateway.access, caller, questions, start, page_size(gateway, limit))
+        index = PeriodSource(gateway.pool, period)
+        page = await look_up(index, gateway.access, caller, questions, start, page_size(gateway, limit))
     identified = [each for each in questions if each.kind in INDEX_KINDS.values()]
     document = {
         "looked_for": [each.document() for each in identified or questions[-1:]],
-        "found": page.found,
+        "found": [each for each in page.found if period.includes(each["began_ms"] or 0)],
         "next": None if page.next is None else encode_cursor(page.next.encode(), filters, gateway.cursors),
         "size": page.size,
     }

@@ -28,6 +28,7 @@ from comity._api.gateway.models.records import (
     ParticipantResponse,
 )
 from comity._api.gateway.records.lists import NO_LISTS, ListedPage, listed_page, listed_records, viewers_of
+from comity._api.gateway.records.trip_filter import ALL_TRIPS, TripFilterDep, trip_page
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     LINEARIZABLE,
@@ -63,8 +64,8 @@ from comity._api.gateway.routes.subjects import (
 )
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
-from comity._contracts.escort.record import Movement, movement_authors
-from comity._contracts.kernel.machine import ROLES
+from comity._contracts.escort.record import Movement, decode_movement, movement_authors
+from comity._contracts.kernel.machine import CARRIER, DECLARANT, ROLES
 from comity._contracts.queries.figures.posts import concerns_post
 from comity._contracts.queries.lists import ALL, DUE, FLAGGED, MOVEMENTS, OPEN, PARTICIPANTS, phase_of
 from comity._contracts.queries.names import states_of
@@ -153,7 +154,8 @@ async def get_movement(
     operation_id="listMovements",
     summary="Movements that the caller may see",
     description=(
-        "Sorted by MRN. A page may have fewer records than `limit`, or none, although `next` says that "
+        "Sorted by MRN, unless you select a vehicle or a period of planning. "
+        "A page may have fewer records than `limit`, or none, although `next` says that "
         "there are more. `limit` is at most 200, unless this gateway has another setting."
     ),
     response_model=MovementPage,
@@ -178,14 +180,17 @@ async def list_movements(
     cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,
     limit: Limit = None,
     post: PostDep = "",
+    trips: TripFilterDep = ALL_TRIPS,
 ) -> Response:
     limit = page_size(gateway, limit)
     wanted_states = tuple(filter(None, state or ()))
     for each in wanted_states:
         require_one_of("state", each, states_of("escort"))
     if due_within_s is not None:
-        if wanted_states or carrier:
-            raise Problem("bad_request", "due_within_s: cannot be combined with state or carrier")
+        if wanted_states or carrier or trips != ALL_TRIPS:
+            raise Problem(
+                "bad_request", "due_within_s: cannot be combined with state or carrier, a vehicle or a period"
+            )
         filters = "\n".join((gateway.config.origin, caller.id, DUE, f"{due_within_s}{post}"))
         page = await _due(gateway, caller, due_within_s, position_of(cursor, filters, gateway.cursors), limit, post)
         return list_response("movements", page.views, page.next, filters, gateway.cursors)
@@ -193,12 +198,16 @@ async def list_movements(
         (gateway.config.origin, caller.id, ",".join(wanted_states), carrier, *(("under way",) if under_way else ()))
     )
     filters += post and f"\n{post}"
+    selection = {} if trips == ALL_TRIPS else {"selection": {"vehicle": trips.vehicle, **trips.period._asdict()}}
+    filters += f"\n{selection}" if selection else ""
     after = position_of(cursor, filters, gateway.cursors)
     viewers = (carrier,) if carrier and caller.sees_all else await viewers_of(gateway, caller)
     states = wanted_states or (UNDER_WAY if under_way else ())
     asked = states if viewers == (ALL,) else tuple(dict.fromkeys(map(phase_of, states)))
 
     def wanted(movement: Movement) -> bool:
+        if not trips.period.includes(movement.plan.planned_ms):
+            return False
         if (under_way and phase_of(movement.state) != OPEN) or not concerns_post(movement, post):
             return False
         return (not wanted_states or movement.state in wanted_states) and (
@@ -208,6 +217,14 @@ async def list_movements(
     async def wanted_and_visible(movements: list[Movement]) -> list[bool]:
         return [each is not None and wanted(each) for each in await _visible(gateway, caller, movements)]
 
+    # Devices and terminals have no list that is sorted by time.
+    has_dated_list = caller.sees_all or caller.roles <= {CARRIER, DECLARANT}
+    if trips.vehicle or (selection and has_dated_list):
+        listed, following = await trip_page(
+            gateway, caller, trips, after, limit, lambda each: wanted(decode_movement(each.value))
+        )
+        views = [_view("escort", each.value) for each in listed]
+        return list_response("movements", views, following, filters, gateway.cursors, selection)
     try:
         found = await listed_records(gateway, MOVEMENTS, (viewers, asked), after, limit, wanted)
         views = await _still_visible_views(gateway, caller, found.found)
@@ -216,7 +233,7 @@ async def list_movements(
         if problem.code not in NO_LISTS:
             raise
         page = await _scan_page(gateway, MOVEMENT_PREFIX, wanted_and_visible, after, limit)
-    return list_response("movements", page.views, page.next, filters, gateway.cursors)
+    return list_response("movements", page.views, page.next, filters, gateway.cursors, selection)
 
 
 async def _still_visible_views(

@@ -1,0 +1,51 @@
+"""Finds the trips that a final statement has ended, among those that a listener may see.
+
+An ending does not carry its statement: a ruling on a list of movements names other firms' trips.
+"""
+
+from __future__ import annotations
+
+from comity._api.gateway.access.access import AccessControl, Principal
+from comity._api.gateway.upstream.feed import FeedEntry
+from comity._api.gateway.upstream.pool import ValidatorPool
+from comity._contracts.escort.record import Movement, decode_movement, movement_key
+from comity._contracts.escort.summary.movement import summarise
+from comity._contracts.queries.endings import endings_of, has_ended, possibly_ended
+from comity._contracts.view_types.common import EndingView
+
+
+async def visible_endings(
+    pool: ValidatorPool, access: AccessControl, principal: Principal, entry: FeedEntry, subject: str
+) -> tuple[EndingView, ...]:
+    """Return the endings in the order of their MRNs; with `subject`, only that movement's."""
+    state = entry.states[0][1] if entry.states else None
+    mrns = [each for each in possibly_ended(entry.statement, state) if subject in ("", each)]
+    keys = [movement_key(each) for each in mrns if await access.may_see_record(principal, "escort", each, entry.index)]
+    raws = await pool.records(keys) if keys else {}
+    return tuple(filter(None, (_ending(decode_movement(raws[key]), entry) for key in keys if key in raws)))
+
+
+def _ending(record: Movement, entry: FeedEntry) -> EndingView | None:
+    endings = endings_of(record)
+    if entry.statement.id not in endings:
+        return None
+    summary = summarise(record)
+    return {
+        "id": f"{entry.index}-{record.plan.mrn}",
+        "index": entry.index,
+        "block_time_ms": entry.block_time_ms,
+        "mrn": record.plan.mrn,
+        "vehicle": record.vehicle,
+        "state": endings[entry.statement.id],
+        "superseded": not has_ended(record.state) or entry.statement.id != list(endings)[-1],
+        "masses_g": dict(summary.masses_g or {}),
+        "adverse": list(dict.fromkeys(each.topic for each in summary.adverse)),
+    }
+
+
+async def first_possible_ending(pool: ValidatorPool, access: AccessControl, principal: Principal, mrn: str) -> int:
+    """Return an index before which a movement did not exist, so that its listener need not read the whole log."""
+    if not await access.may_see_movement(principal, mrn):
+        return 0
+    reply = await pool.entries(0, 1, mrn)
+    return reply.entries[0].index if reply.entries else 0

@@ -1,0 +1,157 @@
+"""Selects trips by vehicle and period, for every route that lists them.
+
+A plate is looked up in the validators' index, so the cost follows that truck's trips in the period, and not its firm's.
+"""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Callable, Collection
+from contextlib import suppress
+from typing import Annotated, NamedTuple
+
+from fastapi import Depends, Query
+
+from comity._api.gateway.access.access import Principal
+from comity._api.gateway.core import Gateway
+from comity._api.gateway.records.lists import SCAN_MAX_RECORDS
+from comity._api.gateway.records.periods import Period, PeriodOrDaysDep, PeriodSource
+from comity._api.gateway.records.trips import planned_within
+from comity._api.proto import validator_pb2 as wire
+from comity._api.protocol.problems import Problem
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import Movement, decode_movement, movement_key
+from comity._contracts.kernel.identifiers import IdentifierError
+from comity._contracts.kernel.identify import MAX_TEXT_CHARS
+from comity._contracts.kernel.typed_plates import plate_spellings, typed_vehicle
+from comity._contracts.queries import search
+
+_VEHICLE = "vehicle"
+# One more than the default page, whose reader looks ahead to see whether another page follows.
+_BATCH_RECORDS = 51
+# The plates that end in the typed text. Each costs a query.
+MAX_PLATES_COMPARED = 200
+
+
+class TripFilter(NamedTuple):
+    """A plate as it was typed, and the period of planning."""
+
+    vehicle: str = ""
+    period: Period = Period()
+
+
+ALL_TRIPS = TripFilter()
+
+
+async def _trip_filter(
+    period: PeriodOrDaysDep,
+    vehicle: Annotated[
+        str | None,
+        Query(
+            max_length=MAX_TEXT_CHARS,
+            description="Only trips of this tractor or trailer, even if it was exchanged on the way. Give the whole "
+            "plate, with or without its country. Case, spaces and look-alike letters are ignored.",
+        ),
+    ] = None,
+) -> TripFilter:
+    if vehicle is not None and not search.is_searchable(search.fold(vehicle)):
+        raise Problem("bad_request", f"vehicle: expected a whole plate, such as KZ/123ABC18, got {vehicle!r:.60}")
+    return TripFilter(vehicle or "", period)
+
+
+TripFilterDep = Annotated[TripFilter, Depends(_trip_filter)]
+# A position that was scanned, with its record if that is selected.
+Scanned = tuple[bytes, wire.ListedRecord | None]
+
+
+async def scan_trips(
+    gateway: Gateway, caller: Principal, wanted: TripFilter, after: bytes = b""
+) -> AsyncIterator[Scanned]:
+    """Scan for the caller's trips that pass the filter, newest first."""
+    if not wanted.vehicle:
+        async for listed in planned_within(gateway, caller, wanted.period, after):
+            yield listed.position, listed
+        return
+    plates = await _plates_meant(gateway, wanted.vehicle)
+    source = PeriodSource(gateway.pool, wanted.period)
+    more = True
+    while more:
+        replies = [await source.find(_VEHICLE, plate, after, _BATCH_RECORDS) for plate in plates]
+        keys = {each.position: each.key for reply in replies for each in reply.found}
+        positions = sorted(keys, reverse=True)[:_BATCH_RECORDS]
+        if not positions:
+            return
+        selected = await _selected(gateway, caller, [keys[each] for each in positions], plates, wanted.period)
+        for position in positions:
+            yield position, selected.get(keys[position])
+        after = positions[-1]
+        more = len(keys) > len(positions) or any(reply.more for reply in replies)
+
+
+async def trip_page(
+    gateway: Gateway,
+    caller: Principal,
+    wanted: TripFilter,
+    after: str,
+    limit: int,
+    keep: Callable[[wire.ListedRecord], bool],
+) -> tuple[list[wire.ListedRecord], str | None]:
+    """Return a page of the trips that also pass `keep`, and the position after which the next one starts, if any."""
+    found: list[wire.ListedRecord] = []
+    scanned = 0
+    async for position, listed in scan_trips(gateway, caller, wanted, after.encode("latin-1")):
+        if scanned == SCAN_MAX_RECORDS:
+            return found, after
+        if listed is not None and keep(listed):
+            if len(found) == limit:  # only now, so that `next` does not reveal that hidden trips follow
+                return found, after
+            found.append(listed)
+        scanned += 1
+        after = position.decode("latin-1")
+    return found, None
+
+
+async def _plates_meant(gateway: Gateway, typed: str) -> list[str]:
+    """Return the ids of the vehicles that have this plate. They may be other firms', so the caller is never told."""
+    with suppress(IdentifierError):
+        if typed_vehicle(typed) == typed:
+            return [typed]
+    folded = search.fold(typed)
+    fragment = folded[: search.FRAGMENT_CHARS]
+    plates: list[str] = []
+    vehicle = ""
+    for _query in range(MAX_PLATES_COMPARED):
+        # This key follows all the records of one vehicle, and precedes the next vehicle.
+        after = search.fragment_key(fragment, _VEHICLE, f"{vehicle}\x01")
+        reply = await gateway.pool.find(search.TEXT, folded, after, 1)
+        if not reply.found:
+            return plates
+        found_fragment, kind, vehicle, _ = search.split_position(reply.found[0].position)
+        if (found_fragment, kind) != (fragment, _VEHICLE):
+            return plates
+        if folded in map(search.fold, plate_spellings(vehicle)):
+            plates.append(vehicle)
+    raise Problem("bad_request", f"vehicle: expected a whole plate with its country, got {typed!r:.60}")
+
+
+async def _selected(
+    gateway: Gateway, caller: Principal, keys: list[str], plates: Collection[str], period: Period
+) -> dict[str, wire.ListedRecord]:
+    keys = [key for key in keys if key.startswith(movement_key(""))]
+    raws = await gateway.pool.records(keys) if keys else {}
+    movements = {
+        key: movement
+        for key, raw in raws.items()
+        if period.includes((movement := decode_movement(raw)).plan.planned_ms)
+        and not _vehicles_of(movement).isdisjoint(plates)
+    }
+    viewers = await gateway.access.movements_viewers(list(movements.values()))
+    visible = (key for key, who in zip(movements, viewers, strict=True) if who.include(caller))
+    return {key: wire.ListedRecord(key=key, value=raws[key]) for key in visible}
+
+
+def _vehicles_of(movement: Movement) -> set[str]:
+    """Return the vehicles that made a trip. The index also has plates that a camera misread, or a clerk mistyped."""
+    timeline = timeline_of(movement)
+    exchanges = (each for each in timeline.amendments if each.reason_code != "data_error")
+    former = (old for each in exchanges for field, old, _ in each.changes if field in ("vehicle", "trailer"))
+    return {movement.vehicle, timeline.trailer, *former}
