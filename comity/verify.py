@@ -1,6 +1,10 @@
-"""Public API for verifying proofs, passes, certificates and archives offline. Needs no extra."""
+"""Public API for verifying proofs, passes, certificates and archives offline. Needs no extra.
+
+Begin with `verify` or `audit`.
+"""
 
 from comity._api.client.sources import open_source
+from comity._api.client.verifying import Answer, Answers, AuditResult, audit, verify
 from comity._api.documents.certificates.boxes import Box, proven_boxes
 from comity._contracts.audit.replay import ContractReplay
 from comity._contracts.proofs.assessment.result import Assessment, Comparison, Current, InOrder, Remark, Severity
@@ -14,8 +18,11 @@ from comity._ledger.tlog.policy import Policy, parse_policy
 from comity._ledger.tlog.proof_check import Check, Verdict
 
 __all__ = [
+    "Answer",
+    "Answers",
     "Assessment",
     "AuditReport",
+    "AuditResult",
     "Box",
     "Check",
     "Comparison",
@@ -35,10 +42,12 @@ __all__ = [
     "Untrue",
     "Verdict",
     "Verification",
+    "audit",
     "audit_archive",
     "open_source",
     "parse_policy",
     "parse_statement",
     "proven_boxes",
+    "verify",
     "verify_file",
 ]

@@ -5,7 +5,6 @@ The light install is enough.
 
 from __future__ import annotations
 
-import glob
 import json
 import sys
 import time
@@ -18,11 +17,11 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._contracts.proofs.sibling_statement import sibling_statement
 from comity._ledger.safe_text import escape_controls
 from comity._ledger.time_format import time_text
 from comity._nodes.cli.offline import (
     MAX_SMALL_FILE_BYTES,
-    STATEMENT_SUFFIX,
     _has_advice,
     read_policy,
     read_scanned,
@@ -273,20 +272,11 @@ def _statement(file: Path, kind: FileKind | None, named: Path | None) -> bytes |
         if named is not None:
             stop(f"{file}: --statement applies only to a tlog-proof or a single receipt", EXIT_USAGE)
         return None
-    beside = named or _sibling_statement(file)
+    beside = named or sibling_statement(file)
     if named is None and (beside == file or not beside.exists()):
         missing = "statement" if beside == file else beside.name
         stop(f"{file}: no {missing} beside it: name the statement with --statement", EXIT_USAGE)
     return read_small_file(beside)
-
-
-def _sibling_statement(file: Path) -> Path:
-    """Return the path of the statement with the same name as the proof, ignoring the case of its extension."""
-    usual = file.with_suffix(STATEMENT_SUFFIX)
-    if usual.exists():
-        return usual
-    named_alike = (each for each in file.parent.glob(f"{glob.escape(file.stem)}.*") if each != file)
-    return next((each for each in named_alike if each.suffix.lower() == STATEMENT_SUFFIX), usual)
 
 
 def _as_json(file: Path, found: Verification, language: str) -> dict[str, Any]:

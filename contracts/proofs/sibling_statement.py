@@ -1,0 +1,17 @@
+"""Finds the statement that was saved beside its proof."""
+
+from __future__ import annotations
+
+import glob
+from pathlib import Path
+
+_STATEMENT_SUFFIX = ".cose"
+
+
+def sibling_statement(file: Path) -> Path:
+    """Return the path of the statement with the same name as the proof, ignoring the case of its extension."""
+    usual = file.with_suffix(_STATEMENT_SUFFIX)
+    if usual.exists():
+        return usual
+    named_alike = (each for each in file.parent.glob(f"{glob.escape(file.stem)}.*") if each != file)
+    return next((each for each in named_alike if each.suffix.lower() == _STATEMENT_SUFFIX), usual)
