@@ -43,7 +43,7 @@ def crossing() -> None:
 @gateway_option(required=False)
 @click.option("--movement", "mrn", required=True, metavar="MRN", help="The movement's number.")
 @click.option("--policy", "policy_path", required=True, type=FILE, help="Policy file: the keys that you trust.")
-@click.option("--out", required=True, type=FILE, help="File to write the certificate to.")
+@click.option("--out", required=True, type=FILE, help="File to write the certificate to; NAME.pdf prints it.")
 @click.option(
     "--without-declarations",
     is_flag=True,
@@ -82,8 +82,20 @@ def crossing_make(
     else:
         with open_client(gateway or "", participant_id, key) as client:
             raw = _from_gateway(client, policy, movement, not without_declarations)
-    write_new(out, raw, FILE_MODE)
+    _write(out, policy, raw)
     _show(out, policy, raw, as_json)
+
+
+def _write(out: Path, policy: bytes, raw: bytes) -> None:
+    """Write a verified certificate in the form that the file's name promises."""
+    if out.suffix.lower() == ".pdf":
+        from comity._api.documents.certificates.pdf import certificate_pdf
+
+        try:
+            raw = certificate_pdf(policy, raw)
+        except LedgerError as error:
+            stop(f"{out}: {error}; save it as a .crossing file, and print that with `comity crossing pdf`", EXIT_FAILED)
+    write_new(out, raw, FILE_MODE)
 
 
 def _from_archive(archive: Path, policy: bytes, mrn: str, declarations: bool) -> bytes:
@@ -124,7 +136,7 @@ def _show(out: Path, policy: bytes, raw: bytes, as_json: bool) -> None:
         found = report.certificate
         shown = {
             "file": str(out),
-            "bytes": len(raw),
+            "bytes": out.stat().st_size,
             "entries": len(found.entries) if found else 0,
             "statements": len(found.statements) if found else 0,
             "record": report.record is not None,

@@ -11,7 +11,7 @@ from typing import Any
 import click
 
 from comity._contracts.kernel.identifiers import parse_container, parse_hs, parse_ucr
-from comity._nodes.cli.keys import read_public_key, write_new
+from comity._nodes.cli.keys import read_public_key
 from comity._nodes.cli.offline import canonical_identifier, policy_option, read_policy
 from comity._nodes.cli.questions.records import record_of
 from comity._nodes.cli.record_text import KID_DIGITS, key_state
@@ -99,6 +99,7 @@ def certificate(session: Session, truck: str, place: str, without_declarations: 
     """Fetch a crossing certificate, verify it, and say whether the crossing was in order.
 
     A plate means the vehicle's latest trip that has ended, preferring one that started. No file is overwritten.
+    --out NAME.pdf prints it in English; `comity crossing pdf` has the other languages.
     """
     from comity._nodes.cli.archives.lookup import _save_certificate
     from comity._nodes.cli.proofs import crossing
@@ -111,7 +112,7 @@ def certificate(session: Session, truck: str, place: str, without_declarations: 
     if out.is_dir():
         out = _save_certificate(out, mrn, raw)
     else:
-        write_new(out, raw, crossing.FILE_MODE)
+        crossing._write(out, policy, raw)
     crossing._show(out, policy, raw, session.as_json)
 
 
