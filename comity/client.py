@@ -36,8 +36,11 @@ from comity._api.client.outbox import OutboxDamaged, OutboxLocked
 from comity._api.client.request_driver import TokenSigner
 from comity._api.client.responses import Event, Receipt, StatementRecord
 from comity._api.client.sdk import payloads, records
-from comity._api.client.sdk.blocking_connection import Connection, MovementHandle, connect
-from comity._api.client.sdk.connection import AsyncConnection, AsyncMovementHandle, connect_async
+from comity._api.client.sdk.blocking_connection import Connection, connect
+from comity._api.client.sdk.blocking_handles import MovementHandle
+from comity._api.client.sdk.connection import AsyncConnection, connect_async
+from comity._api.client.sdk.fields import UnsealedWarning
+from comity._api.client.sdk.handles import AsyncMovementHandle
 from comity._api.client.sdk.results import Certificate, Result
 from comity._api.client.sdk.signing import broken, intact
 from comity._api.client.sender.queue import Refusal
@@ -92,6 +95,7 @@ __all__ = [
     "Unavailable",
     "UnexpectedAnswer",
     "Unreachable",
+    "UnsealedWarning",
     "UntrueAnswer",
     "UntrueStatement",
     "broken",

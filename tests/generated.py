@@ -91,6 +91,7 @@ def _python_statements() -> dict[str, bytes]:
     files = dict(zip(("api/client/sdk/payloads.py", "api/client/sdk/statements.py"), payload_modules(), strict=True))
     for name, source in (
         ("api/client/blocking_operations.py", "api/client/operations.py"),
+        ("api/client/sdk/blocking_handles.py", "api/client/sdk/handles.py"),
         ("api/client/sdk/blocking_connection.py", "api/client/sdk/connection.py"),
     ):
         files[name] = blocking_module((ROOT / source).read_text(encoding="utf-8"), source)

@@ -28,8 +28,12 @@ from comity._api.client.exchange import (
 from comity._api.client.httpx_transport import no_reply_of, reply_of, stream_timeout, too_large
 from comity._api.client.ledger_discovery import STATUS_REQUEST, discovery_error
 from comity._api.client.request_driver import RequestDriver
+from comity._api.client.responses import StreamedEnding
 from comity._api.client.sender.runtime import check_deadline
 from comity._api.documents.attachments.documents import Document
+from comity._contracts.equipment.subjects import escape_plate
+from comity._contracts.queries.endings import ENDED
+from comity._ledger.errors import Misuse
 
 T = TypeVar("T")
 
@@ -168,6 +172,9 @@ class Operations:
         With `declarations`, it includes the declaration statements that the caller may see.
         """
         return self._run(self._driver.certificate(mrn, declarations))
+
+    def _certificate_pdf(self, mrn: str, query: Mapping[str, object]) -> bytes:
+        return self._run(self._driver._certificate_pdf(mrn, query))
 
     def notifications(self, ucr: str) -> bytes:
         """Return the authorities' decisions on a declaration, as WCO Data Model responses."""
@@ -478,6 +485,18 @@ class Operations:
         content is read from its signed bytes. Verify its `proof` to know that it is final; nothing proves that no event
         was omitted.
         """
+        if ENDED in kinds:
+            raise Misuse(f"kinds: {ENDED} is no statement: use the connection's endings()")
+        # Only a plate can be other than ASCII.
+        return self._stream(Event, first, escape_plate(subject or ""), kinds, until)
+
+    def _endings(self, first: int, mrn: str, until: int | None) -> Iterator[StreamedEnding]:
+        """Yield the endings of trips. After a reconnection, those of the last entry come again."""
+        return self._stream(StreamedEnding, first, mrn, (ENDED,), until)
+
+    def _stream(
+        self, expected: type[T], first: int, subject: str, kinds: Sequence[str], until: int | None
+    ) -> Iterator[T]:
         resume_at, failures, is_corrected = first, 0, False
         while True:
             if self._http.is_closed:
@@ -501,7 +520,7 @@ class Operations:
                     for chunk in response.iter_bytes():
                         check_deadline()
                         for event in parser.feed(chunk):
-                            if until is None or event.index < until:
+                            if (until is None or event.index < until) and isinstance(event, expected):
                                 yield event
                         if until is not None and parser.resume_at >= until:
                             return

@@ -42,8 +42,10 @@ from comity._api.client.responses import (
     Event,
     Receipt,
     StatementRecord,
+    StreamedEnding,
     check_problem_subject,
     check_sha256,
+    ending_of,
     event_of,
     json_object,
     member,
@@ -51,7 +53,7 @@ from comity._api.client.responses import (
     record_of,
     statement_record_of,
 )
-from comity._api.protocol.problems import CONTENT_TYPE
+from comity._api.protocol.problems import CONTENT_TYPE, type_of
 from comity._api.runtime.backoff import FULL_JITTER, Backoff
 
 __all__ = [
@@ -415,6 +417,10 @@ def page_of(path: str, items: str, query: Mapping[str, object], retry: Retry, rn
     """Fetch one page, and return its member `items` and the next cursor."""
     reply = yield from exchange(get(path, authenticated=True, query=query), retry, rng)
     page = json_of(reply)
+    is_selected = path == "/v1/movements" and any(query.get(name) for name in ("vehicle", "from", "to"))
+    if is_selected and "selection" not in page:
+        detail = "this gateway ignores a vehicle or a period: it needs release 0.9.0"
+        raise ProblemError("bad_request", {"type": type_of("bad_request"), "status": 400, "detail": detail})
     following = page.get("next")
     return member(page, items, list), following if isinstance(following, str) else None
 
@@ -594,7 +600,7 @@ class EventParser:
         self._data_chars = 0
         self._last_id: int | None = None
 
-    def feed(self, data: bytes) -> Iterator[Event]:
+    def feed(self, data: bytes) -> Iterator[Event | StreamedEnding]:
         """Yield the events that these bytes complete. Raise a problem that the gateway sends in the event stream."""
         if data:  # a line ends with CR, LF or both, and the two may come in different chunks
             data, self._after_cr = data.removeprefix(b"\n" * self._after_cr), data.endswith(b"\r")
@@ -607,7 +613,7 @@ class EventParser:
             if event is not None:
                 yield event
 
-    def _line(self, line: bytes) -> Event | None:
+    def _line(self, line: bytes) -> Event | StreamedEnding | None:
         if line:
             name, _, value = line.decode("utf-8", "replace").partition(":")
             value = value.removeprefix(" ")
@@ -623,12 +629,15 @@ class EventParser:
             return None
         kind, data = self._kind, "\n".join(self._data)
         self._kind, self._data, self._data_chars = "", [], 0
-        event = None
+        event: Event | StreamedEnding | None = None
         if kind == "statement":
             event = event_of(json_object(data, "event data"), self._subject)
             # Never yield an event twice, even if the gateway repeats it.
             if event.index < self.resume_at:
                 event = None
+        elif kind == "ended":
+            event = ending_of(json_object(data, "event data"), self._subject)
+            self.resume_at = max(self.resume_at, event.index)  # the same entry may have ended further trips
         elif kind == "problem":
             raise error_of(json_object(data, "event data"))
         if self._last_id is not None:

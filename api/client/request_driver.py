@@ -31,6 +31,7 @@ from comity._api.documents.attachments.documents import Document
 from comity._api.protocol.payload_json import HEX_FIELD
 from comity._api.protocol.tokens import sign_token
 from comity._api.runtime.backoff import FULL_JITTER, Backoff
+from comity._contracts.equipment.subjects import ledger_subject
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import check_genesis_sha256
 
@@ -173,7 +174,7 @@ class RequestDriver:
 
     def record(self, collection: str, contract: str, name: str) -> Conversation[dict[str, Any]]:
         path = f"/v1/{collection}/{exchange.segment(name)}"
-        return exchange.record(path, f"{contract}/{name}", self.retry, self._rng)
+        return exchange.record(path, f"{contract}/{ledger_subject(contract, name)}", self.retry, self._rng)
 
     def listed(self, path: str, items: str, filters: Mapping[str, object], cursor: str | None) -> Conversation[Page]:
         return exchange.page_of(path, items, {**filters, "cursor": cursor}, self.retry, self._rng)
@@ -243,6 +244,12 @@ class RequestDriver:
         if authority:  # a bare receipt does not name its statement, so there is nothing to compare
             return self.octets(path, authenticated=True)
         return self._file(path, statement_id, client_answers.check_transparent_statement_id)
+
+    def _certificate_pdf(self, mrn: str, query: Mapping[str, object]) -> Conversation[bytes]:
+        path = exchange.get(f"/v1/movements/{exchange.segment(mrn)}/certificate", authenticated=True, query=query).path
+        request = Request("GET", path, {"accept": "application/pdf"}, authenticated=True)
+        reply = yield from exchange.exchange(request, self.retry, self._rng)
+        return reply.content
 
     def status_proof(self, collection: str, name: str) -> Conversation[bytes]:
         path = exchange.status_proof_path(collection, name)

@@ -80,6 +80,15 @@ class Event:
         return parse_statement(self.raw)
 
 
+@dataclass(frozen=True, slots=True)
+class StreamedEnding:
+    """The end of a trip, as the gateway reports it."""
+
+    index: int
+    mrn: str
+    document: dict[str, Any]
+
+
 # ---- parsing
 
 
@@ -189,6 +198,13 @@ def event_of(document: Mapping[str, Any], subject: str = "") -> Event:
         None if document.get("state") is None else member(document, "state", str),
         tuple((name, member(states, name, str)) for name in states),
     )
+
+
+def ending_of(document: dict[str, Any], subject: str = "") -> StreamedEnding:
+    """Parse an ending, and check that it is that of `subject` if one is given."""
+    mrn = member(document, "mrn", str)
+    _require_equal("ending: movement that was asked for", subject or mrn, mrn)
+    return StreamedEnding(member(document, "index", int), mrn, document)
 
 
 def record_of(document: dict[str, Any], key: str) -> dict[str, Any]:

@@ -21,8 +21,8 @@ _Current = Callable[..., Any]
 def _find_lodged(_: _Current, self: Any, subjects: Iterable[str], openings: bytes = b"") -> Any:
     """Return the declaration under the first of these UCRs that the caller can see."""
     from comity._api.client.http import NotFound
+    from comity._api.client.lodged import lodged_content
     from comity._api.documents.formats.already_lodged import Candidate
-    from comity._nodes.cli.declarations.import_network import lodged_content
 
     with self._client() as client:
         for ucr in subjects:

@@ -68,6 +68,7 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "Unreachable": "_api.client.exchange:Unreachable",
         "discovery_error": "_api.client.ledger_discovery:discovery_error",
         "exchange": "_api.client:exchange",
+        "httpx_mounts": "_api.runtime.proxies:httpx_mounts",
         "no_reply_of": "_api.client.httpx_transport:no_reply_of",
         "reply_of": "_api.client.httpx_transport:reply_of",
         "stream_timeout": "_api.client.httpx_transport:stream_timeout",
@@ -94,6 +95,7 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "STATUS_REQUEST": "_api.client.ledger_discovery:STATUS_REQUEST",
         "discovery_error": "_api.client.ledger_discovery:discovery_error",
         "exchange": "_api.client:exchange",
+        "httpx_mounts": "_api.runtime.proxies:httpx_mounts",
         "no_reply_of": "_api.client.httpx_transport:no_reply_of",
         "reply_of": "_api.client.httpx_transport:reply_of",
         "stream_timeout": "_api.client.httpx_transport:stream_timeout",
@@ -377,6 +379,8 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_contracts.queries.lists": {
         "ACCEPTED": "_contracts.declaration.record:ACCEPTED",
+        "DISCHARGED": "_contracts.escort.record:DISCHARGED",
+        "REFUSED": "_contracts.escort.record:REFUSED",
         "RELEASED": "_contracts.declaration.record:RELEASED",
         "UNDER_CONTROL": "_contracts.declaration.record:UNDER_CONTROL",
         "net_masses": "_contracts.declaration.v3.net_mass:net_masses",
@@ -465,6 +469,7 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_nodes.cli.proofs.verify": {
         "Pin": "_ledger.tlog.policy:Pin",
+        "STATEMENT_SUFFIX": "_nodes.cli.offline:STATEMENT_SUFFIX",
         "is_trust_file": "_ledger.tlog.policy:is_trust_file",
         "policy_option": "_nodes.cli.offline:policy_option",
     },
@@ -516,6 +521,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "ProblemError": "_api.client.http:ProblemError",
         "Unavailable": "_api.client.http:Unavailable",
         "Unreachable": "_api.client.http:Unreachable",
+    },
+    "_nodes.demo.up": {
+        "httpx_mounts": "_api.runtime.proxies:httpx_mounts",
     },
     "_nodes.docgen.tables": {
         "VERDICTS": "compat._verdicts:VERDICTS",

@@ -1,4 +1,4 @@
-"""What the commands share about the corridor: its file, the one in force, and how it is shown."""
+"""What the commands share about the corridor: its file, and how it is shown."""
 
 from __future__ import annotations
 
@@ -43,22 +43,14 @@ def warn_of_corridor(corridor: Corridor) -> None:
         click.echo(f"warning: {line}", err=True)
 
 
-def corridor_in_force(client: Any) -> Corridor:
-    from comity._contracts.corridors.in_force import corridor_of
-
-    return corridor_of({each["name"]: each["value"] for each in client.parameters()["parameters"]})
-
-
 def place_of_post(corridor: Corridor, typed: str, option: str) -> str:
-    """Return a post as a statement spells it. The corridor has the position of a local code."""
-    if "@" in typed:
-        return typed
-    post = corridor.post(typed.upper())
-    if post is None:
-        stop(f"{option}: expected one of {', '.join(each.code for each in corridor.posts)}, got {typed}", EXIT_USAGE)
-    if "/" in post.code and post.position is None:
-        stop(f"{option}: the ledger has no position for it: expected {post.code}@LATITUDE,LONGITUDE", EXIT_USAGE)
-    return post.place
+    """Return a post as a statement spells it, or exit."""
+    from comity._api.client import planning
+
+    try:
+        return planning.place_of_post(corridor, typed, option)
+    except planning.PostError as error:
+        stop(str(error), EXIT_USAGE)
 
 
 def corridor_lines(corridor: Corridor) -> list[str]:

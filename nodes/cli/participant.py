@@ -10,6 +10,7 @@ from typing import Any
 
 import click
 
+from comity._api.client.planning import corridor_in_force
 from comity._api.protocol.conditions import OUTAGES, Condition, of_earlier_release
 from comity._ledger import cbor
 from comity._ledger.atomic_files import PUBLIC_FILE_MODE
@@ -28,7 +29,7 @@ from comity._nodes.cli.connection import (
     signed_statement,
     signer_options,
 )
-from comity._nodes.cli.corridor import corridor_in_force, place_of_post
+from comity._nodes.cli.corridor import place_of_post
 from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
 from comity._nodes.cli.enrol_request import requested_key
 from comity._nodes.cli.gateway_errors import is_proxy_error

@@ -21,6 +21,7 @@ SUCCESSORS = {
     "ReportWords": "compat._removed:ReportWords",
     "VERDICTS": "compat._verdicts:VERDICTS",
     "Verdict": "compat._verdicts:Verdict",
+    "corridor_in_force": "_api.client.planning:corridor_in_force",
     "course_sections": "_api.documents.certificates.timeline_sections:timeline_sections",
     "course_view": "_contracts.escort.timeline_views:timeline_view",
     "introduces_courses": "_contracts.queries.timelines:introduces_timelines",

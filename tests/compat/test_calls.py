@@ -188,7 +188,7 @@ def test_a_lodged_declaration_is_found_by_a_list_of_subjects(form, monkeypatch):
         def declaration(self, ucr):
             if ucr != people.UCR:
                 raise NotFound("not_found", {})
-            return {"record": {"version": 1, "lodged_statement": lodged.id_hex}}
+            return {"record": {"version": 1, "lodged": {"statement": lodged.id_hex}}}
 
         def statement(self, statement_id):
             return {lodged.id_hex: lodged}[statement_id]

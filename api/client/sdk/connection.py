@@ -3,8 +3,7 @@
 ## Connections
 
 A connection has a handle for each record: `movement(mrn)`, `declaration(ucr)`, `document(id)`, `enrolment(id)`,
-`trip(reference)` and `proposal(id)`. `submit(kind, subject, payload)` takes any kind of statement by name. Fields are
-signed in the open, whereas `comity import` encrypts prices.
+`trip(reference)` and `proposal(id)`. `submit(kind, subject, payload)` takes any kind of statement by name.
 
 Give it the addresses of one authority's gateways. It stays with one that works, and tries the next after a failure.
 A `grpcs://` or `grpc://` address is used only for sending, so name an HTTP address too. For a private CA, give `verify`
@@ -17,7 +16,7 @@ To wait again, repeat the call with its `idempotency_key`. Without a key, every 
 A connection without a folder takes an equal call for a repetition if it is the next about its subject, comes within ten
 minutes, and the first one failed without a receipt.
 
-`events` waits out any outage, and so does a list after its first page. With `retry`, they give up as it says.
+`events` and `endings` wait out any outage, and so does a list after its first page. `retry` limits that.
 A result is read from the stream of events too, so a proxy must not buffer `/v1/events`.
 
 ### What is verified
@@ -30,7 +29,7 @@ Of a result or an event, the statement and its index are verified.
 The connection follows signed changes of the authorities' keys: every ten minutes, and whenever a proof fails. It saves
 them in the outbox's folder, and leaves your trust file as it is.
 
-The gateway reports the rest without proof: lists, figures, the completeness of a stream of events, a result's `state`
+The gateway reports the rest without proof: lists, figures, endings, the completeness of a stream, a result's `state`
 and `later`, and an event's `state`, `states`, `version`, `height` and `block_time_ms`. For a proven state, call `get()`
 on the handle. The connection's `client` verifies no proof, so pass what it fetches to `comity.verify.verify_file`.
 """
@@ -43,8 +42,9 @@ import math
 import os
 import re
 from collections.abc import AsyncIterator, Callable, Coroutine, Mapping, Sequence
+from functools import partial
 from pathlib import Path
-from typing import Any, Generic, Literal, Self, TypeVar, cast
+from typing import Any, Literal, Self, TypeVar, cast
 
 import httpx
 
@@ -57,26 +57,40 @@ from comity._api.client.errors import (
     UntrueAnswer,
 )
 from comity._api.client.exchange import Paginator, Retry
+from comity._api.client.planning import open_trip_warning
 from comity._api.client.responses import Event, Receipt
-from comity._api.client.sdk import records, statements
-from comity._api.client.sdk.arguments import check_filters, check_positive, check_subject, is_selected
+from comity._api.client.sdk import plans, records, statements
+from comity._api.client.sdk.arguments import check_filters, check_positive, is_selected
+from comity._api.client.sdk.client_adapter import ClientAdapter
 from comity._api.client.sdk.delivery import Attempts, Delivery, Settings
+from comity._api.client.sdk.fields import IN_THE_OPEN, warn, warn_if_unsealed
+from comity._api.client.sdk.handles import (
+    AsyncDeclarationHandle,
+    AsyncDocumentHandle,
+    AsyncMovementHandle,
+    AsyncParticipantHandle,
+    AsyncProposalHandle,
+    AsyncTripHandle,
+)
 from comity._api.client.sdk.results import (
     PROVABLE,
     Certificate,
     Result,
     after_recording,
+    attached_certificate,
     record_in,
     verified,
 )
-from comity._api.client.sdk.signing import IDEMPOTENCY_KEY, Identity, KeySource, Payload, TrustSource
+from comity._api.client.sdk.signing import IDEMPOTENCY_KEY, Identity, KeySource, Payload, TrustSource, stated_arguments
 from comity._api.client.sender.files import with_files
 from comity._api.client.sender.queue import Queue, Refusal
 from comity._api.client.sender.runtime import AsyncRuntime
 from comity._api.client.sender.sender import PATIENCE_S, is_signed_by
 from comity._api.client.sender.verdicts import is_from_gateway
+from comity._api.documents.attachments.sealing import proven_envelope_keys
 from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.proofs.verifier_types import Verification
+from comity._contracts.queries.endings import parse_ending_id
 from comity._ledger.errors import Misuse
 from comity._ledger.statement import Statement, parse_statement
 from comity._ledger.tlog.checkpoint import parse_checkpoint
@@ -143,7 +157,7 @@ def connect_async(
     return AsyncConnection(lambda: list(map(link_to, urls)), identity, timeout_s, settings)
 
 
-class AsyncConnection:
+class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.Movement]]]):
     """Gateways, a participant, a trust file and an outbox. `connect_async` makes one.
 
     Attributes:
@@ -178,6 +192,10 @@ class AsyncConnection:
 
     async def _ask(self, request: Callable[[AsyncClient], Any], deadline_s: float | None = None) -> Any:
         return await AsyncRuntime.run(self._delivery.read(request, deadline_s))
+
+    async def _with_client(self, work: Callable[[Any], T], deadline_s: float) -> T:
+        """Run code that expects a blocking client."""
+        return await AsyncRuntime.blocking(lambda run: work(ClientAdapter(self._delivery, deadline_s, run)))
 
     async def __aenter__(self) -> Self:
         self._delivery.resume()
@@ -259,16 +277,90 @@ class AsyncConnection:
         """
         return self._delivery.enqueue(self._sign(kind, subject, payload, idempotency_key))
 
-    def _sign(self, kind: str, subject: str, payload: Payload | None, idempotency_key: str | None) -> Statement:
+    def _sign(self, kind: str, subject: str, payload: Payload | None, idempotency_key: str | None = None) -> Statement:
         arguments = {IDEMPOTENCY_KEY: idempotency_key, **(payload or {})}
-        return AsyncRuntime.shielded(lambda: self._identity.sign(kind, subject, arguments))  # a token has a lock
+        statement = AsyncRuntime.shielded(lambda: self._identity.sign(kind, subject, arguments))  # a token has a lock
+        if not arguments.get(IN_THE_OPEN):
+            warn_if_unsealed(statement)
+        return statement
 
     async def submit(
         self, kind: str, subject: str, payload: Payload | None = None, *, idempotency_key: str | None = None
     ) -> Result[Any]:
         """Sign and send a statement of any kind. The methods of the handles do this, with typed arguments."""
+        deadline_s = self._delivery.deadline_s()
+        if plans.needs_defaults(kind, payload or {}):
+            payload = await self._with_client(
+                partial(plans.completed_plan, self.participant, payload or {}), deadline_s
+            )
         statement = self._sign(kind, subject, payload, idempotency_key)
-        return await self._send(self._delivery.repeated(statement), is_own=True)
+        return await self._send(self._delivery.repeated(statement), deadline_s, is_own=True)
+
+    async def _statement(self, kind: str, arguments: Payload) -> Result[records.Movement]:
+        """Do what the inherited `plan` describes."""
+        deadline_s = self._delivery.deadline_s()
+        stated = stated_arguments(arguments)
+        payload = await self._with_client(partial(plans.completed_plan, self.participant, stated), deadline_s)
+        key = payload.get(IDEMPOTENCY_KEY)
+        queued = {each.sub for each in self.unconfirmed}
+        mrn = await self._with_client(partial(plans.mrn_for, self._identity, key, queued), deadline_s)
+        statement = self._sign(kind, mrn, payload)
+        if key is None:
+            # While validators rebuild their index, the search must leave time for the plan.
+            soon_s = self._delivery.runtime.now_s() + self._settings.timeout_s / 10
+            if warning := await self._with_client(partial(open_trip_warning, vehicle=payload["vehicle"]), soon_s):
+                warn(f"{warning}; give an idempotency_key, so that a retry cannot plan twice")
+        try:
+            return await self._send(statement, deadline_s, is_own=True)
+        except ClientError as error:
+            error.add_note(f"The MRN is {mrn}.")
+            raise
+
+    async def lodge(
+        self,
+        source: Mapping[str, Any] | str | os.PathLike[str],
+        *,
+        out: str | os.PathLike[str],
+        ucr: str | None = None,
+        carrier: str | None = None,
+        partner: str | None = None,
+        overrides: Mapping[str, str] | None = None,
+        answers: Mapping[str, str] | None = None,
+        goods: Sequence[str | os.PathLike[str]] = (),
+        attach: Sequence[str | os.PathLike[str]] = (),
+    ) -> Result[records.Declaration]:
+        """Lodge a declaration with your authority, with its parties and prices sealed. Repeating the call is safe.
+
+        - `source`: a dictionary like `payloads.Content`, or a file that `comity import` reads (extra `formats`).
+        - `out`: the folder that keeps what opens the sealed fields. You need it to disclose one.
+        - `ucr`: its reference, which can never be erased. A file has its own, or gets a derived one.
+        - `carrier`: the participant who carries the goods, and may read what is not sealed.
+        - `partner`: the authority that is asked to recognise it, if there are several others.
+        - `overrides`, `answers`, `goods`, `attach`: as `--set`, `--answer`, `--goods` and `--attach` of that command.
+
+        Raises `Malformed` with all the problems of a file, and `PayloadError` for a dictionary.
+        """
+        from comity._api.client.sdk import lodging  # the importers are slow to load, and a truck never needs them
+
+        check_filters({"out": out, "ucr": ucr, "carrier": carrier, "partner": partner})
+        consignment = lodging.Consignment(
+            source, Path(out), ucr or "", partner or "", carrier or "", overrides or {}, answers or {}, goods, attach
+        )
+        deadline_s = self._delivery.deadline_s()
+        keys = await self._envelope_keys(deadline_s)
+        prepared = await self._with_client(partial(lodging.prepare, consignment, self._identity, keys), deadline_s)
+        for warning in prepared.warnings:
+            warn(warning)
+        result = await self._send(prepared.statement, deadline_s, is_own=prepared.is_new)
+        try:
+            lodging.save_proof(consignment.out, result)
+        except OSError as error:
+            raise after_recording(error, result._receipt) from error
+        return result
+
+    async def _envelope_keys(self, deadline_s: float) -> dict[str, bytes]:
+        await self._read("registry", self.participant, deadline_s)  # verifying it follows any change of keys
+        return await self._with_client(partial(proven_envelope_keys, policy=self._identity.trust.data), deadline_s)
 
     async def send(self, statement: Statement | bytes, *, photo: bytes | None = None) -> Result[Any]:
         """Send a signed statement and the photo that it names, wait until it is final, and verify its proof.
@@ -281,10 +373,11 @@ class AsyncConnection:
         signed = parse_statement(statement) if isinstance(statement, bytes) else statement
         if photo is not None and hashlib.sha256(photo).digest() != signed.payload.get("photo_sha256"):
             raise Misuse("photo: expected the file that the statement names, got another one")
-        return await self._send(with_files(signed, [photo]), is_own=is_signed_by(self._identity, signed))
+        return await self._send(
+            with_files(signed, [photo]), self._delivery.deadline_s(), is_own=is_signed_by(self._identity, signed)
+        )
 
-    async def _send(self, signed: Statement, *, is_own: bool) -> Result[Any]:
-        deadline_s = self._delivery.deadline_s()
+    async def _send(self, signed: Statement, deadline_s: float, *, is_own: bool) -> Result[Any]:
         entry, proof = await AsyncRuntime.run(self._delivery.deliver(signed, deadline_s, is_own=is_own))
         statement, receipt = parse_statement(entry.raw), cast(Receipt, entry.receipt)
         contract, index = statement.kind.partition(".")[0], receipt.index
@@ -326,14 +419,15 @@ class AsyncConnection:
             raise NotFound("not_found", {"status": 404, "detail": f"the ledger has no record {contract}/{subject}"})
         return record, size
 
-    async def _certificate(self, mrn: str) -> Certificate:
+    async def _certificate(self, mrn: str, printing: Mapping[str, object] | None = None) -> Certificate:
         queue = self._delivery.queue
         needed = AsyncRuntime.shielded(queue.seen_size)
 
         async def fetch(client: AsyncClient) -> Certificate:
-            raw = await client.certificate(mrn)
+            raw = await (client.certificate(mrn) if printing is None else client._certificate_pdf(mrn, printing))
             found = await self._verified(client, raw)
-            checkpoint = parse_checkpoint(parse_note(parse_certificate(raw).checkpoint_note).text)
+            proof = raw if printing is None else attached_certificate(raw, mrn)
+            checkpoint = parse_checkpoint(parse_note(parse_certificate(proof).checkpoint_note).text)
             queue.saw(_at_least(needed, checkpoint.size))
             return Certificate(raw, found.assessment, found.summary)
 
@@ -381,6 +475,30 @@ class AsyncConnection:
             except ClientError as error:
                 await AsyncRuntime.run(attempts.failed(error))
 
+    async def endings(
+        self, *, mrn: str | None = None, after: str | None = None, until: int | None = None
+    ) -> AsyncIterator[records.Ending]:
+        """Yield each ending of your trips once, or those of one `mrn`: first the earlier ones, then each new one.
+
+        To resume in a later run, save the `id` of the last one that you have handled, and pass it as `after`. It
+        reconnects and ends as `events` does. An ending is the gateway's word, and the trip's certificate proves it.
+        """
+        check_filters({"mrn": mrn})
+        last = (0, "") if after is None else parse_ending_id(str(after))
+        if last is None:
+            raise Misuse(f"after: expected the id of an ending, got {after!r:.80}")
+        attempts = Attempts(self._delivery, math.inf)
+        while until is None or last[0] < until:
+            try:
+                async for ending in attempts.link._endings(last[0], mrn or "", until):
+                    attempts.succeeded()
+                    if (ending.index, ending.mrn) > last:
+                        last = (ending.index, ending.mrn)
+                        yield records.Ending(ending.document)
+                return
+            except ClientError as error:
+                await AsyncRuntime.run(attempts.failed(error))
+
     async def _list(
         self, path: str, name: str, typed: Callable[[dict[str, Any]], T], **filters: object
     ) -> AsyncIterator[T]:
@@ -405,11 +523,20 @@ class AsyncConnection:
         carrier: str | None = None,
         post: str | None = None,
         under_way: Literal[True] | None = None,
+        vehicle: str | None = None,
+        first: Day = None,
+        last: Day = None,
+        utc_offset_min: int | None = None,
     ) -> AsyncIterator[records.Movement]:
-        """Iterate over the movements that you may see, by MRN. All lists and figures are only the gateway's word."""
+        """Iterate over the movements that you may see, by MRN. All lists and figures are only the gateway's word.
+
+        `vehicle` is a whole plate, as it is written on the truck. `first` and `last` are the days on which the trips
+        were planned, in UTC or `utc_offset_min` ahead of it. With these, a carrier gets its newest trip first.
+        """
         if under_way not in (True, None):
             raise Misuse(f"under_way: expected True, got {under_way!r}: leave it out, or select ended ones by `state`")
-        filters = {"state": state, "carrier": carrier, "post": post, "under_way": under_way}
+        filters: dict[str, object] = {"state": state, "carrier": carrier, "post": post, "under_way": under_way}
+        filters |= {"vehicle": vehicle, "from": first, "to": last, "utc_offset_min": utc_offset_min}
         return self._list("/v1/movements", "movements", records.Movement, **filters)
 
     def declarations(
@@ -487,85 +614,3 @@ def _at_least(needed: int, size: int) -> int:
 
 def _document_in(listed: Mapping[str, Any]) -> records.OfficialDocument:
     return records.OfficialDocument(listed["record"])
-
-
-S = TypeVar("S")
-
-
-class AsyncHandle(Generic[T, S]):
-    """One record. It has a method for each statement of its contract, which signs, sends, waits and verifies.
-
-    Attributes:
-        subject: The record's MRN, UCR or id.
-        queue: The same methods without waiting. They return the `Statement` once it is in the outbox.
-        sign: The same methods without a network. They return the signed `Statement`, for the connection's `send`.
-    """
-
-    def __init__(self, connection: AsyncConnection, contract: str, subject: str, offline: Callable[..., S]) -> None:
-        check_subject(subject)
-        self.subject = subject
-        self.sign = offline(subject, connection._identity.sign)
-        self.queue = offline(subject, connection.enqueue)
-        self._act: Any = connection.submit
-        self._connection = connection
-        self._contract = contract
-
-    async def get(self) -> T:
-        """Return the present record. All but trips and proposals are read from a verified status proof."""
-        record: T = (await self._connection._read(self._contract, self.subject))[0]
-        return record
-
-    def events(self, *, first: int = 0, until: int | None = None) -> AsyncIterator[Event]:
-        """Yield the record's statements so far, and then each new one, as the connection's `events` does."""
-        return self._connection.events(subject=self.subject, kinds=[f"{self._contract}.*"], first=first, until=until)
-
-
-class AsyncMovementHandle(
-    AsyncHandle[records.Movement, statements.MovementStatements[Statement]],
-    statements.MovementStatements[Coroutine[Any, Any, Result[records.Movement]]],
-):
-    """A movement, with the statements of the contract `escort`."""
-
-    async def certificate(self) -> Certificate:
-        """Fetch the crossing certificate, and verify it. Raises `UntrueAnswer` if it is not authentic."""
-        return await self._connection._certificate(self.subject)
-
-    async def instructions(self) -> list[records.Instruction]:
-        """Return what the lanes of this gateway's authority tell the truck now. They are not signed or verified."""
-        found = await self._connection._ask(lambda client: client._instructions(self.subject))
-        return [records.Instruction(each) for each in found["instructions"]]
-
-
-class AsyncDeclarationHandle(
-    AsyncHandle[records.Declaration, statements.DeclarationStatements[Statement]],
-    statements.DeclarationStatements[Coroutine[Any, Any, Result[records.Declaration]]],
-):
-    """A declaration, with the statements of the contract `declaration`."""
-
-
-class AsyncDocumentHandle(
-    AsyncHandle[records.OfficialDocument, statements.DocumentStatements[Statement]],
-    statements.DocumentStatements[Coroutine[Any, Any, Result[records.OfficialDocument]]],
-):
-    """An official document, with the statements of the contract `document`."""
-
-
-class AsyncParticipantHandle(
-    AsyncHandle[records.Participant, statements.ParticipantStatements[Statement]],
-    statements.ParticipantStatements[Coroutine[Any, Any, Result[records.Participant]]],
-):
-    """A participant, with the statements of the contract `registry`."""
-
-
-class AsyncTripHandle(
-    AsyncHandle[dict[str, Any], statements.TripStatements[Statement]],
-    statements.TripStatements[Coroutine[Any, Any, Result[dict[str, Any]]]],
-):
-    """A request for a trip, with the statements of the contract `trip`."""
-
-
-class AsyncProposalHandle(
-    AsyncHandle[dict[str, Any], statements.ProposalStatements[Statement]],
-    statements.ProposalStatements[Coroutine[Any, Any, Result[dict[str, Any]]]],
-):
-    """A proposal, with the statements of the contract `governance`."""

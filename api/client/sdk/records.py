@@ -1550,3 +1550,23 @@ class Instruction(Record):
     action: Literal["go", "wait", "aside", "back_out", "return"]
     place: str
     age_ms: int
+
+
+class Ending(Record):
+    """The end of a trip: customs have closed its movement. Only its certificate says whether it is in order.
+    Attributes: id: Where to resume: the entry that ended it, and the MRN. One joint ruling can end several
+    trips. state: `discharged`, or `refused` if it was cancelled before its start. superseded: Whether this
+    ending has been undone or replaced since. masses_g: How much of the load is where now, such as
+    `crossed`, `returned` or `lost`. adverse: The topics of what stands against the movement now, worst
+    first.
+    """
+
+    id: str
+    index: int
+    block_time_ms: int
+    mrn: str
+    vehicle: str
+    state: str
+    superseded: bool
+    masses_g: dict[str, int]
+    adverse: list[str]

@@ -9,8 +9,9 @@ from pathlib import Path
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from comity._api.client.errors import ClientError, NotFound, RejectedStatement, UnexpectedAnswer, UntrueAnswer
-from comity._api.client.responses import Event, Receipt
+from comity._api.client.responses import Event, Receipt, check_certificate_subject
 from comity._api.client.sdk import records
+from comity._api.client.sdk.fields import warn
 from comity._api.client.sdk.record import Record
 from comity._contracts.proofs.assessment.result import Assessment, InOrder
 from comity._contracts.proofs.file_verifier import verify_file
@@ -98,6 +99,8 @@ class Certificate:
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Write the file, for `comity verify` or a bank."""
+        if Path(path).suffix.lower() == ".pdf" and not self.assessment.pdf:
+            warn(f"{path} will not be a PDF: fetch one with certificate_pdf(), or name this file .crossing")
         Path(path).write_bytes(self.raw)
 
 
@@ -125,6 +128,15 @@ def verified(file: bytes, trust: bytes) -> Verification:
         faults = "; ".join(f"{each.name}: {each.detail}" for each in found.checks if each.verdict is Verdict.FAILS)
         raise UntrueAnswer(f"the {found.kind} does not verify: {faults}; {_ADVICE}")
     return found
+
+
+def attached_certificate(pdf: bytes, mrn: str) -> bytes:
+    """Return the certificate that a verified PDF carries. Raises ClientError unless it is of this movement."""
+    from comity._contracts.proofs.pdf_attachments import read_attachments  # the PDF library is slow to load
+
+    if not pdf.startswith(b"%PDF-"):
+        raise UnexpectedAnswer("expected a PDF, got another kind of proof")
+    return check_certificate_subject(read_attachments(pdf)[0] or b"", mrn)
 
 
 def record_in(found: Verification, contract: str) -> Any:

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any, Generic, TypeVar
 
 from comity._api.client.request_driver import TokenSigner
+from comity._api.client.sdk.fields import IN_THE_OPEN, missing_fields, refuse_missing, with_fix
 from comity._api.client.sdk.payloads import SealReading
 from comity._api.client.sender.files import with_files
 from comity._api.client.sender.trust import FollowedTrust
@@ -21,7 +22,7 @@ from comity._contracts.equipment.subjects import ledger_subject
 from comity._contracts.escort.telemetry import Fix
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError
-from comity._contracts.payloads import validate_signable
+from comity._contracts.payloads import SCHEMAS, validate_signable
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.errors import LedgerError, Malformed, Misuse
@@ -52,8 +53,12 @@ class Statements(Generic[R]):
                     setattr(cls, name, _with_payload_errors(method))
 
     def _statement(self, kind: str, arguments: Payload) -> R:
-        given = {name: value for name, value in arguments.items() if name != "self" and value is not None}
-        return self._act(kind, self.subject, given)
+        return self._act(kind, self.subject, stated_arguments(arguments))
+
+
+def stated_arguments(arguments: Payload) -> Payload:
+    """Return those of a generated method's local variables that its caller has given."""
+    return {name: value for name, value in arguments.items() if name != "self" and value is not None}
 
 
 def _with_payload_errors(method: Callable[..., R]) -> Callable[..., R]:
@@ -66,9 +71,7 @@ def _with_payload_errors(method: Callable[..., R]) -> Callable[..., R]:
             if name not in fields:
                 expected = f"one of {', '.join(fields)}" if fields else "no field"
                 raise PayloadError(Outcome.PAYLOAD_FIELD_UNKNOWN, name, f"unknown field: expected {expected}")
-        for name, each in fields.items():
-            if each.default is each.empty and name not in given:
-                raise PayloadError(Outcome.PAYLOAD_FIELD_MISSING, name, "expected the field, got none")
+        refuse_missing([name for name, each in fields.items() if each.default is each.empty and name not in given])
         return method(*positional, **given)
 
     return checked
@@ -86,14 +89,21 @@ def broken(seal: str) -> SealReading:
 
 def payload_of(kind: str, subject: str, arguments: Payload) -> Payload:
     """Return the payload, with the hash of a `photo` in its place. Raises PayloadError if no contract would take it."""
-    payload = {name: value for name, value in arguments.items() if name != IDEMPOTENCY_KEY}
+    payload = {name: value for name, value in arguments.items() if name not in (IDEMPOTENCY_KEY, IN_THE_OPEN)}
+    if kind.startswith("escort."):
+        payload = with_fix(payload)
     if isinstance(fix := payload.get("fix"), Fix):
         payload["fix"] = {name: value for name, value in fix._asdict().items() if value is not None}
     if (photo := payload.pop("photo", None)) is not None:
         if "photo_sha256" in payload:
             raise PayloadError(Outcome.PAYLOAD_FIELD_UNKNOWN, "photo", "expected it or photo_sha256, got both")
         payload["photo_sha256"] = _photo_sha256(photo)
-    validate_signable(kind, ledger_subject(kind, subject), payload)
+    try:
+        validate_signable(kind, ledger_subject(kind, subject), payload)
+    except PayloadError as error:
+        if error.outcome is Outcome.PAYLOAD_FIELD_MISSING:
+            refuse_missing(list(missing_fields(SCHEMAS[kind], payload)))
+        raise
     return payload
 
 
@@ -123,6 +133,7 @@ class Identity:
             raise Misuse("trust: expected a trust file, such as kz-kgd.trust, got a policy, which names no ledger")
         file = parse_trust_file(data)
         self.genesis_sha256 = genesis_sha256_of(file.genesis.encode())
+        self.founded_ms = file.genesis.time_ms
         self.trust = FollowedTrust(data, folder)
         self._key_file = Path(key).absolute() if isinstance(key, str | os.PathLike) and os.path.isfile(key) else None
         self._key_version = self._version()
@@ -156,14 +167,14 @@ class Identity:
             iss=self.participant,
             sub=ledger_subject(kind, subject),
             iat_s=int(time.time()),
-            cti=_seed_of(arguments.get(IDEMPOTENCY_KEY)),
+            cti=seed_of(arguments.get(IDEMPOTENCY_KEY)),
             payload=payload_of(kind, subject, arguments),
             genesis_sha256=self.genesis_sha256,
         )
         return with_files(statement, [arguments.get("photo")], arguments.get(IDEMPOTENCY_KEY))
 
 
-def _seed_of(idempotency_key: object) -> bytes:
+def seed_of(idempotency_key: object) -> bytes:
     if idempotency_key is None:
         return os.urandom(CTI_BYTES)
     if not isinstance(idempotency_key, str) or not idempotency_key.isprintable() or not 0 < len(idempotency_key) <= 255:

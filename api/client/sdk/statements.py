@@ -3,6 +3,7 @@
 `make generate` writes this file; do not edit it.
 """
 
+import datetime
 from typing import Literal
 
 from comity._api.client.sdk.payloads import (
@@ -45,17 +46,17 @@ class MovementStatements(Statements[R]):
     def plan(
         self,
         *,
-        declarations: list[str],
+        declarations: list[str] | None = None,
         truck: str | None = None,
-        vehicle: str,
-        carrier: str,
+        vehicle: str | None = None,
+        carrier: str | None = None,
         receiver: str | None = None,
-        containers: list[str],
-        exit_post: str,
-        entry_post: str,
-        route: list[str],
-        corridor_m: int,
-        limit_to_border_s: int,
+        containers: list[str] | None = None,
+        exit_post: str | None = None,
+        entry_post: str | None = None,
+        route: list[str] | None = None,
+        corridor_m: int | None = None,
+        limit_to_border_s: int | None = None,
         limit_to_destination_s: int | None = None,
         empty: bool | None = None,
         partner: str | None = None,
@@ -193,9 +194,20 @@ class MovementStatements(Statements[R]):
         return self._statement("escort.refuse_start", locals())
 
     def position(
-        self, *, fix: Fix | telemetry.Fix | None = None, batch: Batch | None = None, idempotency_key: str | None = None
+        self,
+        *,
+        fix: Fix | telemetry.Fix | None = None,
+        batch: Batch | None = None,
+        latitude: float | None = None,
+        longitude: float | None = None,
+        at: datetime.datetime | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
-        """The truck reports where it is, or the hash of a batch of fixes."""
+        """The truck reports where it is, or the hash of a batch of fixes.
+
+        - `latitude`: in degrees; with `longitude` and `at`, instead of `fix`
+        - `at`: when the vehicle was there, with its time zone
+        """
         return self._statement("escort.position", locals())
 
     def reach_border(
@@ -208,6 +220,9 @@ class MovementStatements(Statements[R]):
         passage: Passage | None = None,
         lane: str | None = None,
         photo: bytes | None = None,
+        latitude: float | None = None,
+        longitude: float | None = None,
+        at: datetime.datetime | None = None,
         idempotency_key: str | None = None,
     ) -> R:
         """The truck or the departure gate reports arrival at the border. The state changes when both have
@@ -218,6 +233,8 @@ class MovementStatements(Statements[R]):
         - `passage`: from a lane that asks to open its barrier
         - `lane`: from an officer: the terminal at whose barrier the truck stands
         - `photo`: a JPEG file to upload, instead of `photo_sha256`
+        - `latitude`: in degrees; with `longitude` and `at`, instead of `fix`
+        - `at`: when the vehicle was there, with its time zone
         """
         return self._statement("escort.reach_border", locals())
 
@@ -439,6 +456,9 @@ class MovementStatements(Statements[R]):
         passage: Passage | None = None,
         lane: str | None = None,
         photo: bytes | None = None,
+        latitude: float | None = None,
+        longitude: float | None = None,
+        at: datetime.datetime | None = None,
         idempotency_key: str | None = None,
     ) -> R:
         """The destination terminal reports the arrival.
@@ -446,6 +466,8 @@ class MovementStatements(Statements[R]):
         - `passage`: from a lane that asks to open its barrier
         - `lane`: from an officer: the terminal at whose barrier the truck stands
         - `photo`: a JPEG file to upload, instead of `photo_sha256`
+        - `latitude`: in degrees; with `longitude` and `at`, instead of `fix`
+        - `at`: when the vehicle was there, with its time zone
         """
         return self._statement("escort.arrive", locals())
 
@@ -614,6 +636,9 @@ class MovementStatements(Statements[R]):
         ]
         | None = None,
         photo: bytes | None = None,
+        latitude: float | None = None,
+        longitude: float | None = None,
+        at: datetime.datetime | None = None,
         idempotency_key: str | None = None,
     ) -> R:
         """A participant at the movement's location reports an incident. Its code determines the consequence.
@@ -622,6 +647,8 @@ class MovementStatements(Statements[R]):
         - `vehicle`: the vehicle that the goods are on now
         - `reason_code`: the reason, which each side reads in its language
         - `photo`: a JPEG file to upload, instead of `photo_sha256`
+        - `latitude`: in degrees; with `longitude` and `at`, instead of `fix`
+        - `at`: when the vehicle was there, with its time zone
         """
         return self._statement("escort.incident", locals())
 
@@ -931,6 +958,9 @@ class MovementStatements(Statements[R]):
         vehicle_left: bool | None = None,
         here: bool | None = None,
         photo: bytes | None = None,
+        latitude: float | None = None,
+        longitude: float | None = None,
+        at: datetime.datetime | None = None,
         idempotency_key: str | None = None,
     ) -> R:
         """A gate or an officer of either side reports what it saw, in any phase. What the side with custody sees
@@ -941,6 +971,8 @@ class MovementStatements(Statements[R]):
         - `vehicle_left`: true: the vehicle has left on another journey
         - `here`: true: it is on the sender's side of the line, as an officer implies
         - `photo`: a JPEG file to upload, instead of `photo_sha256`
+        - `latitude`: in degrees; with `longitude` and `at`, instead of `fix`
+        - `at`: when the vehicle was there, with its time zone
         """
         return self._statement("escort.seen", locals())
 
@@ -1036,6 +1068,9 @@ class MovementStatements(Statements[R]):
         stands_in_for: list[str] | None = None,
         left_to_officer: Referral | None = None,
         photo: bytes | None = None,
+        latitude: float | None = None,
+        longitude: float | None = None,
+        at: datetime.datetime | None = None,
         idempotency_key: str | None = None,
     ) -> R:
         """Either side records what it saw, in any phase. Differences become findings. What the side with custody
@@ -1059,6 +1094,8 @@ class MovementStatements(Statements[R]):
         - `stands_in_for`: from an officer, with `lane`: the silent systems for which to say yes
         - `left_to_officer`: a routine step that an officer has taken
         - `photo`: a JPEG file to upload, instead of `photo_sha256`
+        - `latitude`: in degrees; with `longitude` and `at`, instead of `fix`
+        - `at`: when the vehicle was there, with its time zone
         """
         return self._statement("escort.read", locals())
 
@@ -1348,6 +1385,7 @@ class DeclarationStatements(Statements[R]):
         carrier: str | None = None,
         content: Content,
         declarant: str | None = None,
+        in_the_open: bool | None = None,
         idempotency_key: str | None = None,
     ) -> R:
         """A declarant lodges a declaration with its authority, and names the partner that is asked to recognise
@@ -1357,6 +1395,7 @@ class DeclarationStatements(Statements[R]):
         - `partner`: name of the authority asked to recognise it
         - `carrier`: participant id of the carrier, who may then read it
         - `declarant`: the trader on whose behalf the home authority's system signs
+        - `in_the_open`: true: do not warn that parties or prices are unsealed; this argument is not signed
         """
         return self._statement("declaration.lodge", locals())
 
@@ -1420,12 +1459,14 @@ class DeclarationStatements(Statements[R]):
         content: Content | None = None,
         note: str | None = None,
         version: int | None = None,
+        in_the_open: bool | None = None,
         idempotency_key: str | None = None,
     ) -> R:
         """The home authority records what the control found; a corrected content is a new version.
 
         - `content`: the whole corrected content, if corrected
         - `version`: the version that the decision is about
+        - `in_the_open`: true: do not warn that parties or prices are unsealed; this argument is not signed
         """
         return self._statement("declaration.control_result", locals())
 
@@ -1463,11 +1504,18 @@ class DeclarationStatements(Statements[R]):
         return self._statement("declaration.refuse", locals())
 
     def request_amendment(
-        self, *, content: Content, reason: str, declarant: str | None = None, idempotency_key: str | None = None
+        self,
+        *,
+        content: Content,
+        reason: str,
+        declarant: str | None = None,
+        in_the_open: bool | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The declarant asks to change the content.
 
         - `declarant`: the trader on whose behalf the home authority's system signs
+        - `in_the_open`: true: do not warn that parties or prices are unsealed; this argument is not signed
         """
         return self._statement("declaration.request_amendment", locals())
 
@@ -1818,6 +1866,7 @@ class DeclarationStatements(Statements[R]):
         ]
         | None = None,
         version: int | None = None,
+        in_the_open: bool | None = None,
         idempotency_key: str | None = None,
     ) -> R:
         """The home authority corrects a declaration after release. This creates a new version and keeps the
@@ -1825,6 +1874,7 @@ class DeclarationStatements(Statements[R]):
 
         - `reason_code`: the reason, which each side reads in its language
         - `version`: the version that the decision is about
+        - `in_the_open`: true: do not warn that parties or prices are unsealed; this argument is not signed
         """
         return self._statement("declaration.correct", locals())
 
@@ -1942,6 +1992,7 @@ class DeclarationStatements(Statements[R]):
         figures: ImportFigures | None = None,
         receipt: Receipt | None = None,
         note: str | None = None,
+        in_the_open: bool | None = None,
         idempotency_key: str | None = None,
     ) -> R:
         """The partner records one of its own import declarations for these goods.
@@ -1950,16 +2001,24 @@ class DeclarationStatements(Statements[R]):
         - `version`: of the export declaration; refused if it has another
         - `figures`: as the importer declared them
         - `receipt`: the national system's message that is recorded
+        - `in_the_open`: true: do not warn that parties or prices are unsealed; this argument is not signed
         """
         return self._statement("declaration.declare_import", locals())
 
     def amend_import(
-        self, *, number: str, figures: ImportFigures, note: str | None = None, idempotency_key: str | None = None
+        self,
+        *,
+        number: str,
+        figures: ImportFigures,
+        note: str | None = None,
+        in_the_open: bool | None = None,
+        idempotency_key: str | None = None,
     ) -> R:
         """The partner adds or replaces the figures of an import declaration.
 
         - `number`: the partner's number of the import declaration
         - `figures`: as the importer declared them
+        - `in_the_open`: true: do not warn that parties or prices are unsealed; this argument is not signed
         """
         return self._statement("declaration.amend_import", locals())
 
@@ -2798,3 +2857,63 @@ class ProposalStatements(Statements[R]):
         - `line`: the line of the manifest or goods list that it is about
         """
         return self._statement("governance.note", locals())
+
+
+class NewMovement(Statements[R]):
+    """The statement for which a connection makes the subject."""
+
+    def plan(
+        self,
+        *,
+        declarations: list[str] | None = None,
+        truck: str | None = None,
+        vehicle: str | None = None,
+        carrier: str | None = None,
+        receiver: str | None = None,
+        containers: list[str] | None = None,
+        exit_post: str | None = None,
+        entry_post: str | None = None,
+        route: list[str] | None = None,
+        corridor_m: int | None = None,
+        limit_to_border_s: int | None = None,
+        limit_to_destination_s: int | None = None,
+        empty: bool | None = None,
+        partner: str | None = None,
+        tare_g: int | None = None,
+        manned: bool | None = None,
+        priority: Literal["live_animals", "perishable", "aid"] | None = None,
+        guarantee: Guarantee | None = None,
+        trailer: str | None = None,
+        manifest: Manifest | None = None,
+        request: str | None = None,
+        on_paper: bool | None = None,
+        seal_count: int | None = None,
+        burns_fuel: bool | None = None,
+        container_tares: list[ContainerTare] | None = None,
+        by_crane: bool | None = None,
+        idempotency_key: str | None = None,
+    ) -> R:
+        """Plan a movement under a new MRN, with the defaults of `comity movement plan`. The same `idempotency_key`
+        gives the same MRN, so that a retry cannot plan twice.
+
+        - `declarations`: none for an empty vehicle
+        - `truck`: participant id of the vehicle's computer
+        - `carrier`: liable up to the handover
+        - `receiver`: liable after the handover; for an empty vehicle, the carrier by default
+        - `limit_to_destination_s`: omit if an empty vehicle's journey ends at the border
+        - `empty`: true: a vehicle or containers without goods
+        - `partner`: the destination authority of an empty vehicle
+        - `tare_g`: mass of the vehicle without goods; it includes the containers, unless it is `empty`
+        - `manned`: whether somebody is on board; required without `truck`
+        - `priority`: the kind of urgent goods
+        - `guarantee`: released when the movement is discharged
+        - `trailer`: the trailer's plate
+        - `manifest`: the list of parcels, one to a line, which is stored off the ledger
+        - `request`: the reference of the carrier's `trip.request` that it answers
+        - `on_paper`: true: it has already happened, and a joint ruling will say how
+        - `seal_count`: how many seals a terminal must apply
+        - `burns_fuel`: whether the vehicle's mass changes on the road; by default, if manned
+        - `container_tares`: for containers that have not started from this side before
+        - `by_crane`: true: the chassis weighs in without its containers
+        """
+        return self._statement("escort.plan", locals())

@@ -22,6 +22,7 @@ from comity._api.client.errors import Unreachable
 
 T = TypeVar("T")
 Job = Callable[[], Coroutine[Any, Any, T]]
+Runner = Callable[[Coroutine[Any, Any, Any]], Any]
 _deadline_s = contextvars.ContextVar("deadline_s", default=math.inf)
 
 
@@ -96,6 +97,11 @@ class Runtime:
     def run(coroutine: Coroutine[Any, Any, T]) -> T:
         return run_blocking(coroutine)
 
+    @staticmethod
+    def blocking(work: Callable[[Runner], T]) -> T:
+        """Run blocking code. It gets a function with which to wait for a coroutine of the sender."""
+        return work(run_blocking)
+
     def now_s(self) -> float:
         return time.monotonic()
 
@@ -163,6 +169,22 @@ class AsyncRuntime:
     @staticmethod
     async def run(coroutine: Coroutine[Any, Any, T]) -> T:
         return await coroutine
+
+    @staticmethod
+    async def blocking(work: Callable[[Runner], T]) -> T:
+        loop = asyncio.get_running_loop()
+        is_awaited = True
+
+        def run(coroutine: Coroutine[Any, Any, Any]) -> Any:
+            if not is_awaited:  # a thread cannot be cancelled, so it stops at its next request
+                coroutine.close()
+                raise TimedOut("the call was cancelled")
+            return asyncio.run_coroutine_threadsafe(coroutine, loop).result()
+
+        try:
+            return await asyncio.to_thread(work, run)
+        finally:
+            is_awaited = False
 
     def now_s(self) -> float:
         return asyncio.get_running_loop().time()

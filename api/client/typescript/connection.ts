@@ -7,6 +7,7 @@
 // states are the gateway's word.
 
 import { fromBase64, hex, sha256, payloadOf as signedPayload } from "../../console/core/bytes.js";
+import { ledgerSubject } from "../../console/core/signing.js";
 import { parseCrossing } from "../../verify/checks.js";
 import { parseCheckpoint, parseNote } from "../../verify/notes.js";
 import {
@@ -101,6 +102,8 @@ export interface MovementHandle
     payloads.MovementStatements<Result<Movement>> {
   /** Fetch the crossing certificate, and verify it. Throws `UntrueAnswer` if it is not authentic. */
   certificate(options?: Abortable): Promise<Certificate>;
+  /** Fetch it as a PDF, in `en`, `ru`, `kk` or `zh`. It is not verified: `comity verify` checks its attached proof. */
+  certificatePdf(options?: Abortable & { language?: string; second?: string; annex?: boolean }): Promise<Uint8Array>;
   /** What the lanes of this gateway's authority tell the truck now. They are not signed or verified. */
   instructions(options?: Abortable): Promise<records.Instruction[]>;
 }
@@ -124,6 +127,7 @@ type Untyped = Record<string, unknown>;
 type Days = Abortable & { first?: string; last?: string; post?: string; utc_offset_min?: number };
 type Months = Abortable & { first?: string; last?: string; post?: string; transit?: boolean };
 
+const ENDED = "escort.ended";
 const FINAL_WAIT_MS = 10_000;
 const TOKEN_ADVICE =
   "nothing was sent: check that the trust file is of this gateway's authority, and that the participant is enrolled with this key";
@@ -188,6 +192,13 @@ export class Connection {
     return {
       ...this.handle<MovementHandle>("escort", mrn),
       certificate: async (options) => this.certificate(this.call(options), mrn),
+      certificatePdf: async (options = {}) => {
+        const { signal, ...query } = checked("certificatePdf", options);
+        const path = `v1/movements/${encodeURIComponent(mrn)}/certificate`;
+        const pdf = await this.call({ signal }).bytes(path, { query, accept: "application/pdf" });
+        if (new TextDecoder().decode(pdf.subarray(0, 5)) !== "%PDF-") throw new UntrueAnswer("expected a PDF");
+        return pdf;
+      },
       instructions: async (options) => {
         const path = `v1/movements/${encodeURIComponent(mrn)}/instructions`;
         return (await this.call(options).json<{ instructions: records.Instruction[] }>(path)).instructions;
@@ -416,7 +427,9 @@ export class Connection {
   async *events(
     filter: Abortable & { subject?: string; kinds?: string[]; first?: number; until?: number } = {},
   ): AsyncGenerator<records.Event> {
-    const { subject, kinds, first = 0, until, signal } = checked("events", filter);
+    const { kinds, first = 0, until, signal } = checked("events", filter);
+    if (kinds?.includes(ENDED)) throw new TypeError(`events: ${ENDED} is no statement: use endings()`);
+    const subject = filter.subject && ledgerSubject("equipment", filter.subject); // only a plate can be other than ASCII
     const http = new Http(this.gateway, signal, Infinity);
     for await (const event of http.events({ subject, kind: kinds?.join(",") || undefined }, first, until)) {
       const { statement } = await readStatement(fromBase64(event.statement)).catch((cause) => {
@@ -433,16 +446,38 @@ export class Connection {
     }
   }
 
-  /** Iterate over the movements that you may see, by MRN. All lists and figures are only the gateway's word. */
+  /**
+   * Yield each ending of your trips once, or those of one `mrn`: first the earlier ones, then each new one. To resume in
+   * a later run, pass the `id` of the last one as `after`. It is the gateway's word, and the trip's certificate proves it.
+   */
+  async *endings(
+    filter: Abortable & { mrn?: string; after?: string; until?: number } = {},
+  ): AsyncGenerator<records.Ending> {
+    const { mrn, after, until, signal } = checked("endings", filter);
+    const parts = after?.match(/^(\d+)-([0-9A-Z]{18})$/);
+    if (parts === null) throw new TypeError(`endings: after: expected the id of an ending, got ${after}`);
+    let last = { index: Number(parts?.[1] ?? 0), mrn: parts?.[2] ?? "" };
+    const http = new Http(this.gateway, signal, Infinity);
+    for await (const ending of http.events<records.Ending>({ subject: mrn, kind: ENDED }, last.index, until, "ended")) {
+      if (mrn && ending.mrn !== mrn) throw new UntrueAnswer(`ending: expected movement ${mrn}, got ${ending.mrn}`);
+      if (ending.index === last.index && ending.mrn <= last.mrn) continue;
+      last = { index: ending.index, mrn: ending.mrn };
+      yield ending;
+    }
+  }
+
+  /**
+   * Iterate over the movements that you may see, by MRN. All lists and figures are only the gateway's word.
+   *
+   * `vehicle` is a whole plate, as it is written on the truck. `first` and `last` are the days (`YYYY-MM-DD`) on which
+   * the trips were planned. With these, a carrier gets its newest trip first.
+   */
   async *movements(
-    filter: Abortable & { state?: Movement["state"]; carrier?: string; post?: string; under_way?: true } = {},
+    filter: Days & { state?: Movement["state"]; carrier?: string; under_way?: true; vehicle?: string } = {},
   ): AsyncGenerator<Movement> {
-    const listed = this.list<records.Movement>(
-      "v1/movements",
-      "movements",
-      checked("movements", filter),
-      ({ mrn }) => mrn,
-    );
+    const { first, last, ...others } = checked("movements", filter);
+    const query = { ...others, from: first, to: last };
+    const listed = this.list<records.Movement>("v1/movements", "movements", query, ({ mrn }) => mrn);
     for await (const each of listed) yield withOpenFindings(each);
   }
 

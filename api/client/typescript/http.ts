@@ -1,6 +1,15 @@
 // Requests to one gateway, with tokens, retries and paging. Every request that is repeated is safe to repeat.
 
-import { ClientError, errorOf, NotFinal, ProblemError, Unavailable, Unreachable, UntrueAnswer } from "./errors.js";
+import {
+  ClientError,
+  errorOf,
+  NotFinal,
+  ProblemError,
+  problem,
+  Unavailable,
+  Unreachable,
+  UntrueAnswer,
+} from "./errors.js";
 import type { Event } from "./records.js";
 
 export type Query = Record<string, string | number | boolean | undefined>;
@@ -9,6 +18,7 @@ interface Sending {
   method?: string;
   body?: Uint8Array;
   type?: string;
+  accept?: string;
   query?: Query;
   attempts?: number;
 }
@@ -79,11 +89,15 @@ export class Http {
   }
 
   private async open(path: string, sending: Sending, signal: AbortSignal, mayCorrect = true): Promise<Response> {
-    const { method, body, type, query = {} } = sending;
+    const { method, body, type, accept, query = {} } = sending;
     const { fetcher, token } = this.gateway; // a browser's `fetch` refuses to be called as a method
     const url = new URL(path, this.gateway.url);
     for (const [name, value] of Object.entries(query)) if (value !== undefined) url.searchParams.set(name, `${value}`);
-    const headers = { authorization: `Bearer ${await token()}`, ...(type && { "content-type": type }) };
+    const headers = {
+      authorization: `Bearer ${await token()}`,
+      ...(type && { "content-type": type }),
+      ...(accept && { accept }),
+    };
     const response = await fetcher(url, { method, headers, body: body as BodyInit, signal, credentials: "omit" });
     if (response.ok && mediaTypeOf(response) === "text/html") throw new Error("a web page came in place of the answer");
     if (response.ok) return response;
@@ -157,6 +171,8 @@ export class Http {
         cursor = undefined;
         continue;
       }
+      if (member === "movements" && (query.vehicle || query.from || query.to) && !page.selection)
+        throw problem("bad_request", 400, "this gateway ignores a vehicle or a period: it needs release 0.9.0");
       for (const item of page[member]) {
         if (seen.has(idOf(item))) continue;
         seen.add(idOf(item));
@@ -168,8 +184,13 @@ export class Http {
     }
   }
 
-  /** Yield the events from the index `first` to before `until`, each once, across broken connections. */
-  async *events(query: Query, first: number, until = Infinity): AsyncGenerator<Event> {
+  /** Yield the events from the index `first` to before `until`, across broken connections. Only endings can repeat. */
+  async *events<T extends { index: number } = Event>(
+    query: Query,
+    first: number,
+    until = Infinity,
+    name = "statement",
+  ): AsyncGenerator<T> {
     for (let next = first, failures = 0; next < until; ) {
       const reading = new AbortController();
       const within = <T>(work: () => Promise<T>) => this.within(STREAM_SILENCE_MS, work);
@@ -180,9 +201,10 @@ export class Http {
         if (mediaTypeOf(response) !== "text/event-stream") throw new Error("the answer is not an event stream");
         for await (const { id, event, data } of serverSentEvents(partsOf(response, within))) {
           if (event === "problem") throw errorOf(parsed(data));
-          const found = event === "statement" ? parsed<Event>(data) : null;
+          const found = event === name ? parsed<T>(data) : null;
           if (found && found.index >= next && found.index < until) yield found;
-          const reached = found?.index ?? (id ? Number(id) : -1);
+          // One entry can end several trips, so an ending does not finish its entry.
+          const reached = found ? found.index - Number(name === "ended") : Number(id || -1);
           if (reached >= 0) [next, failures] = [Math.max(next, reached + 1), 0];
           if (next >= until) return;
           if (this.left_ms <= 0) break;

@@ -6,6 +6,7 @@ import { verify } from "../../verify/checks.js";
 import { parseStatement } from "../../verify/records.js";
 import { parseAnyPolicy } from "../../verify/trust.js";
 import { checked } from "./options.js";
+import { SEALED } from "./payloads.js";
 
 /** The contents of a key file (unencrypted PKCS #8 in PEM), or a WebCrypto pair. The key is Ed25519 or P-256. */
 export type Key = string | Uint8Array | CryptoKeyPair;
@@ -73,8 +74,20 @@ export async function readStatement(raw: Uint8Array) {
 export const callOf = (kind: string, subject: string, payload: object) =>
   `${kind} ${ledgerSubject(kind, subject)} ${hex(encode(payload))}`;
 
+type Declared = Record<string, unknown>;
+
+function warnIfUnsealed({ content, figures }: { content?: Declared; figures?: Declared }): void {
+  const declared = content ?? figures;
+  const parts = [declared, declared?.goods].flat() as Array<Declared | undefined>;
+  const names = SEALED.filter((name) => parts.some((each) => each?.[name] !== undefined));
+  const advice = "lodge with `comity import` or Python, which seal them, or pass in_the_open: true";
+  if (names.length) console.warn(`comity: ${names.join(", ")} will be on the ledger unsealed, for ever: ${advice}`);
+}
+
 /** Return the payload of a call, with the hash of a `photo` in its place. */
-export async function payloadOf({ photo, ...payload }: { photo?: Uint8Array }): Promise<object> {
+export async function payloadOf(given: { photo?: Uint8Array; in_the_open?: boolean }): Promise<object> {
+  const { photo, in_the_open, ...payload } = given;
+  if (!in_the_open) warnIfUnsealed(payload);
   if (photo === undefined) return payload;
   if ("photo_sha256" in payload) throw new TypeError("photo: expected it or photo_sha256, got both");
   if (!(photo instanceof Uint8Array) || hex(photo.subarray(0, 3)) !== "ffd8ff") {

@@ -7,7 +7,8 @@
 // - Methods are in camel case, such as `reachBorder`. Fields keep their names, and bytes are a `Uint8Array`.
 // - `key` and `trust` are the contents of the files. `key` may also be a WebCrypto `CryptoKeyPair`, Ed25519 or P-256,
 //   whose private key cannot be exported.
-// - Records are reported by the gateway, and are not verified. Results, events and crossing certificates are.
+// - It cannot seal, and warns of readable parties or prices. A plan has no defaults, and a position takes integers.
+// - Records and PDFs are not verified. Results, events and crossing certificates are.
 // - The compiler checks a payload's fields. At run time, a value that cannot be signed exactly, such as a fraction,
 //   throws a `TypeError` that names the field. So does an invalid subject, or an option that is unknown or empty.
 // - The errors are `Unreachable`, `UntrueAnswer` and `ProblemError`. `RejectedStatement`, `NotFound`, `NotFinal` and

@@ -1456,6 +1456,8 @@ export interface DeclarationLodgePayload {
   content: Content;
   /** the trader on whose behalf the home authority's system signs */
   declarant?: string;
+  /** true: do not warn that parties or prices are unsealed; this argument is not signed */
+  in_the_open?: boolean;
 }
 
 /** The home authority enters the declaration in its register. */
@@ -1492,6 +1494,8 @@ export interface DeclarationControlResultPayload {
   note?: string;
   /** the version that the decision is about */
   version?: number;
+  /** true: do not warn that parties or prices are unsealed; this argument is not signed */
+  in_the_open?: boolean;
 }
 
 /** The home authority refuses release, for the reasons given. */
@@ -1509,6 +1513,8 @@ export interface DeclarationRequestAmendmentPayload {
   reason: string;
   /** the trader on whose behalf the home authority's system signs */
   declarant?: string;
+  /** true: do not warn that parties or prices are unsealed; this argument is not signed */
+  in_the_open?: boolean;
 }
 
 /** The home authority accepts the amendment. The partner must recognise this new version again. */
@@ -1634,6 +1640,8 @@ export interface DeclarationCorrectPayload {
   reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
   /** the version that the decision is about */
   version?: number;
+  /** true: do not warn that parties or prices are unsealed; this argument is not signed */
+  in_the_open?: boolean;
 }
 
 /** An authority corrects a number that it gave. */
@@ -1680,6 +1688,8 @@ export interface DeclarationDeclareImportPayload {
   /** the national system's message that is recorded */
   receipt?: Receipt;
   note?: string;
+  /** true: do not warn that parties or prices are unsealed; this argument is not signed */
+  in_the_open?: boolean;
 }
 
 /** The partner adds or replaces the figures of an import declaration. */
@@ -1689,6 +1699,8 @@ export interface DeclarationAmendImportPayload {
   /** as the importer declared them */
   figures: ImportFigures;
   note?: string;
+  /** true: do not warn that parties or prices are unsealed; this argument is not signed */
+  in_the_open?: boolean;
 }
 
 /** The partner orders a control of the documents or goods of an import declaration. */
@@ -2445,6 +2457,9 @@ export const KINDS = {
     "note": "governance.note"
   }
 };
+
+/** The fields of a declaration, or of its goods items, that are sealed by default. */
+export const SEALED = ["consignee", "consignor", "national_fields", "parties", "valuation", "value", "vehicles"];
 
 /** The outcomes with which any statement is too early. */
 export const ALWAYS_EARLY = [130, 200, 216, 222, 223, 300, 304, 307, 308, 400, 500, 520, 550, 560, 570];

@@ -1363,3 +1363,16 @@ export interface Instruction {
   /** How long ago the lane confirmed it. */
   age_ms: number;
 }
+
+/** The end of a trip: customs have closed its movement. Only its certificate says whether it is in order. Attributes: id: Where to resume: the entry that ended it, and the MRN. One joint ruling can end several trips. state: `discharged`, or `refused` if it was cancelled before its start. superseded: Whether this ending has been undone or replaced since. masses_g: How much of the load is where now, such as `crossed`, `returned` or `lost`. adverse: The topics of what stands against the movement now, worst first. */
+export interface Ending {
+  id: string;
+  index: number;
+  block_time_ms: number;
+  mrn: string;
+  vehicle: string;
+  state: string;
+  superseded: boolean;
+  masses_g: Record<string, number>;
+  adverse: Array<string>;
+}

@@ -11,7 +11,7 @@ from typing import Any
 from comity._api.documents.attachments import kinds
 from comity._api.documents.attachments.documents import Document, seal_document
 from comity._api.documents.attachments.sealing import seal_content
-from comity._api.documents.formats.importing import WCO, ImportResult
+from comity._api.documents.formats.importing import NATIONAL_CONTRACT_VERSION, WCO, ImportResult
 from comity._contracts.declaration.citations import is_citation
 from comity._contracts.declaration.commitments import encode_openings
 from comity._contracts.declaration.goods_list import fold_if_large
@@ -34,6 +34,13 @@ class Lodgement:
     uploads: tuple[Upload, ...] = ()
     sealed_fields: tuple[str, ...] = ()
     openings: bytes = b""  # the declarant keeps them, to disclose a sealed field later
+
+
+def takes_files(result: ImportResult, contract_version: int | None) -> bool:
+    """Return whether files can be attached. A WCO import may be for a contract version that has no place for them."""
+    return "content" in result.payload and (
+        result.format != WCO or (contract_version or 0) >= NATIONAL_CONTRACT_VERSION
+    )
 
 
 def seal(

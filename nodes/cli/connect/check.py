@@ -12,6 +12,7 @@ from pathlib import Path
 
 from comity._api.client.errors import ClientError, NotFound
 from comity._api.client.http import Client
+from comity._api.client.planning import corridor_in_force
 from comity._api.connect.config import (
     CERTIFICATE_FILE,
     CLOUDEVENTS,
@@ -34,7 +35,6 @@ from comity._contracts.payloads import SCHEMAS
 from comity._ledger.atomic_files import lock_exclusively
 from comity._ledger.errors import LedgerError
 from comity._nodes.cli.bridges.check import BridgeCheckResult as Result
-from comity._nodes.cli.corridor import corridor_in_force
 from comity._nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
 
 # Fields that a message brings along without a path for them.

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.client.declaration_content import content_statement, gateway_fetch
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.attachments.kinds import ENVELOPE, GOODS
 from comity._api.documents.attachments.opening import open_sealed
@@ -22,7 +23,6 @@ from comity._contracts.declaration.private_fields import ENVELOPE as ENVELOPE_HA
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import Untrue
 from comity._ledger.tlog.proof_check import check_proof
-from comity._nodes.cli.declarations.declaration_content import content_statement, gateway_fetch
 from comity._nodes.cli.keys import write_new
 from comity._nodes.cli.offline import read_small_file, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE

@@ -23,15 +23,14 @@ from comity._api.documents.formats.already_lodged import (
 )
 from comity._api.documents.formats.errors import FormatError, MissingExtraError
 from comity._api.documents.formats.importing import (
-    NATIONAL_CONTRACT_VERSION,
     WCO,
     ImportOptions,
     ImportResult,
     import_file,
 )
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, InputFile
-from comity._api.documents.formats.lodging import Lodgement, seal
-from comity._api.documents.formats.wco.importer import LODGE, unused_file_problems
+from comity._api.documents.formats.lodging import Lodgement, seal, takes_files
+from comity._api.documents.formats.wco.importer import AMEND, LODGE, unused_file_problems
 from comity._api.documents.formats.wco.xml_reader import XmlRefused
 from comity._contracts.declaration.commitments import MAX_OPENINGS_BYTES
 from comity._contracts.declaration.record import INVALIDATED, REFUSED, REJECTED
@@ -194,9 +193,24 @@ def skip_if_lodged(job: ImportJob, earlier: dict[str, Candidate], gateway: Gatew
     return True
 
 
+def consignment_folder(job: ImportJob, out: Path) -> Path:
+    return out / str(job.report["subject"]).replace("/", "_")
+
+
+def is_name_taken(job: ImportJob, folder: Path) -> bool:
+    """Return whether a file of this name was signed into the folder for another consignment, or before an amendment."""
+    with suppress(OSError, ValueError, RecursionError):
+        report = json.loads((folder / f"{job.file.stem}{REPORT_SUFFIX}").read_bytes())
+        if isinstance(report, dict) and "statement" in report:
+            is_amendment = job.statement is not None and job.statement.kind == AMEND
+            return is_amendment or report.get("subject") != job.report.get("subject")
+    return False
+
+
 def _saved_openings(job: ImportJob) -> bytes:
     """Return the openings that the last import of a file of this name wrote into the folder, if there are any."""
-    folders = () if job.out is None else (job.out, *job.out.glob(f"{AMENDMENT_PREFIX}*"))
+    parents = () if job.out is None else (job.out, consignment_folder(job, job.out))
+    folders = [each for parent in parents for each in (parent, *parent.glob(f"{AMENDMENT_PREFIX}*"))]
     paths = [path for each in folders if (path := each / f"{job.file.stem}{OPENINGS_SUFFIX}").is_file()]
     return read_small_file(max(paths, key=lambda each: each.stat().st_mtime_ns), MAX_OPENINGS_BYTES) if paths else b""
 
@@ -233,8 +247,7 @@ def _files_to_attach(
     job: ImportJob, result: ImportResult, signing: SigningOptions, options: ImportOptions, lists: tuple[Path, ...]
 ) -> list[Document]:
     """Return the original file and those given with it, or nothing if they cannot travel."""
-    version = options.contract_version or 0
-    possible = "content" in result.payload and (result.format != WCO or version >= NATIONAL_CONTRACT_VERSION)
+    possible = takes_files(result, options.contract_version)
     if signing.attachments and not possible:
         stop(f"{job.file}: --attach needs a content, and version 3 of `declaration` (--contract-version)", EXIT_USAGE)
     if signing.attachments and not signing.envelope_keys:

@@ -292,7 +292,11 @@ def import_(**values: Any) -> None:
     _choose_folders(jobs, arguments.out, is_saved=is_out_saved)
     _sign(jobs, arguments, options, documents, gateway)
     _choose_folders(jobs, arguments.out, is_saved=is_out_saved)
-    _write([job for job in jobs if "state" not in job.report])
+    written = [job for job in jobs if "state" not in job.report]
+    _write(written)
+    for job in written:
+        if job.out not in (None, arguments.out) and not is_out_saved:
+            click.echo(f"{job.file}: saved in {job.out}, because {arguments.out} has files of this name", err=True)
     if arguments.saves_settings:
         import_settings.save(settings, values | saved)
     unanswered = gateway is not None and _submit(gateway, jobs, arguments.out)
@@ -331,19 +335,21 @@ def _consignments(arguments: _Arguments) -> list[tuple[Path, tuple[Path, ...]]]:
 
 
 def _choose_folders(jobs: list[ImportJob], out: Path | None, *, is_saved: bool) -> None:
-    """A saved folder serves every consignment, whose files have the same names. Each gets a folder of its own in it."""
+    """Consignments' files often have the same names. In a saved folder, or on a clash, each gets its own folder."""
     for job in jobs:
         job.out = out
-        if out is not None and is_saved:
-            job.out = out / job.report["subject"].replace("/", "_") if job.report["ready"] else None
+        if out is not None and (is_saved or import_run.is_name_taken(job, out)):
+            job.out = import_run.consignment_folder(job, out) if job.report["ready"] else None
             if job.out is not None and job.statement is not None and job.statement.kind == AMEND:
                 job.out /= f"{import_run.AMENDMENT_PREFIX}{job.statement.id_hex:.12}"
 
 
 def _check_usage(arguments: _Arguments, files: list[Path]) -> None:
     signs = arguments.key is not None
-    if signs != (arguments.iss is not None) or (signs and arguments.out is None) or (arguments.gateway and not signs):
+    if signs != (arguments.iss is not None) or (arguments.gateway and not signs):
         stop("--key goes with --as and --out, and --submit with --key", EXIT_USAGE)
+    if signs and arguments.out is None:
+        stop("give --out FOLDER: it keeps the signed statement, and what opens its sealed fields", EXIT_USAGE)
     if (arguments.attachments or arguments.named_keys) and not signs:
         stop("--attach and --seal-to go with --key: files are sealed when the declaration is signed", EXIT_USAGE)
     if arguments.policy_path is not None and (arguments.gateway is None or arguments.named_keys):

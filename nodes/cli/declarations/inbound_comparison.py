@@ -9,6 +9,7 @@ from typing import Any
 
 import click
 
+from comity._api.client.declaration_content import content_statement, gateway_fetch
 from comity._api.client.errors import UntrueAnswer
 from comity._api.client.http import Client, ProblemError
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
@@ -19,7 +20,6 @@ from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
-from comity._nodes.cli.declarations.declaration_content import content_statement, gateway_fetch
 from comity._nodes.cli.declarations.inbound_recorder import typed_ucr
 from comity._nodes.cli.keys import read_pem
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE

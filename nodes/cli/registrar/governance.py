@@ -33,6 +33,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.client.planning import corridor_in_force
 from comity._ledger.binding import is_bound_elsewhere
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
@@ -45,7 +46,7 @@ from comity._nodes.cli.connection import (
     signed_statement,
     signer_options,
 )
-from comity._nodes.cli.corridor import corridor_change_lines, corridor_in_force, corridor_lines, corridor_option
+from comity._nodes.cli.corridor import corridor_change_lines, corridor_lines, corridor_option
 from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key, read_public_key, write_new

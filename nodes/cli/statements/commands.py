@@ -9,6 +9,7 @@ from typing import Any
 
 import click
 
+from comity._api.client.planning import new_mrn, open_trip_warning
 from comity._api.messages import Message
 from comity._contracts.catalogue import CONTRACTS, newest_versions
 from comity._contracts.escort.timeline import FINDING_KINDS
@@ -137,7 +138,7 @@ def decide(session: Session, kind: str, subject: str, payload: dict[str, Any], *
 
 def _subject(session: Session, kind: str, typed: str | None) -> str:
     if typed is None:
-        return (defaults.new_mrn if kind == _PLAN else defaults.new_reference)(session.authority()[1])
+        return (new_mrn if kind == _PLAN else defaults.new_reference)(session.authority()[1])
     if kind == _PLAN:
         return canonical_identifier(parse_mrn, typed, "MRN")
     return subject_of(session.client, kind.partition(".")[0], typed, "decision")
@@ -177,6 +178,9 @@ def event_command(kind: str, name: str = "") -> click.Command:
         if kind in _NAMING_PLATES and not given["unusual_plate"]:
             plates = {field: payload.get(field, "") for field in ("vehicle", "trailer")}
             _query_impossible_plates({"subject": meant} if contract == "equipment" else plates)
+        is_new_trip = kind == _PLAN and subject is None and "vehicle" in payload
+        if is_new_trip and (warning := open_trip_warning(session.client, payload["vehicle"])):
+            click.echo(f"warning: {warning}; `comity movement end MRN` cancels a plan that is not needed", err=True)
         decide(session, kind, meant, payload, is_new=subject is None)
 
     defaulted = defaults.DEFAULTED.get(kind) or defaults.DEFAULTED.get(contract, ())

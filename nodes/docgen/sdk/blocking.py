@@ -15,6 +15,7 @@ _REPLACEMENTS = (
     (r"__a(enter|exit)__", r"__\1__"),
     (r"\bconnect_async\b", "connect"),
     (r"\bclient\.async_http\b", "client.http"),
+    (r"\bsdk\.handles\b", "sdk.blocking_handles"),
     (r"\ban asyncio\b", "a blocking"),
 )
 

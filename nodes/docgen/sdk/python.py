@@ -21,6 +21,15 @@ _PYTHON = Language(
     choice_separator=", ",
 )
 _TYPING = "from typing import Any, Literal, NotRequired, TypedDict"
+_NEW_PLAN = (
+    "Plan a movement under a new MRN, with the defaults of `comity movement plan`. "
+    "The same `idempotency_key` gives the same MRN, so that a retry cannot plan twice."
+)
+_OF_A_RECEIVER = (
+    Member("latitude", "float", False, "in degrees; with `longitude` and `at`, instead of `fix`"),
+    Member("longitude", "float", False, ""),
+    Member("at", "datetime.datetime", False, "when the vehicle was there, with its time zone"),
+)
 _OPEN_FINDINGS = '''
     @property
     def open_findings(self) -> list[Finding]:
@@ -63,6 +72,22 @@ def _typed_dict(name: str, shape: Shape) -> Iterator[str]:
         yield from (f"    {key}: {each}" for key, each in types.items())
 
 
+def _method(contract: str, event: str, shape: Shape) -> list[str]:
+    members = shape.members
+    if (contract, event) == ("escort", "plan"):  # a request or the ledger can supply any field
+        members = tuple(replace(each, required=False) for each in members)
+    if any(each.name == "fix" and not each.required for each in members):
+        members += _OF_A_RECEIVER
+    types = {each.name: each.type if each.required else f"{each.type} | None = None" for each in members}
+    fields = (f"{name}: {re.sub('^Fix', 'Fix | telemetry.Fix', each)}" for name, each in types.items())
+    parameters = ", ".join(["self", "*", *fields, "idempotency_key: str | None = None"])
+    return [
+        f"    def {event}({parameters}) -> R:",
+        _docstring(shape.meaning, members, " " * 8),
+        f'        return self._statement("{contract}.{event}", locals())',
+    ]
+
+
 def payload_modules() -> tuple[str, str]:
     """Return the module with the types of the maps in payloads, and the one with a method for each statement."""
     shapes = Shapes(_PYTHON)
@@ -73,18 +98,16 @@ def payload_modules() -> tuple[str, str]:
             f'    """The statements of the contract `{contract}`."""',
         ]
         for event, shape in events_of(contract, shapes):
-            members = [
-                each if each.required else replace(each, type=f"{each.type} | None = None") for each in shape.members
-            ]
-            fields = (f"{each.name}: {re.sub('^Fix', 'Fix | telemetry.Fix', each.type)}" for each in members)
-            parameters = ", ".join(["self", "*", *fields, "idempotency_key: str | None = None"])
-            methods += [
-                f"    def {event}({parameters}) -> R:",
-                _docstring(shape.meaning, shape.members, " " * 8),
-                f'        return self._statement("{contract}.{event}", locals())',
-            ]
+            methods += _method(contract, event, shape)
+    plan = dict(events_of("escort", shapes))["plan"]
+    methods += [
+        "class NewMovement(Statements[R]):",
+        '    """The statement for which a connection makes the subject."""',
+        *_method("escort", "plan", replace(plan, meaning=_NEW_PLAN)),
+    ]
     types = [line for name, shape in shapes.named.items() for line in _typed_dict(name, shape)]
     imports = [
+        "import datetime",
         _TYPING,
         f"from comity._api.client.sdk.payloads import {', '.join(shapes.named)}",
         "from comity._api.client.sdk.signing import R, Statements",

@@ -24,7 +24,7 @@ NOUNS = {
 # The schemas of the OpenAPI description that the SDKs return.
 _RETURNED = (
     *("Movement", "Declaration", "OfficialDocument", "Participant", "Event", "FoundRecord", "Work"),
-    *("TrafficDocument", "TradeStatistics", "MirrorDocument", "DwellTimes", "Instruction"),
+    *("TrafficDocument", "TradeStatistics", "MirrorDocument", "DwellTimes", "Instruction", "Ending"),
 )
 PHOTO_HASH = "photo_sha256"
 
@@ -138,4 +138,7 @@ def _arguments_of(schema: Schema) -> dict[str, Any]:
         photo = {"contentEncoding": "base16", "description": f"a JPEG file to upload, instead of `{PHOTO_HASH}`"}
         described["properties"]["photo"] = photo
         described["required"] = [name for name in described["required"] if name != PHOTO_HASH]
+    if described["properties"].keys() & {"content", "figures"}:
+        meaning = "true: do not warn that parties or prices are unsealed; this argument is not signed"
+        described["properties"] = described["properties"] | {"in_the_open": {"type": "boolean", "description": meaning}}
     return described

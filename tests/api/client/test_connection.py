@@ -31,10 +31,10 @@ from comity.client import (
 )
 from comity.verify import LedgerError
 from tests import installed_typescript
-from tests.api.connect.world_support import CN, EXAMPLES, KZ, TRADER, World, side_of
+from tests.api.client.connection_support import Link, connected, lose
+from tests.api.connect.world_support import CN, EXAMPLES, KZ, TRADER, World
 from tests.browser.console_support import browsing
 from tests.contracts import corridor as c
-from tests.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 OFFICER, KZ_GATE, CN_GATE = "kz-kgd/officer", "kz/terminal/bakhty", "cn/terminal/baketu"
@@ -47,34 +47,9 @@ def world(tmp_path_factory):
         yield running
 
 
-class Link(httpx.BaseTransport):
-    """Passes requests on. `alter` gets each request whose path ends in `ending`, and its real response."""
-
-    def __init__(self, ending, alter):
-        self.ending, self.alter, self.submitted, self._real = ending, alter, [], httpx.HTTPTransport()
-
-    def handle_request(self, request):
-        if request.method == "POST":
-            self.submitted.append(request.read())
-        response = self._real.handle_request(request)
-        if not request.url.path.endswith(self.ending):
-            return response
-        return httpx.Response(response.status_code, content=self.alter(response.read()))
-
-
-def connected(world, who, how=connect, url=None, **options):
-    side = side_of(who)
-    options = {"timeout_s": PATIENCE_S, "key": world.key(who), "trust": world.trust(side), **options}
-    return how(url or world.urls[side], participant=who, **options)
-
-
 def problem_response(status, name):
     problem = {"type": f"urn:comity:problem:{name}", "status": status}
     return httpx.Response(status, json=problem, headers={"content-type": "application/problem+json"})
-
-
-def lose(_):
-    raise httpx.ReadError("the answer was lost")
 
 
 def test_an_acceptance_with_goods_missing_says_so(world):

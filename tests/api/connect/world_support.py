@@ -38,7 +38,7 @@ def side_of(who):
 
 
 class World:
-    def __init__(self, folder):
+    def __init__(self, folder, **parameters):
         self.folder = folder
         self.network = init_network(
             folder / "network",
@@ -47,6 +47,7 @@ class World:
             validators_per_authority=1,
             contracts=contracts_of(()),
             documents=True,
+            parameters=parameters or None,
         )
         self.ledger = genesis_sha256_of(self.network.genesis.read_bytes())
         self.urls = {each.authority: f"http://{each.http_address}" for each in self.network.gateways}

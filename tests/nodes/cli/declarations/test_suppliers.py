@@ -9,6 +9,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from comity._api.client import lodged as lodged_queries
 from comity._api.client.exchange import ProblemError
 from comity._api.client.http import NotFound
 from comity._api.documents.attachments.documents import open_document
@@ -81,7 +82,7 @@ def ledger(tmp_path, monkeypatch):
     ledger, network = Ledger(), import_network.Network({"kz-kgd": "KZ", "cn-gacc": "CN"}, 3)
     monkeypatch.setattr(import_network.Gateway, "network", lambda self: network)
     monkeypatch.setattr(import_network, "open_client", lambda *_: nullcontext(ledger))
-    monkeypatch.setattr(import_network, "lodged_content", lambda _, ucr, *__: ledger.statements[ucr].payload["content"])
+    monkeypatch.setattr(lodged_queries, "lodged_content", lambda _, ucr, *__: ledger.statements[ucr].payload["content"])
     monkeypatch.setattr(imports, "keys_to_seal_to", lambda *_: {name: key.public for name, key in KEYS.items()})
     return ledger
 
@@ -170,13 +171,13 @@ def test_an_amendment_needs_no_ucr_unless_its_declaration_is_in_doubt():
 
 def test_a_sealed_plate_that_cannot_be_opened_is_not_taken_for_this_one(monkeypatch):
     lodge_first()
-    read = import_network.lodged_content
+    read = lodged_queries.lodged_content
 
     def sealed(*arguments):
         content = {name: value for name, value in read(*arguments).items() if name != "vehicles"}
         return content | {"commitments": [{"name": "vehicles"}]}
 
-    monkeypatch.setattr(import_network, "lodged_content", sealed)
+    monkeypatch.setattr(lodged_queries, "lodged_content", sealed)
     assert lodge(truck="G00777").outcome == "possibly_already_lodged"
 
 

@@ -1,4 +1,4 @@
-"""Fetches the present content of a declaration from a gateway, for the commands that import and export."""
+"""Fetches the present content of a declaration from a gateway, to compare or to export it."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def content_statement(client: Client, ucr: str, record: Mapping[str, Any]) -> St
         # Before version 3, a record does not name the statement. The listing of its sealed files does.
         statement_id = next((file["statement"] for file in client.documents(ucr) if file["current"]), None)
         statement_id = statement_id or client.open_content(ucr)["statement"]
-    statement = parse_statement(client.statement(statement_id or record["lodged_statement"]).raw)
+    statement = parse_statement(client.statement(statement_id or record["lodged"]["statement"]).raw)
     if statement.sub != ucr or not isinstance(statement.payload.get("content"), dict):
         raise Untrue("content_refused", f"expected a statement with a content of {ucr}, got {statement.kind}")
     return statement

@@ -1,0 +1,99 @@
+"""Turns a call's arguments into the fields of a payload, and says what is wrong with them. No network is used."""
+
+from __future__ import annotations
+
+import datetime
+import inspect
+import math
+import warnings
+from collections.abc import Iterator, Mapping, Sequence
+from decimal import Decimal
+from numbers import Real
+from typing import Any
+
+from comity._contracts.declaration.private_fields import default_sealed_fields
+from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.schema import PayloadError, Schema
+from comity._ledger.statement import Statement
+
+IN_THE_OPEN = "in_the_open"
+RECEIVER_ARGUMENTS = ("latitude", "longitude", "at")
+_EPOCH = datetime.datetime.fromtimestamp(0, datetime.UTC)
+
+
+class UnsealedWarning(UserWarning):
+    """A statement has readable parties or prices. If you make this warning an error, the statement is not sent."""
+
+
+def warn(message: str, category: type[Warning] = UserWarning) -> None:
+    """Issue a warning that points at the line of the user's program."""
+    level = 1
+    frame = inspect.currentframe()
+    while frame is not None and frame.f_globals.get("__name__", "").startswith("comity."):
+        frame = frame.f_back
+        level += 1
+    warnings.warn(message, category, stacklevel=level)
+
+
+def warn_if_unsealed(statement: Statement) -> None:
+    content: Any = statement.payload.get("content") or statement.payload.get("figures")
+    if not statement.kind.startswith("declaration.") or not content:
+        return
+    sealable = default_sealed_fields({"goods": (), **content})
+    names = dict.fromkeys(each.rpartition("/")[2] for each in sealable if not each.startswith("documents/"))
+    if names:
+        way = "the connection's lodge()" if statement.kind == "declaration.lodge" else "the command line"
+        advice = f"seal them with {way}, or pass {IN_THE_OPEN}=True"
+        warn(f"{statement.sub}: {', '.join(names)} will be on the ledger unsealed, for ever: {advice}", UnsealedWarning)
+
+
+def missing_fields(schema: Schema | None, given: object, prefix: str = "") -> Iterator[str]:
+    """Yield the path of each required field that is absent, at any depth."""
+    if schema is None or not isinstance(given, Mapping):
+        return
+    for field in schema.fields:
+        path = prefix + field.name
+        if field.name not in given:
+            if field.required:
+                yield path
+        elif field.type.element is not None and isinstance(given[field.name], list):
+            for index, item in enumerate(given[field.name]):
+                yield from missing_fields(field.type.element.schema, item, f"{path}[{index}].")
+        else:
+            yield from missing_fields(field.type.schema, given[field.name], f"{path}.")
+
+
+def refuse_missing(paths: Sequence[str], advice: str = "") -> None:
+    """Raise one PayloadError that names all these fields, if there are any. Its `path` is the first."""
+    if paths:
+        others = f"; also missing: {', '.join(paths[1:]):.1000}" if paths[1:] else ""
+        raise PayloadError(Outcome.PAYLOAD_FIELD_MISSING, paths[0], f"expected the field, got none{others}{advice}")
+
+
+def with_fix(arguments: Mapping[str, Any]) -> dict[str, Any]:
+    """Replace a receiver's degrees and time with the integers of a `fix`."""
+    payload = {name: value for name, value in arguments.items() if name not in RECEIVER_ARGUMENTS}
+    if len(payload) == len(arguments):
+        return payload
+    if "fix" in payload:
+        raise PayloadError(Outcome.PAYLOAD_FIELD_UNKNOWN, "fix", "expected it or latitude, longitude and at, got both")
+    refuse_missing([name for name in RECEIVER_ARGUMENTS if name not in arguments])
+    at = arguments["at"]
+    # A receiver's time is UTC, but Python would take it for local time.
+    if not isinstance(at, datetime.datetime) or at.utcoffset() is None:
+        expected = "a datetime with its time zone, such as datetime.now(UTC)"
+        raise PayloadError(Outcome.PAYLOAD_FIELD_WRONG_TYPE, "at", f"expected {expected}, got {at!r:.80}")
+    payload["fix"] = {
+        "at_ms": (at - _EPOCH) // datetime.timedelta(milliseconds=1),
+        "latitude_udeg": _microdegrees("latitude", arguments["latitude"], 90),
+        "longitude_udeg": _microdegrees("longitude", arguments["longitude"], 180),
+    }
+    return payload
+
+
+def _microdegrees(name: str, given: object, limit: int) -> int:
+    degrees = float(given) if isinstance(given, Real | Decimal) and not isinstance(given, bool) else math.nan
+    if not -limit <= degrees <= limit:
+        message = f"expected degrees from -{limit} to {limit}, got {given!r:.40}"
+        raise PayloadError(Outcome.PAYLOAD_FIELD_OUT_OF_LIMITS, name, message)
+    return round(degrees * 1_000_000)

@@ -1,0 +1,101 @@
+"""A connection's plans.
+
+### Planning
+
+`connection.plan(...)` makes the MRN, and `movement(mrn).plan(...)` takes yours. Both have the defaults of `comity
+movement plan`, on the gateway's word. A handle's plan gets none if it states its declarations, vehicle, carrier,
+containers, posts, route, width and time to the border, and neither do `sign` and `queue`, which use no network.
+
+Give `connection.plan` an `idempotency_key`, such as your order number. The same participant and key always get the same
+MRN, so a retry cannot plan twice. Without a key, each call is a new trip, and warns if its vehicle has an open one.
+"""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import time
+from collections.abc import Collection
+from contextlib import suppress
+from typing import Any
+
+from comity._api.client.errors import NotFound
+from comity._api.client.http import Client
+from comity._api.client.planning import POSTS, PostError, complete_movement, make_mrn, new_mrn
+from comity._api.client.sdk.client_adapter import record_if_any
+from comity._api.client.sdk.fields import missing_fields, refuse_missing
+from comity._api.client.sdk.signing import Identity, Payload, seed_of
+from comity._contracts.kernel.identifiers import IdentifierError
+from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.schema import PayloadError
+from comity._contracts.kernel.typed_plates import typed_vehicle
+from comity._contracts.payloads import SCHEMAS
+
+PLAN = "escort.plan"
+_OF_THE_ROUTE = (*POSTS, "route", "corridor_m", "limit_to_border_s")
+# Release 0.8.0 required these. A call that has them all must sign what it signed then.
+_COMPLETE_PLAN = frozenset(("declarations", "vehicle", "carrier", "containers", *_OF_THE_ROUTE))
+
+
+def needs_defaults(kind: str, arguments: Payload) -> bool:
+    return kind == PLAN and not _COMPLETE_PLAN.issubset(arguments)
+
+
+def completed_plan(participant: str, arguments: Payload, client: Client) -> dict[str, Any]:
+    """Return the arguments with their defaults. Raises PayloadError, naming all that is still missing."""
+    _check_types(arguments)
+    payload = dict(arguments)
+    for name in payload.keys() & {"vehicle", "trailer"}:
+        with suppress(IdentifierError):  # signing refuses it, with advice
+            payload[name] = typed_vehicle(payload[name])
+
+    def read(contract: str, subject: str) -> Any:
+        try:
+            return client.record(contract, subject)["record"]
+        except NotFound as error:
+            error.args = (f"{error}: {contract} {subject} does not exist, or {participant} may not see it",)
+            raise
+
+    try:
+        complete_movement(client, participant, read, "plan", payload)
+    except PostError as error:
+        if not error.choices:
+            raise PayloadError(Outcome.PAYLOAD_FIELD_OUT_OF_LIMITS, error.path, error.reason) from error
+        others = (each for each in _missing(payload) if each not in _OF_THE_ROUTE)
+        refuse_missing([error.path, *others], f"; {error.path} is one of {error.choices}")
+    refuse_missing(_missing(payload))
+    return payload
+
+
+def _check_types(arguments: Payload) -> None:
+    """Check what the defaults are derived from. Signing checks the rest."""
+    for name, value in arguments.items():
+        if name in ("declarations", "route"):
+            is_valid = isinstance(value, list | tuple) and all(isinstance(each, str) for each in value)
+            expected = "a list of texts"
+        else:
+            is_valid = isinstance(value, str) or name not in (*POSTS, "request", "vehicle", "trailer")
+            expected = "text"
+        if not is_valid:
+            raise PayloadError(Outcome.PAYLOAD_FIELD_WRONG_TYPE, name, f"expected {expected}, got {value!r:.80}")
+
+
+def _missing(payload: Payload) -> list[str]:
+    crew = [] if payload.keys() & {"truck", "manned"} else ["truck or manned"]
+    return [*missing_fields(SCHEMAS[PLAN], payload), *crew]
+
+
+def mrn_for(identity: Identity, key: str | None, queued: Collection[str], client: Client) -> str:
+    """Return the MRN of a new plan. `queued` has the subjects of the statements that the ledger may not have yet."""
+    country = client.participant(identity.participant)["record"]["country"]
+    if key is None:
+        return new_mrn(country)
+    digest = hashlib.sha256(identity.genesis_sha256 + seed_of(key) + identity.participant.encode()).digest()
+    serial = base64.b32encode(digest).decode()[:12]
+    this_year = time.gmtime().tm_year
+    # An MRN begins with its year, and a retry may come after New Year.
+    for year in range(time.gmtime(identity.founded_ms // 1000).tm_year, this_year):
+        mrn = make_mrn(year, country, serial)
+        if mrn in queued or record_if_any(client, "escort", mrn) is not None:
+            return mrn
+    return make_mrn(this_year, country, serial)

@@ -1,0 +1,47 @@
+// A carrier's questions in the installed TypeScript package. test_carriers.py runs this outside the checkout.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { connect } from "comity";
+
+const { url, options, until, ended, chinese, records } = JSON.parse(process.env.GIVEN);
+const officer = await connect(url, options);
+const mrns = (items) => items.map(({ mrn }) => mrn);
+
+async function all(items) {
+  const found = [];
+  for await (const each of items) found.push(each);
+  return found;
+}
+
+test("trips are found by plate and day", async () => {
+  assert.deepEqual(mrns(await all(officer.movements({ vehicle: "新G·12345", first: "2020-01-01" }))), chinese);
+  assert.deepEqual(await all(officer.movements({ vehicle: "新G·12345", last: "2020-01-01" })), []);
+});
+
+test("endings resume between two trips of one ruling", async () => {
+  const endings = await all(officer.endings({ until }));
+  assert.deepEqual(mrns(endings), ended);
+  assert.deepEqual(await all(officer.endings({ after: endings[1].id, until })), endings.slice(2));
+  assert.ok((await officer.movement(ended[0]).certificatePdf({ annex: false })).length);
+});
+
+test("every subject is read", async () => {
+  for (const [contract, subject] of records) {
+    assert.ok((await all(officer.events({ subject, until }))).length, subject);
+    const handle = { escort: "movement", registry: "enrolment" }[contract] ?? contract;
+    if (contract !== "equipment") assert.ok(await officer[handle](subject).get());
+  }
+  const { record } = await officer.submit("equipment.register", "CN/新G99999", { tare_g: 9_000_000 });
+  assert.equal(record.subject, "CN/新G99999");
+});
+
+test("a readable price is warned of, unless that is asked for", async ({ mock }) => {
+  const warn = mock.method(console, "warn", () => {});
+  const content = { goods: [{ hs: "100199", value: { amount: 1, currency: "USD" } }] };
+  const warned = await officer.declaration("A-1").sign.lodge({ content });
+  const asked = await officer.declaration("A-1").sign.lodge({ content, in_the_open: true });
+  assert.equal(warn.mock.callCount(), 1);
+  assert.match(warn.mock.calls[0].arguments[0], /value will be on the ledger unsealed/);
+  assert.equal(asked.raw.length, warned.raw.length);
+});
