@@ -3,17 +3,16 @@ from pathlib import Path
 
 from comity.client import connect, intact
 
-KZ, CN, MRN = environ["GATEWAY"], environ["GATEWAY_CN"], "26KZ000009000501J4"
-kz_officer = connect(KZ, participant="kz-kgd/officer", key="kz-officer.key", trust="kz-kgd.trust").movement(MRN)
+KZ, CN = environ["GATEWAY"], environ["GATEWAY_CN"]
+customs = connect(KZ, participant="kz-kgd/officer", key="kz-officer.key", trust="kz-kgd.trust")
+# The ledger supplies the carrier, the route and its limits. With a key, a retry gets the same MRN.
+plan = customs.plan(declarations=["KZ26-PY-1"], vehicle="KZ/501ABC18", manned=True, idempotency_key="order-1")
+MRN = plan.record.mrn
+kz_officer = customs.movement(MRN)
 kz_gate = connect(KZ, participant="kz/bakhty/gate-1", key="kz-gate.key", trust="kz-kgd.trust").movement(MRN)
 cn_gate = connect(CN, participant="cn/baketu/gate-1", key="cn-gate.key", trust="cn-gacc.trust").movement(MRN)
 cn_officer = connect(CN, participant="cn-gacc/officer", key="cn-officer.key", trust="cn-gacc.trust").movement(MRN)
-route = ["KZ/BAKHTY@46672000,82735000", "CNBKT"]
 photo, seals = Path("examples/seal.jpg").read_bytes(), [intact("HS9000501")]
-kz_officer.plan(declarations=["KZ26-PY-1"], vehicle="KZ/501ABC18", manned=True, containers=[],
-                carrier="kz/zhetysu-trans", receiver="cn/baketu-logistics",
-                exit_post=route[0], entry_post=route[1], route=route, corridor_m=500,
-                limit_to_border_s=86_400, limit_to_destination_s=86_400)
 kz_gate.load(containers=[], mass_g=45_000_000, tare_g=15_000_000)
 kz_gate.seal(seals=[{"id": "HS9000501", "class": "H"}], photo=photo)
 kz_officer.start()
