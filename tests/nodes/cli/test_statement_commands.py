@@ -49,6 +49,9 @@ class Gateway:
         sides = [{"name": "kz-kgd", "country": "KZ"}, {"name": "cn-gacc", "country": "CN"}]
         return {"authorities": sides, "genesis_sha256": "ab" * 32}
 
+    def find(self, identifier, **_):
+        return iter(())
+
     def parameters(self):
         return {"parameters": governed_settings.parameters_view(self.ledger.state.records)}
 
