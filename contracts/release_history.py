@@ -17,6 +17,7 @@ PAST_RELEASES = {
     "0.5.0": {"escort": 6, "document": 3, "trip": 2},
     "0.6.0": {"escort": 7},
     "0.7.0": {"registry": 5, "escort": 8, "trip": 3, "equipment": 1, "weather": 1},
+    "0.8.0": {"equipment": 2},
 }
 
 

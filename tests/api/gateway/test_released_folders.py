@@ -39,6 +39,7 @@ RELEASES = {
     5: ("90a06966", "comity.api.attachments.kinds", "comity.api.gateway.config", "comity.api.gateway.files.store"),
     6: ("0f6f62f3", "comity.api.attachments.kinds", "comity.api.gateway.config", "comity.api.gateway.files.store"),
     7: ("9cb1ed36", "comity.api.attachments.kinds", "comity.api.gateway.config", "comity.api.gateway.files.store"),
+    8: ("7710c9aa", "comity.api.attachments.kinds", "comity.api.gateway.config", "comity.api.gateway.files.store"),
 }
 WRITE = """
 import hashlib, importlib, pathlib, pickle, sys
