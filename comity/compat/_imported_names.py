@@ -31,6 +31,7 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "PRIVATE_FILE_MODE": "_ledger.atomic_files:PRIVATE_FILE_MODE",
         "Passage": "_api.bridge.lane.core.visit:Passage",
         "VehicleTracker": "_api.bridge.lane.core.visit:VehicleTracker",
+        "Verdict": "_ledger.tlog.proof_check:Verdict",
         "check_pass": "_contracts.proofs.proof_verifiers:check_pass",
         "check_status_proof": "_contracts.proofs.proof_verifiers:check_status_proof",
         "further_readings": "_api.bridge.lane.core.movement_status:further_readings",

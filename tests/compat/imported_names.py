@@ -56,18 +56,32 @@ def find(home, name):
     return module.__name__.removeprefix("comity.") if hasattr(module, name) else None
 
 
+def released_imports():
+    """Yield the present module, the name, and the module from which a release imported it."""
+    for record in sorted(RELEASED.glob("*/imports.txt")):
+        for released, *sources in map(str.split, record.read_text(encoding="utf-8").splitlines()):
+            module = importlib.import_module(released)
+            for home, _, names in (source.partition(":") for source in sources):
+                yield from ((module, name, home) for name in names.split(","))
+
+
 def lost_names():
     """Yield the current module, the name, and the module from which the release imported it."""
     from comity.compat._renames import NAMES
 
-    for record in sorted(RELEASED.glob("*/imports.txt")):
-        for released, *sources in map(str.split, record.read_text(encoding="utf-8").splitlines()):
-            module = importlib.import_module(released)
-            current = module.__name__.removeprefix("comity.")
-            for home, _, names in (source.partition(":") for source in sources):
-                for name in names.split(","):
-                    if name not in vars(module) and name not in NAMES.get(current, ()):
-                        yield current, name, home
+    for module, name, home in released_imports():
+        current = module.__name__.removeprefix("comity.")
+        if name not in vars(module) and name not in NAMES.get(current, ()):
+            yield current, name, home
+
+
+def shadowed_names():
+    """Return the names that a module still has, but for something other than what a release imported under them."""
+    return {
+        f"{module.__name__}:{name}"
+        for module, name, home in released_imports()
+        if find(home, name) and getattr(module, name) != getattr(importlib.import_module(f"comity.{home}"), name)
+    }
 
 
 def render():

@@ -19,7 +19,7 @@ from comity.nodes.cli import comity, main
 from comity.nodes.config import load_gateway_config, load_validator_config
 
 from tests.compat import surface
-from tests.compat.imported_names import lost_names
+from tests.compat.imported_names import lost_names, shadowed_names
 from tests.releases import RELEASES, ROOT
 from tests.waiting import PATIENCE_S
 
@@ -118,6 +118,13 @@ def test_every_released_call_is_accepted(release):
 def test_every_name_that_a_released_module_imported_is_still_there():
     modules = ((importlib.import_module(f"comity.{module}"), name) for module, name, _ in lost_names())
     assert [f"{module.__name__}:{name}" for module, name in modules if not hasattr(module, name)] == []
+
+
+def test_a_name_that_a_released_module_imported_still_means_the_same(monkeypatch):
+    assert shadowed_names() == set()
+    lane = importlib.import_module("comity.api.bridge.lane")
+    monkeypatch.setitem(vars(lane), "Verdict", object())
+    assert shadowed_names() == {f"{lane.__name__}:Verdict"}
 
 
 def test_a_star_import_has_the_released_names():

@@ -59,8 +59,8 @@ from comity._api.client.errors import ClientError, NotFound
 from comity._api.client.exchange import Overloaded, RejectedStatement, Unavailable, Unreachable
 from comity._api.client.http import AsyncClient
 from comity._api.client.onboard import OnboardDevice, Refusal, SendResult
+from comity._api.client.sender import verdicts
 from comity._api.client.sender.trust import FollowedTrust
-from comity._api.client.sender.verdicts import Verdict, classify
 from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES
 from comity._api.protocol.payload_fields import version_in_force
 from comity._contracts.escort.lane_steps import BEFORE_HANDOVER
@@ -272,7 +272,8 @@ class Lane:
             if self.refresh_holds is not None:
                 await self.refresh_holds()
             is_stuck = error is not None and self._device.waiting
-            await self._handle(Poll(str(error), classify(error) is Verdict.TOO_EARLY) if error and is_stuck else Poll())
+            is_too_early = error is not None and verdicts.classify(error) is verdicts.Verdict.TOO_EARLY
+            await self._handle(Poll(str(error), is_too_early) if error and is_stuck else Poll())
         except _UNAVAILABLE as outage:
             if self._device.waiting >= waiting:  # otherwise the gateway is working through the backlog
                 await self._handle(Outage(str(outage), asked_ms, self.offline.in_use()))
