@@ -1,0 +1,352 @@
+"""Plays a seeded year on the border of `escort`'s models: lots, groupage, imports, amendments and documents.
+
+Each event changes the world, and sends what the people in it would send. No event reads a verdict.
+"""
+
+import itertools
+import random
+
+from comity._contracts.official_documents.ids import document_id
+from tests.contracts import corridor as c
+from tests.contracts.escort.v4.post_support import AGRO, CN, CN_SYSTEM, DAY, KZ, MACHINES, T
+from tests.contracts.escort.v5.border_support import BEEF, PLANTS, WHEAT, shares
+from tests.contracts.lots.world import Export, Import, Paper, Truck
+
+REASON = {"reason": "as decided"}
+CERTIFICATE_DAYS = 90
+# Waits are multiples of this, so that no event falls on a document's last day.
+WAIT_DAYS = 37
+WEIGHTS = {
+    "declare_export": 2,
+    "send_truck": 8,
+    "declare_import": 8,
+    "decide_import": 12,
+    "assign_import": 2,
+    "reuse_number": 2,
+    "stop_paper": 2,
+    "clear_paper": 2,
+    "replace_certificate": 1,
+    "flood_paper": 0.1,
+    "decide_recognition": 2,
+    "correct_export": 1,
+    "close_export": 1,
+    "take_sample": 0.5,
+    "wait": 2,
+}
+
+
+class Year:
+    """`has_new_versions` says whether `declaration` 5 and `escort` 9 are active."""
+
+    def __init__(self, post, seed, *, has_new_versions):
+        self.post = post
+        self.has_new_versions = has_new_versions
+        self.replaces_declarations = has_new_versions
+        self.before_start = lambda truck: None
+        self.rng = random.Random(seed)
+        self.serials = itertools.count(5_000)
+        self.day = 0
+        self.exports = []
+        self.trucks = []
+        self.certificates = []
+        self.log = []
+        self.plant = Paper(post.issue("producer", "KZ-77", KZ), last_day=1_000)
+        self.declare_export()
+
+    def act(self):
+        (event,) = self.rng.choices(list(WEIGHTS), list(WEIGHTS.values()))
+        getattr(self, event)()
+
+    def do(self, kind, who, subject, payload=None):
+        self.log.append(f"day {self.day}: {kind} {subject} {payload or ''}")
+        self.post.do(kind, who, subject, payload)
+
+    def pick(self, candidates):
+        candidates = list(candidates)
+        return self.rng.choice(candidates) if candidates else None
+
+    def wait(self):
+        days = WAIT_DAYS * self.rng.choice((1, 1, 3))
+        if self.day < 365:
+            self.day += days
+            self.post.wait(days * DAY)
+            self.log.append(f"{days} days pass")
+
+    # Exports and trucks.
+
+    def declare_export(self):
+        tonnes = self.rng.choice((30, 30, 90, 150))
+        export = Export("", tonnes, {"hs": self.rng.choice((WHEAT, WHEAT, BEEF, MACHINES))})
+        if export.content["hs"] == WHEAT:
+            export.certificate = self.issue_certificate(1_000)
+            number = export.certificate.name.rpartition("/")[2]
+            export.content["documents"] = [{"kind": "01207", "number": number, "certificate": "phytosanitary"}]
+        elif export.content["hs"] == BEEF:
+            export.plant = self.plant
+            export.content["item"] = {"producer": {"registration": "KZ-77"}}
+        export.ucr = self.post.declare(tonnes, **export.content)
+        self.exports.append(export)
+        self.log.append(f"export {export.ucr}: {tonnes} t, {export.content}")
+
+    def issue_certificate(self, tonnes, **fields):
+        name = self.post.certificate(tonnes, str(next(self.serials)), **fields)
+        self.certificates.append(Paper(name, self.day + CERTIFICATE_DAYS))
+        return self.certificates[-1]
+
+    def is_valid(self, paper):
+        return self.day < paper.last_day
+
+    def can_ship(self, export):
+        papers = filter(None, (export.certificate, export.plant))
+        has_papers = all(self.is_valid(each) and not each.is_bad and not each.awaits_recognition for each in papers)
+        is_open = export.recognition == "recognised" and not export.is_cleared and not export.is_mistyped
+        return has_papers and is_open and export.left_tonnes > 0
+
+    def send_truck(self):
+        ready = [export for export in self.exports if self.can_ship(export)]
+        if not ready:
+            return
+        is_groupage = len(ready) > 1 and self.rng.random() < 0.25
+        exports = self.rng.sample(ready, 2 if is_groupage else 1)
+        tonnes = {export: min(30 // len(exports), export.left_tonnes) for export in exports}
+        ucrs = [export.ucr for export in exports]
+        load = {"shares": shares({export.ucr: each for export, each in tonnes.items()})} if is_groupage else None
+        is_misdeclared = self.replaces_declarations and not is_groupage and self.rng.random() < 0.2
+        planned = [self.post.declare()] if is_misdeclared else ucrs
+        mrn = self.post.trip(planned, "planned", mass=15 + sum(tonnes.values()), load=load)
+        truck = Truck(mrn, tonnes, [export.certificate for export in exports if export.certificate])
+        self.log.append(f"truck {mrn}: {ucrs}")
+        self.trucks.append(truck)
+        for export in exports:
+            export.trucks.append(truck)
+        if is_misdeclared:
+            if self.rng.random() < 0.7:
+                self.post.on(mrn, self.rng.choice(("sealed", "at_border")))
+            self.do("amend", KZ, mrn, {"declarations": ucrs, "reason_code": "data_error"})
+        else:
+            if truck.certificates and not is_groupage and self.rng.random() < 0.4:
+                truck.certificates = [self.issue_certificate(30, mrn=mrn)]
+            self.post.on(mrn, "sealed")
+            self.before_start(truck)
+        self.post.on(mrn, "discharged")
+
+    def decide_recognition(self):
+        export = self.pick(each for each in self.exports if each.trucks)
+        if export is None:
+            return
+        choices = {
+            "recognised": (("suspend_recognition", "suspended"), ("withdraw_recognition", "withdrawn")),
+            "suspended": (("resume_recognition", "recognised"), ("withdraw_recognition", "withdrawn")),
+            "none": (("recognise", "recognised"), ("refuse_recognition", "refused")),
+        }
+        self.decide(export, *self.rng.choice(choices.get(export.recognition, [("recognise", "recognised")])))
+
+    def decide(self, export, event, state):
+        needs_number = event == "recognise" and not self.has_new_versions
+        number = {"number": c.make_cn_number(int(export.ucr[-6:]))} if needs_number else {}
+        self.do(f"declaration.{event}", CN, export.ucr, c.decision(self.post.declaration(export.ucr).version, **number))
+        export.recognition = state
+
+    def correct_export(self):
+        """Customs increases a lot, mistypes its mass, or puts that right."""
+        export = self.pick(each for each in self.exports if each.trucks)
+        if export is None:
+            return
+        export.is_mistyped = not export.is_mistyped and self.rng.random() < 0.5
+        export.tonnes += 30 if export.is_lot and export.tonnes < 150 else 0
+        content = self.post.content(3 if export.is_mistyped else export.tonnes, **export.content)
+        self.do("declaration.correct", KZ, export.ucr, {"content": content, **REASON})
+        export.recognition = "none"
+        export.is_cleared = self.post.declaration(export.ucr).status == "cleared"
+
+    def close_export(self):
+        export = self.pick(each for each in self.exports if each.trucks and not each.is_cleared)
+        if export is None:
+            return
+        if not export.asks_invalidation and self.rng.random() < 0.5:
+            self.do("declaration.request_invalidation", AGRO, export.ucr, REASON)
+            export.asks_invalidation = True
+        if self.rng.random() < 0.7:
+            export.is_cleared = self.post.clear(export.ucr, rest="cancelled") == "accepted"
+            self.log.append(f"clearance of {export.ucr}: {export.is_cleared}")
+
+    def take_sample(self):
+        holder = self.pick(each for each in (*self.exports, *self.trucks) if not each.pending_note)
+        if holder is not None:
+            holder.pending_note = self.note(holder, pending=True)
+
+    def note(self, holder, **fields):
+        if isinstance(holder, Truck):
+            self.do("note", CN, holder.mrn, {"kind": "laboratory", **fields})
+            return self.post.movement(holder.mrn).timeline.notes[-1].statement
+        self.do("declaration.note", CN, holder.ucr, {"kind": "laboratory", **fields})
+        return self.post.declaration(holder.ucr).notes[-1].statement
+
+    # Imports.
+
+    def all_imports(self):
+        return [(export, each) for export in self.exports for each in export.imports]
+
+    def without_import(self, export):
+        declared = {each.truck for each in export.imports if each.state != "deleted"}
+        return [truck for truck in export.trucks if truck not in declared]
+
+    def declare_import(self):
+        found = self.pick((export, truck) for export in self.exports for truck in self.without_import(export))
+        if found is not None:
+            self.declare(*found, c.make_cn_number(next(self.serials)))
+
+    def declare(self, export, truck, number):
+        goods = [{"hs": export.content["hs"], "mass_g": truck.tonnes[export] * T}]
+        figures = {"goods": goods} if self.rng.random() < 0.7 else None
+        self.do("declaration.declare_import", CN_SYSTEM, export.ucr, {"number": number, "figures": figures})
+        export.imports.append(Import(number, truck))
+        return export.imports[-1]
+
+    def decide_import(self):
+        found = self.pick(pair for pair in self.all_imports() if pair[1].state in ("declared", "examined"))
+        if found is not None:
+            export, declared = found
+            states = {"examined", "released", "refused", "deleted"} - {declared.state}
+            self.move_import(export, declared, self.rng.choice(sorted(states)))
+
+    def move_import(self, export, declared, state):
+        event = {"examined": "control", "released": "release"}.get(state, "cancel")
+        payload = {"number": declared.number, **(REASON if event == "cancel" else {})}
+        self.do(f"declaration.{event}_import", CN_SYSTEM, export.ucr, payload)
+        declared.state = state
+        if declared.is_cancelled:
+            recorded = {each.number: each for each in self.post.declaration(export.ucr).imports}
+            declared.cancellation = recorded[declared.number].since_statement
+        if state == "deleted" and declared.is_assigned:
+            self.assign(export, declared)
+        for earlier in export.imports if state == "released" else ():
+            if (earlier.number, earlier.truck, earlier.state) == (declared.number, declared.truck, "refused"):
+                earlier.state = "deleted"
+                if earlier.is_assigned and not declared.follows_assignment:
+                    self.assign(export, earlier)
+
+    def assign_import(self):
+        found = self.pick(pair for pair in self.all_imports() if not pair[1].is_assigned)
+        if found is not None and self.has_new_versions:
+            self.assign(*found)
+
+    def assign(self, export, declared):
+        movements = [] if declared.state == "deleted" else [declared.truck.mrn]
+        payload = {"number": declared.number, "movements": movements, "cancellation": declared.cancellation or None}
+        self.do("declaration.assign_import", CN, export.ucr, payload)
+        declared.is_assigned = True
+
+    def reuse_number(self):
+        """A refused import's number comes again: for the same goods, for another truck's, or by a correction."""
+        numbers = [each.number for _, each in self.all_imports()]
+        found = self.pick(
+            (export, each)
+            for export, each in self.all_imports()
+            if each.state == "refused" and numbers.count(each.number) == 1
+        )
+        if found is None or not self.has_new_versions:
+            return
+        export, refused = found
+        truck = self.pick(self.without_import(export))
+        other = self.pick(each for each in export.imports if not each.is_cancelled and numbers.count(each.number) == 1)
+        if truck is not None:
+            declared = self.declare(export, truck, refused.number)
+            if refused.is_assigned:
+                self.assign(export, declared)
+        elif other is not None and self.rng.random() < 0.5:
+            correction = {"wrong": other.number, "number": refused.number, **REASON}
+            self.do("declaration.correct_number", CN, export.ucr, correction)
+            other.number = refused.number
+        else:
+            self.declare(export, refused.truck, refused.number).follows_assignment = refused.is_assigned
+
+    # Documents.
+
+    def signer(self, paper, event):
+        return CN if event.endswith("recognition") else KZ if paper is self.plant else PLANTS
+
+    def stop_paper(self):
+        paper = self.rng.choice((self.plant, *self.certificates))
+        if paper.is_bad or paper.awaits_recognition:
+            return
+        while_valid = ("suspend", "withdraw", "suspend_recognition") if self.is_valid(paper) else ()
+        event = self.rng.choice(("note", "withdraw_recognition", *while_valid))
+        if event == "note":
+            self.do("document.note", CN, paper.name, {"kind": "certificate", "result": "findings"})
+            paper.is_forged = True
+        else:
+            self.do(f"document.{event}", self.signer(paper, event), paper.name, REASON)
+            paper.stop = event
+
+    def clear_paper(self):
+        """A side resumes a document, or finds it satisfactory, which ends only its own doubts."""
+        paper = self.pick(each for each in (self.plant, *self.certificates) if each.is_bad or each.awaits_recognition)
+        if paper is None:
+            return
+        if paper.awaits_recognition:
+            if self.is_valid(paper):
+                self.do("document.recognise", CN, paper.name)
+                paper.awaits_recognition = False
+                paper.was_stopped_before_replacement = False
+        elif paper.stop.startswith("suspend") and self.is_valid(paper) and self.rng.random() < 0.5:
+            event = paper.stop.replace("suspend", "resume")
+            self.do(f"document.{event}", self.signer(paper, event), paper.name, REASON)
+            paper.stop = ""
+        else:
+            officer, own_suspension = self.rng.choice(((KZ, "suspend"), (CN, "suspend_recognition")))
+            self.do("document.note", officer, paper.name, {"kind": "certificate", "result": "satisfactory"})
+            paper.is_forged = paper.is_forged and officer != CN
+            if paper.stop == own_suspension and not self.is_valid(paper):
+                paper.stop = ""
+
+    def replace_certificate(self):
+        paper = self.pick(each for each in self.certificates if self.is_valid(each) and not each.is_forged)
+        if paper is None:
+            return
+        number = str(next(self.serials))
+        fields = {"number": number, "partner": "cn-gacc", "holders": [AGRO], "goods": [{"hs": "1001"}]}
+        name = document_id("phytosanitary", "KZ", number)
+        self.do("document.issue", PLANTS, name, {**fields, "mass_g": 1_000 * T, "replaces": paper.name})
+        paper.name = name
+        paper.last_day = self.day + CERTIFICATE_DAYS
+        paper.was_stopped_before_replacement = paper.is_bad
+        paper.awaits_recognition = True
+        paper.stop = ""
+
+    def flood_paper(self):
+        paper = self.pick(each for each in self.certificates if each.is_bad)
+        if paper is not None:
+            paper.is_flooded = True
+            for _ in range(70):
+                self.post.do("document.note", CN, paper.name, {"kind": "remark"})
+
+    # The queues.
+
+    def work_the_queues(self):
+        """Do each task that is in a queue, truthfully, and nothing else."""
+        for truck in self.trucks:
+            if any(task.event == "note" for task in self.post.tasks("escort", self.post.movement(truck.mrn))):
+                self.settle_sample(truck)
+        for export in self.exports:
+            for task in self.post.tasks("declaration", self.post.declaration(export.ucr)):
+                self.do_task(export, task.event.split()[0])
+
+    def settle_sample(self, holder):
+        self.note(holder, result="satisfactory", settles=holder.pending_note)
+        holder.pending_note = b""
+
+    def do_task(self, export, event):
+        if event == "assign_import":
+            for declared in export.unassigned("examined", "refused", "deleted"):
+                self.assign(export, declared)
+        elif event == "release_import":
+            for declared in [each for each in export.imports if each.state == "examined"]:
+                self.move_import(export, declared, "released")
+        elif event == "recognise":
+            self.decide(export, "recognise", "recognised")
+        elif event == "invalidate":
+            self.do("declaration.refuse_invalidation", KZ, export.ucr, REASON)
+            export.asks_invalidation = False
+        elif event == "note":
+            self.settle_sample(export)
