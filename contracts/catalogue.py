@@ -35,6 +35,13 @@ def _declaration_4() -> Contract:
     return declaration_4(movements.write_off_again, movements.uncovered_crossing, movements.can_follow)
 
 
+def _declaration_5() -> Contract:
+    from comity._contracts.declaration.v5.contract import declaration_5
+    from comity._contracts.escort.rules import queries as movements
+
+    return declaration_5(_declaration_4(), movements.carries_declaration)
+
+
 # Where each version is defined, as `module:name` below `comity._contracts`.
 _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
     ("registry", 1): "registry.v1_2.contract:REGISTRY",
@@ -46,6 +53,7 @@ _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
     ("declaration", 2): "declaration.v2.contract:DECLARATION_2",
     ("declaration", 3): "declaration.v3.contract:DECLARATION_3",
     ("declaration", 4): _declaration_4,
+    ("declaration", 5): _declaration_5,
     ("escort", 1): "escort.v1_2.contract:ESCORT",
     ("escort", 2): "escort.v1_2.contract:ESCORT_2",
     ("escort", 3): "escort.v3.contract:ESCORT_3",
@@ -54,6 +62,7 @@ _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
     ("escort", 6): "escort.rules.definition:ESCORT_6",
     ("escort", 7): "escort.rules.definition:ESCORT_7",
     ("escort", 8): "escort.rules.definition:ESCORT_8",
+    ("escort", 9): "escort.rules.definition:ESCORT_9",
     ("governance", 1): "governance.v1_3.contract:GOVERNANCE",
     ("governance", 2): "governance.v1_3.contract:GOVERNANCE_2",
     ("governance", 3): "governance.v1_3.contract:GOVERNANCE_3",

@@ -22,7 +22,7 @@ of each field, and [bounds in the source](../contribute/bounds.md) lists the lim
 | length of a party's name | {contracts.declaration.v3.payloads:MAX_NAME_CHARS} |
 | length of a description of goods | {contracts.declaration.v3.payloads:MAX_DESCRIPTION_CHARS} |
 | trucks under way with one declaration | {contracts.declaration.consignment:MAX_UNDER_WAY} |
-| import declarations recorded against one export | {contracts.declaration.additions:MAX_IMPORTS} |
+| import declarations recorded against one export | {contracts.declaration.additions:MAX_IMPORTS_KEPT} |
 | size of a file to import | {api.documents.formats.interface:MAX_FILE_BYTES} |
 | rows of a CSV file | {api.documents.formats.tabular.csv:MAX_ROWS} |
 | cells of a spreadsheet | {api.documents.formats.tabular.grid:MAX_CELLS} |

@@ -13,6 +13,7 @@ from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.dismissals import second_sources
 from comity._contracts.escort.record import Movement, load_movement, movement_key
 from comity._contracts.escort.summary import remarks
+from comity._contracts.escort.summary.documents import of_overdraft
 from comity._contracts.escort.summary.movement import summarise_in_state
 from comity._contracts.escort.summary.remark import verdict_of
 from comity._contracts.kernel.working_set import WorkingSet
@@ -51,9 +52,9 @@ def affected_movements(database: TablesDatabase, changes: Mapping[str, bytes | N
 def _changes_standing(before: bytes | None, after: bytes | None) -> bool:
     """Every truck changes its permit's record, but that seldom matters to the other trucks."""
 
-    def standing(raw: bytes) -> tuple[str, str, str]:
+    def standing(raw: bytes) -> tuple[object, ...]:
         document = OfficialDocument.decode(raw)
-        return document.state, document.replaced_by, verdict_of([*remarks.of_used_document(document)])
+        return document.history, document.recognition, document.notes, bool(of_overdraft(document))
 
     return before is not None and after is not None and standing(before) != standing(after)
 

@@ -1,20 +1,11 @@
 // Whether a file is authentic, in order and current (contracts/proofs/assessment). The result has
 // the fields that `comity verify --json` prints, and tests compare the two.
 
+import { ofDocument } from "./documents.js";
+import { judgeLaterEvents, ofDeclaration } from "./later_events.js";
 import { overviewOf } from "./overview.js";
 import { hasKey, readRecord } from "./records.js";
-import {
-  classified,
-  notShown,
-  ofDeclaration,
-  ofDocument,
-  ofDocuments,
-  ofExcess,
-  ofMovement,
-  ofStatements,
-  ofSuspension,
-  specificKind,
-} from "./remarks.js";
+import { classified, notShown, ofMovement, ofStatements, specificKind } from "./remarks.js";
 import { DECISIONS, SEVERITIES } from "./tables.js";
 import { readMovement } from "./timeline.js";
 
@@ -51,14 +42,7 @@ export function assessCertificate(certificate, signers, replayed) {
   const ucrs = movement?.timeline ? movement.declarations : replayed.declarations;
   const declarations = new Map(ucrs.map((ucr) => [ucr, states.get(`declaration/${ucr}`) ?? null]));
   const remarks = movement ? ofMovement(movement) : [...classified("movement", replayed.state), ...notShown("record")];
-  for (const [ucr, value] of declarations)
-    if (value)
-      remarks.push(
-        ...ofDeclaration(value),
-        ...ofExcess(movement.timeline, ucr, value),
-        ...ofSuspension(movement.timeline, ucr, value),
-      );
-  if (certificate.states !== null) remarks.push(...ofDocuments(movement, states));
+  if (certificate.states !== null) remarks.push(...judgeLaterEvents(movement, declarations, states));
   if (!movement?.timeline) remarks.push(...ofStatements(statements, certificate.mrn, !movement));
   for (const [ucr, value] of declarations)
     if (!value) remarks.push(...notShown("declaration", ucr), ...ofStatements(statements, ucr));

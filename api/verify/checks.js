@@ -32,6 +32,7 @@ import {
   verifyReceipts,
   withoutOpenHeader,
 } from "./receipts.js";
+import { hasUnknownField } from "./record_shapes.js";
 import {
   authorityOf,
   hasKey,
@@ -555,6 +556,10 @@ async function statusProof(checks, data, context, report) {
     await verifyStateProof(proof.block.state_root, proof.key, proof.value, proof.stateProof);
     return [null, said(proof.value === null ? "state.none" : "state.exact", { key: proof.key })];
   });
+  if (!checks.failed().length && hasUnknownField(proof.key, proof.value)) {
+    report.isLater = true;
+    return;
+  }
   if (!checks.failed().length) report.assessment = assessStatus(proof, [...weighed.times.keys()]);
   const as_of = time(Math.floor(proof.block.time_ms / 1000));
   if (proof.value === null) report.summary = said("says.nothing", { time: as_of, key: proof.key });
@@ -871,6 +876,7 @@ async function crossing(checks, data, context, report) {
     else report.notChecked.push(WITHOUT_RECORD, said("not.version"));
     report.notChecked.push(NOT_IN_THE_RECORD);
   }
+  if (report.isLater) return;
   if (certificate.abridgement !== null) sayAbridged(certificate.abridgement, told?.until ?? null, missing, report);
   sayCited(checks, certificate, report);
   if (checks.failed().length) return;
@@ -1004,8 +1010,13 @@ async function storyOfRecord(checks, certificate, checkpoint, times, report) {
   try {
     if (!last.block || BigInt(last.index) !== checkpoint.size - 1n)
       throw new Untrue("the block record that closes the log is not in the certificate");
-    for (const [name, value, proof] of [[key, ...certificate.record], ...certificate.states])
+    const proven = [[key, ...certificate.record], ...certificate.states];
+    for (const [name, value, proof] of proven)
       await verifyStateProof(last.block.state_root, name, value, parseStateProof(decode(proof, 16_384)));
+    if (proven.some(([name, value]) => hasUnknownField(name, value))) {
+      report.isLater = true;
+      return [];
+    }
     timeline = readTimeline(certificate.record[0]);
     if (timeline === null) throw new Untrue("the record has no history");
   } catch (error) {

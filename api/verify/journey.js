@@ -48,6 +48,8 @@ async function checkLeg(raw, trusted) {
   let report;
   for (const { bytes } of policies) {
     report = await verify(raw, { policy: bytes });
+    if (report.assessment.later_format)
+      return { ...checked, verdict: "not_checked", detail: "needs a later release", isLater: true };
     const failed = report.checks.find(({ verdict }) => verdict !== "holds");
     if (failed) return { ...checked, verdict: "fails", detail: `${failed.name}: ${failed.detail}` };
   }
@@ -68,7 +70,8 @@ async function checkLeg(raw, trusted) {
 
 // The union of the legs' own assessments, with the gaps and the differences between the legs.
 function assessmentOf(checked, counted, findings) {
-  if (!checked.every(({ assessment }) => assessment)) return NOT_AUTHENTIC;
+  if (!checked.every(({ assessment, isLater }) => assessment || isLater)) return NOT_AUTHENTIC;
+  if (checked.some(({ isLater }) => isLater)) return { ...NOT_AUTHENTIC, later_format: true };
   const legs = counted.map((at) => checked[at].assessment);
   return assessed({
     remarks: [

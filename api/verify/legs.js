@@ -47,7 +47,7 @@ export function citedLegs({ statements }) {
 }
 
 // A record has its content as an encoded payload or, if version 2 can hold it, as an array of fields.
-function contentOf(fields) {
+export function contentOf(fields) {
   if (fields.length > 1) {
     const [, , origin, destination, gross_mass_g, goods, , documents, , , , listed] = fields;
     return {

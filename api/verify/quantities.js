@@ -14,7 +14,7 @@ export const fromMillionths = (millionths) =>
   `${millionths / SCALE}.${String(millionths % SCALE).padStart(6, "0")}`.replace(/\.?0*$/, "");
 
 // The first quantity of each unit counts, and masses become kilograms.
-function itemQuantities({ mass_g, quantities = [] }) {
+export function itemQuantities({ mass_g, quantities = [] }) {
   const found = new Map(mass_g ? [[KILOGRAM, BigInt(mass_g) * MILLIGRAMS.GRM]] : []);
   for (const { unit, amount } of quantities.map((each) => Object.fromEntries(each))) {
     const isMass = Object.hasOwn(MILLIGRAMS, unit);

@@ -5,7 +5,7 @@ import { accountOf, balanceOf } from "./account.js";
 import { decode, hex } from "./cbor.js";
 import { isResolved, lastDeliveryRuling } from "./cures.js";
 import { isUncorroborated, unruledHandover, wasHeldAt } from "./dismissals.js";
-import { crossedAt, grossMassOf, itemsOf } from "./legs.js";
+import { crossedAt, grossMassOf } from "./legs.js";
 import {
   BY_CUSTOMS,
   DECISIONS,
@@ -14,16 +14,14 @@ import {
   JOURNEY,
   MAX_NOTES_KEPT,
   REPORTED_STEPS,
-  TIMELINE_ENTRIES,
   TOPICS,
   UNKNOWN_VALUE,
 } from "./tables.js";
-import { documentOf, documentRows, listsDocuments, named } from "./timeline.js";
 import { equipmentAt, withoutPlaceholder, witnessedFacts } from "./witnesses.js";
 
 const MAX_RECORD_BYTES = 1024 * 1024;
-// Positions in a declaration's record (contracts/declaration/record.py).
-const [UCR, STATUS, AMENDMENT, INVALIDATION, RECOGNITION, EXTENSION] = [1, 2, 17, 19, 23, 28];
+// A position in a declaration's record (contracts/declaration/record.py).
+const EXTENSION = 28;
 const EXCESS_MARGIN_G = 500_000;
 export const isAdverse = ({ severity }) => ["critical", "major", "minor"].includes(severity);
 const idOf = (statement) => (statement === null ? null : hex(statement));
@@ -88,7 +86,8 @@ function* ofTimeline(state, timeline) {
     ...timeline.rulings.flatMap(({ signatures }) => signatures.map(([, , , code]) => code)),
   ];
   for (const code of reasons.filter(Boolean)) yield* classified("reason", code);
-  yield* ofNotes(timeline.notes);
+  for (const note of timeline.notes) yield* ofNote(note);
+  yield* ofDroppedNotes(timeline.notes);
 }
 
 // A first signature lapses with the next decision (contracts/escort/proposals.py). Its last field is its time.
@@ -99,28 +98,14 @@ function hasLiveProposal({ proposals, steps, readings, custody }) {
   return proposals.some((each) => each.at(-1) >= since_ms);
 }
 
-const isFarBeyond = (amount_g, limit_g) => amount_g - limit_g > Math.max(Math.floor(limit_g / 10), EXCESS_MARGIN_G);
+export const isFarBeyond = (amount_g, limit_g) =>
+  amount_g - limit_g > Math.max(Math.floor(limit_g / 10), EXCESS_MARGIN_G);
 
 // Return goods that crossed far beyond their declaration: after a partial unloading, `escort` 5 records no breach.
 export function ofExcess(timeline, ucr, value) {
   const crossed = accountOf(timeline).filter((each) => each.ucr === ucr && each.status === "crossed");
   const [seen, expected] = [crossed.reduce((sum, { mass_g }) => sum + mass_g, 0), grossMassOf(value)];
   return isFarBeyond(seen, expected) ? classified("breach", "excess", ucr, { expected, seen }) : [];
-}
-
-function* ofFigures(value, number, figures) {
-  const goods = decode(figures, MAX_RECORD_BYTES).get("goods");
-  const exported = new Set(itemsOf(value).map(([code]) => code.slice(0, 4)));
-  const others = new Set(goods.map((each) => each.get("hs")).filter((code) => !exported.has(code.slice(0, 4))));
-  if (others.size) yield* classified("figures", "goods", number, { seen: [...others].sort().join(", ") });
-  const [seen, expected] = [goods.reduce((sum, each) => sum + (each.get("mass_g") ?? 0), 0), grossMassOf(value)];
-  if (isFarBeyond(seen, expected)) yield* classified("figures", "mass", number, { expected, seen });
-}
-
-function ofOverdraft({ subject, unit, used, quantity }) {
-  if (quantity === null || !(unit === "mass" ? isFarBeyond(used, quantity) : used > quantity)) return [];
-  const [expected, seen] = [quantity, used].map((each) => (unit === "mass" ? each : String(each)));
-  return classified("use", "overdrawn", subject, { expected, seen });
 }
 
 function ofFinding(timeline, finding) {
@@ -190,88 +175,14 @@ function* ofStates(state, { phase, flags, steps, rulings }) {
   }
 }
 
-function* ofNotes(notes, subject = "") {
+export function ofNote({ status, result, authority }, subject = "") {
+  const value = status === "pending" ? status : result;
   // A note without an authority only makes earlier verifiers wait for a second source.
-  for (const { status, result } of notes.filter(({ authority }) => authority))
-    if (status === "pending" || result) yield* classified("note", status === "pending" ? status : result, subject);
-  if (notes.length >= MAX_NOTES_KEPT) yield* notShown("entries", subject);
+  return authority && value ? classified("note", value, subject) : [];
 }
 
-export function ofDeclaration(value) {
-  const record = decode(value, MAX_RECORD_BYTES);
-  const ucr = record[UCR];
-  // The additions of version 3 are the extension's fifth element.
-  const [imports = [], , , , , noted = []] = record[EXTENSION]?.[4] ?? [];
-  const notes = noted.map((each) => named(TIMELINE_ENTRIES.notes, each));
-  return [
-    ...classified("declaration", record[STATUS], ucr),
-    ...classified("recognition", record[RECOGNITION][0], ucr),
-    ...(record[INVALIDATION] && record[STATUS] !== "invalidated" ? classified("request", "invalidation", ucr) : []),
-    ...(record[AMENDMENT] ? classified("request", "amendment", ucr) : []),
-    ...imports.flatMap(([number, state, , , , , , figures], at) => {
-      const { curable } = TOPICS.import;
-      const resolved = curable.includes(state) && imports.slice(at + 1).some(([, later]) => !curable.includes(later));
-      const differences = figures && !curable.includes(state) ? ofFigures(value, number, figures) : [];
-      return [...classified("import", state, number, { resolved }), ...differences];
-    }),
-    ...ofNotes(notes, ucr),
-  ];
-}
-
-// Return a document's status. Without a time, it follows from the decisions alone.
-function standing({ state, recognition, valid_from_ms, valid_until_ms, recognised_until_ms }, time_ms = null) {
-  if (state !== "valid") return state;
-  if (["refused", "suspended", "withdrawn"].includes(recognition)) return `recognition_${recognition}`;
-  if (time_ms !== null && time_ms < valid_from_ms) return "not_yet_valid";
-  if (time_ms !== null && time_ms >= valid_until_ms) return "expired";
-  const isRecognised = recognition === "recognised" || (time_ms !== null && time_ms < recognised_until_ms);
-  return isRecognised ? "in_force" : "awaiting_recognition";
-}
-
-function ofInspection({ content, subject }) {
-  const inspection = decode(content, MAX_RECORD_BYTES).get("inspection");
-  if (!inspection) return [];
-  return [
-    ...classified("inspection", inspection.get("result"), subject),
-    ...(inspection.get("findings") ?? []).flatMap((each) =>
-      classified("inspection_finding", each.get("code"), subject),
-    ),
-  ];
-}
-
-export function ofDocument(value, time_ms) {
-  const document = documentOf(value);
-  return [
-    ...classified("document", standing(document, time_ms), document.subject),
-    ...ofOverdraft(document),
-    ...ofInspection(document),
-  ];
-}
-
-// Yield the remarks on the documents that a movement used, and on inspections that no finding has taken up.
-export function* ofDocuments({ mrn, timeline }, states) {
-  const load = (id) => (states.get(`document/${id}`) ? documentOf(states.get(`document/${id}`)) : null);
-  const [used, presented] = documentRows(mrn, states);
-  if (!listsDocuments(mrn, states)) yield* notShown("documents");
-  for (let id of used) {
-    while (load(id)?.replaced_by) id = load(id).replaced_by;
-    const document = load(id);
-    if (document === null) yield* notShown("document", id);
-    // The contract checked that it was in force at the crossing. It has merely run out or been renewed since.
-    else if (!["expired", "awaiting_recognition"].includes(standing(document)))
-      yield* classified("document", standing(document), document.subject);
-    if (document !== null) yield* ofOverdraft(document);
-  }
-  for (const id of presented) {
-    const document = load(id);
-    if (document === null) yield* notShown("document", id);
-    else if (
-      timeline.findings.every(({ subject }) => subject !== id) &&
-      !["withdrawn", "replaced"].includes(document.state)
-    )
-      yield* ofInspection(document);
-  }
-}
+export const ofDroppedNotes = (notes, subject = "") =>
+  notes.length >= MAX_NOTES_KEPT ? notShown("entries", subject) : [];
 
 // Return the kind of the special case that a statement amounts to, or else its own kind.
 export function specificKind({ kind, payload }) {

@@ -745,6 +745,1376 @@ export const SUPPLEMENT_DEFAULTS = {
   "additions": {}
 };
 
+export const DECLARATION = [
+  "ucr",
+  "status",
+  "version",
+  "home",
+  "home_country",
+  "partner",
+  "partner_country",
+  "declarant",
+  "carrier",
+  "lodged_ms",
+  "lodged_statement",
+  "since_ms",
+  "since_statement",
+  "by",
+  "number",
+  "content",
+  "amendment",
+  "amendment_reason",
+  "invalidation_reason",
+  "control",
+  "control_result",
+  "reasons",
+  "recognition",
+  "movements_open",
+  "exits",
+  "exit_evidence",
+  "flagged",
+  "extension"
+];
+
+export const IMPORT = [
+  "number",
+  "state",
+  "since_ms",
+  "since_statement",
+  "by",
+  "control",
+  "receipt",
+  "figures",
+  "figures_statement",
+  "movements",
+  "follows_refusal"
+];
+
+export const RECOGNITION = [
+  "state",
+  "version",
+  "number",
+  "reason",
+  "legal_basis",
+  "by",
+  "since_ms",
+  "statement"
+];
+
+export const RECORD_SHAPES = {
+  "declaration": {
+    "length": 29,
+    "parts": {
+      "16": {
+        "length": 12,
+        "parts": {
+          "0": {
+            "encoded": {
+              "keys": [
+                "consignor",
+                "consignee",
+                "origin",
+                "destination",
+                "gross_mass_g",
+                "goods",
+                "goods_list",
+                "containers",
+                "documents",
+                "value",
+                "commitments",
+                "envelope_sha256",
+                "net_mass_g",
+                "packages",
+                "package_kind",
+                "trade_country",
+                "procedure",
+                "offices",
+                "delivery_terms",
+                "transport_mode",
+                "vehicles",
+                "parties",
+                "trusted_traders",
+                "valuation",
+                "national_fields",
+                "original",
+                "attachments"
+              ],
+              "parts": {
+                "goods": {
+                  "each": {
+                    "keys": [
+                      "hs",
+                      "description",
+                      "mass_g",
+                      "packages",
+                      "value",
+                      "dangerous",
+                      "gross_mass_g",
+                      "specification",
+                      "tariff_codes",
+                      "quantities",
+                      "origin",
+                      "producer",
+                      "package_kind",
+                      "containers",
+                      "valuation",
+                      "national_fields"
+                    ],
+                    "parts": {
+                      "value": {
+                        "keys": [
+                          "amount",
+                          "currency"
+                        ],
+                        "parts": {}
+                      },
+                      "dangerous": {
+                        "keys": [
+                          "un",
+                          "class",
+                          "packing_group"
+                        ],
+                        "parts": {}
+                      },
+                      "tariff_codes": {
+                        "each": {
+                          "keys": [
+                            "country",
+                            "code",
+                            "extension"
+                          ],
+                          "parts": {}
+                        }
+                      },
+                      "quantities": {
+                        "each": {
+                          "keys": [
+                            "amount",
+                            "unit",
+                            "kind"
+                          ],
+                          "parts": {}
+                        }
+                      },
+                      "producer": {
+                        "keys": [
+                          "registration",
+                          "name",
+                          "country"
+                        ],
+                        "parts": {}
+                      },
+                      "valuation": {
+                        "keys": [
+                          "unit_price",
+                          "freight",
+                          "insurance",
+                          "other_charges",
+                          "customs_value",
+                          "statistical_value"
+                        ],
+                        "parts": {
+                          "unit_price": {
+                            "keys": [
+                              "amount",
+                              "per_unit",
+                              "percent",
+                              "currency",
+                              "unit"
+                            ],
+                            "parts": {}
+                          },
+                          "freight": {
+                            "keys": [
+                              "amount",
+                              "per_unit",
+                              "percent",
+                              "currency",
+                              "unit"
+                            ],
+                            "parts": {}
+                          },
+                          "insurance": {
+                            "keys": [
+                              "amount",
+                              "per_unit",
+                              "percent",
+                              "currency",
+                              "unit"
+                            ],
+                            "parts": {}
+                          },
+                          "other_charges": {
+                            "keys": [
+                              "amount",
+                              "per_unit",
+                              "percent",
+                              "currency",
+                              "unit"
+                            ],
+                            "parts": {}
+                          },
+                          "customs_value": {
+                            "keys": [
+                              "amount",
+                              "currency"
+                            ],
+                            "parts": {}
+                          },
+                          "statistical_value": {
+                            "keys": [
+                              "amount",
+                              "currency"
+                            ],
+                            "parts": {}
+                          }
+                        }
+                      },
+                      "national_fields": {
+                        "each": {
+                          "keys": [
+                            "name",
+                            "text"
+                          ],
+                          "parts": {}
+                        }
+                      }
+                    }
+                  }
+                },
+                "goods_list": {
+                  "keys": [
+                    "sha256",
+                    "items",
+                    "mass_g",
+                    "hs",
+                    "dangerous",
+                    "sealed",
+                    "gross_mass_g",
+                    "tariff_codes",
+                    "quantities",
+                    "origins",
+                    "producers",
+                    "documents",
+                    "certificates"
+                  ],
+                  "parts": {
+                    "dangerous": {
+                      "each": {
+                        "keys": [
+                          "un",
+                          "class",
+                          "packing_group"
+                        ],
+                        "parts": {}
+                      }
+                    },
+                    "tariff_codes": {
+                      "each": {
+                        "keys": [
+                          "country",
+                          "codes"
+                        ],
+                        "parts": {}
+                      }
+                    },
+                    "quantities": {
+                      "each": {
+                        "keys": [
+                          "unit",
+                          "totals"
+                        ],
+                        "parts": {}
+                      }
+                    },
+                    "certificates": {
+                      "each": {
+                        "keys": [
+                          "certificate",
+                          "numbers"
+                        ],
+                        "parts": {}
+                      }
+                    }
+                  }
+                },
+                "documents": {
+                  "each": {
+                    "keys": [
+                      "kind",
+                      "number",
+                      "sha256",
+                      "code_list",
+                      "name",
+                      "date",
+                      "valid_until",
+                      "items",
+                      "certificate"
+                    ],
+                    "parts": {}
+                  }
+                },
+                "value": {
+                  "keys": [
+                    "amount",
+                    "currency"
+                  ],
+                  "parts": {}
+                },
+                "commitments": {
+                  "each": {
+                    "keys": [
+                      "name",
+                      "sha256"
+                    ],
+                    "parts": {}
+                  }
+                },
+                "procedure": {
+                  "keys": [
+                    "kind",
+                    "country",
+                    "code",
+                    "previous_code"
+                  ],
+                  "parts": {}
+                },
+                "offices": {
+                  "each": {
+                    "keys": [
+                      "role",
+                      "country",
+                      "code"
+                    ],
+                    "parts": {}
+                  }
+                },
+                "delivery_terms": {
+                  "keys": [
+                    "code",
+                    "place"
+                  ],
+                  "parts": {}
+                },
+                "vehicles": {
+                  "each": {
+                    "keys": [
+                      "id",
+                      "country"
+                    ],
+                    "parts": {}
+                  }
+                },
+                "parties": {
+                  "each": {
+                    "keys": [
+                      "role",
+                      "name",
+                      "other_name",
+                      "business_number",
+                      "customs_number",
+                      "address",
+                      "contact"
+                    ],
+                    "parts": {
+                      "address": {
+                        "keys": [
+                          "country",
+                          "region",
+                          "city",
+                          "street",
+                          "postcode"
+                        ],
+                        "parts": {}
+                      }
+                    }
+                  }
+                },
+                "trusted_traders": {
+                  "each": {
+                    "keys": [
+                      "role",
+                      "number",
+                      "country"
+                    ],
+                    "parts": {}
+                  }
+                },
+                "valuation": {
+                  "keys": [
+                    "unit_price",
+                    "freight",
+                    "insurance",
+                    "other_charges",
+                    "customs_value",
+                    "statistical_value"
+                  ],
+                  "parts": {
+                    "unit_price": {
+                      "keys": [
+                        "amount",
+                        "per_unit",
+                        "percent",
+                        "currency",
+                        "unit"
+                      ],
+                      "parts": {}
+                    },
+                    "freight": {
+                      "keys": [
+                        "amount",
+                        "per_unit",
+                        "percent",
+                        "currency",
+                        "unit"
+                      ],
+                      "parts": {}
+                    },
+                    "insurance": {
+                      "keys": [
+                        "amount",
+                        "per_unit",
+                        "percent",
+                        "currency",
+                        "unit"
+                      ],
+                      "parts": {}
+                    },
+                    "other_charges": {
+                      "keys": [
+                        "amount",
+                        "per_unit",
+                        "percent",
+                        "currency",
+                        "unit"
+                      ],
+                      "parts": {}
+                    },
+                    "customs_value": {
+                      "keys": [
+                        "amount",
+                        "currency"
+                      ],
+                      "parts": {}
+                    },
+                    "statistical_value": {
+                      "keys": [
+                        "amount",
+                        "currency"
+                      ],
+                      "parts": {}
+                    }
+                  }
+                },
+                "national_fields": {
+                  "each": {
+                    "keys": [
+                      "name",
+                      "text"
+                    ],
+                    "parts": {}
+                  }
+                },
+                "original": {
+                  "keys": [
+                    "format",
+                    "sha256",
+                    "number",
+                    "date"
+                  ],
+                  "parts": {}
+                }
+              }
+            }
+          },
+          "5": {
+            "each": {
+              "length": 6,
+              "parts": {}
+            }
+          },
+          "7": {
+            "each": {
+              "length": 3,
+              "parts": {}
+            }
+          },
+          "11": {
+            "length": 6,
+            "parts": {}
+          }
+        }
+      },
+      "17": {
+        "length": 12,
+        "parts": {
+          "0": {
+            "encoded": {
+              "keys": [
+                "consignor",
+                "consignee",
+                "origin",
+                "destination",
+                "gross_mass_g",
+                "goods",
+                "goods_list",
+                "containers",
+                "documents",
+                "value",
+                "commitments",
+                "envelope_sha256",
+                "net_mass_g",
+                "packages",
+                "package_kind",
+                "trade_country",
+                "procedure",
+                "offices",
+                "delivery_terms",
+                "transport_mode",
+                "vehicles",
+                "parties",
+                "trusted_traders",
+                "valuation",
+                "national_fields",
+                "original",
+                "attachments"
+              ],
+              "parts": {
+                "goods": {
+                  "each": {
+                    "keys": [
+                      "hs",
+                      "description",
+                      "mass_g",
+                      "packages",
+                      "value",
+                      "dangerous",
+                      "gross_mass_g",
+                      "specification",
+                      "tariff_codes",
+                      "quantities",
+                      "origin",
+                      "producer",
+                      "package_kind",
+                      "containers",
+                      "valuation",
+                      "national_fields"
+                    ],
+                    "parts": {
+                      "value": {
+                        "keys": [
+                          "amount",
+                          "currency"
+                        ],
+                        "parts": {}
+                      },
+                      "dangerous": {
+                        "keys": [
+                          "un",
+                          "class",
+                          "packing_group"
+                        ],
+                        "parts": {}
+                      },
+                      "tariff_codes": {
+                        "each": {
+                          "keys": [
+                            "country",
+                            "code",
+                            "extension"
+                          ],
+                          "parts": {}
+                        }
+                      },
+                      "quantities": {
+                        "each": {
+                          "keys": [
+                            "amount",
+                            "unit",
+                            "kind"
+                          ],
+                          "parts": {}
+                        }
+                      },
+                      "producer": {
+                        "keys": [
+                          "registration",
+                          "name",
+                          "country"
+                        ],
+                        "parts": {}
+                      },
+                      "valuation": {
+                        "keys": [
+                          "unit_price",
+                          "freight",
+                          "insurance",
+                          "other_charges",
+                          "customs_value",
+                          "statistical_value"
+                        ],
+                        "parts": {
+                          "unit_price": {
+                            "keys": [
+                              "amount",
+                              "per_unit",
+                              "percent",
+                              "currency",
+                              "unit"
+                            ],
+                            "parts": {}
+                          },
+                          "freight": {
+                            "keys": [
+                              "amount",
+                              "per_unit",
+                              "percent",
+                              "currency",
+                              "unit"
+                            ],
+                            "parts": {}
+                          },
+                          "insurance": {
+                            "keys": [
+                              "amount",
+                              "per_unit",
+                              "percent",
+                              "currency",
+                              "unit"
+                            ],
+                            "parts": {}
+                          },
+                          "other_charges": {
+                            "keys": [
+                              "amount",
+                              "per_unit",
+                              "percent",
+                              "currency",
+                              "unit"
+                            ],
+                            "parts": {}
+                          },
+                          "customs_value": {
+                            "keys": [
+                              "amount",
+                              "currency"
+                            ],
+                            "parts": {}
+                          },
+                          "statistical_value": {
+                            "keys": [
+                              "amount",
+                              "currency"
+                            ],
+                            "parts": {}
+                          }
+                        }
+                      },
+                      "national_fields": {
+                        "each": {
+                          "keys": [
+                            "name",
+                            "text"
+                          ],
+                          "parts": {}
+                        }
+                      }
+                    }
+                  }
+                },
+                "goods_list": {
+                  "keys": [
+                    "sha256",
+                    "items",
+                    "mass_g",
+                    "hs",
+                    "dangerous",
+                    "sealed",
+                    "gross_mass_g",
+                    "tariff_codes",
+                    "quantities",
+                    "origins",
+                    "producers",
+                    "documents",
+                    "certificates"
+                  ],
+                  "parts": {
+                    "dangerous": {
+                      "each": {
+                        "keys": [
+                          "un",
+                          "class",
+                          "packing_group"
+                        ],
+                        "parts": {}
+                      }
+                    },
+                    "tariff_codes": {
+                      "each": {
+                        "keys": [
+                          "country",
+                          "codes"
+                        ],
+                        "parts": {}
+                      }
+                    },
+                    "quantities": {
+                      "each": {
+                        "keys": [
+                          "unit",
+                          "totals"
+                        ],
+                        "parts": {}
+                      }
+                    },
+                    "certificates": {
+                      "each": {
+                        "keys": [
+                          "certificate",
+                          "numbers"
+                        ],
+                        "parts": {}
+                      }
+                    }
+                  }
+                },
+                "documents": {
+                  "each": {
+                    "keys": [
+                      "kind",
+                      "number",
+                      "sha256",
+                      "code_list",
+                      "name",
+                      "date",
+                      "valid_until",
+                      "items",
+                      "certificate"
+                    ],
+                    "parts": {}
+                  }
+                },
+                "value": {
+                  "keys": [
+                    "amount",
+                    "currency"
+                  ],
+                  "parts": {}
+                },
+                "commitments": {
+                  "each": {
+                    "keys": [
+                      "name",
+                      "sha256"
+                    ],
+                    "parts": {}
+                  }
+                },
+                "procedure": {
+                  "keys": [
+                    "kind",
+                    "country",
+                    "code",
+                    "previous_code"
+                  ],
+                  "parts": {}
+                },
+                "offices": {
+                  "each": {
+                    "keys": [
+                      "role",
+                      "country",
+                      "code"
+                    ],
+                    "parts": {}
+                  }
+                },
+                "delivery_terms": {
+                  "keys": [
+                    "code",
+                    "place"
+                  ],
+                  "parts": {}
+                },
+                "vehicles": {
+                  "each": {
+                    "keys": [
+                      "id",
+                      "country"
+                    ],
+                    "parts": {}
+                  }
+                },
+                "parties": {
+                  "each": {
+                    "keys": [
+                      "role",
+                      "name",
+                      "other_name",
+                      "business_number",
+                      "customs_number",
+                      "address",
+                      "contact"
+                    ],
+                    "parts": {
+                      "address": {
+                        "keys": [
+                          "country",
+                          "region",
+                          "city",
+                          "street",
+                          "postcode"
+                        ],
+                        "parts": {}
+                      }
+                    }
+                  }
+                },
+                "trusted_traders": {
+                  "each": {
+                    "keys": [
+                      "role",
+                      "number",
+                      "country"
+                    ],
+                    "parts": {}
+                  }
+                },
+                "valuation": {
+                  "keys": [
+                    "unit_price",
+                    "freight",
+                    "insurance",
+                    "other_charges",
+                    "customs_value",
+                    "statistical_value"
+                  ],
+                  "parts": {
+                    "unit_price": {
+                      "keys": [
+                        "amount",
+                        "per_unit",
+                        "percent",
+                        "currency",
+                        "unit"
+                      ],
+                      "parts": {}
+                    },
+                    "freight": {
+                      "keys": [
+                        "amount",
+                        "per_unit",
+                        "percent",
+                        "currency",
+                        "unit"
+                      ],
+                      "parts": {}
+                    },
+                    "insurance": {
+                      "keys": [
+                        "amount",
+                        "per_unit",
+                        "percent",
+                        "currency",
+                        "unit"
+                      ],
+                      "parts": {}
+                    },
+                    "other_charges": {
+                      "keys": [
+                        "amount",
+                        "per_unit",
+                        "percent",
+                        "currency",
+                        "unit"
+                      ],
+                      "parts": {}
+                    },
+                    "customs_value": {
+                      "keys": [
+                        "amount",
+                        "currency"
+                      ],
+                      "parts": {}
+                    },
+                    "statistical_value": {
+                      "keys": [
+                        "amount",
+                        "currency"
+                      ],
+                      "parts": {}
+                    }
+                  }
+                },
+                "national_fields": {
+                  "each": {
+                    "keys": [
+                      "name",
+                      "text"
+                    ],
+                    "parts": {}
+                  }
+                },
+                "original": {
+                  "keys": [
+                    "format",
+                    "sha256",
+                    "number",
+                    "date"
+                  ],
+                  "parts": {}
+                }
+              }
+            }
+          },
+          "5": {
+            "each": {
+              "length": 6,
+              "parts": {}
+            }
+          },
+          "7": {
+            "each": {
+              "length": 3,
+              "parts": {}
+            }
+          },
+          "11": {
+            "length": 6,
+            "parts": {}
+          }
+        }
+      },
+      "23": {
+        "length": 8,
+        "parts": {}
+      },
+      "26": {
+        "length": 3,
+        "parts": {}
+      },
+      "28": {
+        "length": 5,
+        "parts": {
+          "0": {
+            "length": 4,
+            "parts": {
+              "0": {
+                "each": {
+                  "length": 2
+                }
+              },
+              "1": {
+                "each": {
+                  "length": 2
+                }
+              }
+            }
+          },
+          "1": {
+            "length": 8,
+            "parts": {}
+          },
+          "4": {
+            "length": 7,
+            "parts": {
+              "0": {
+                "each": {
+                  "length": 11,
+                  "parts": {
+                    "7": {
+                      "encoded": {
+                        "keys": [
+                          "goods",
+                          "value",
+                          "commitments",
+                          "envelope_sha256"
+                        ],
+                        "parts": {
+                          "goods": {
+                            "each": {
+                              "keys": [
+                                "hs",
+                                "extension",
+                                "mass_g",
+                                "quantities",
+                                "value"
+                              ],
+                              "parts": {
+                                "quantities": {
+                                  "each": {
+                                    "keys": [
+                                      "amount",
+                                      "unit",
+                                      "kind"
+                                    ],
+                                    "parts": {}
+                                  }
+                                },
+                                "value": {
+                                  "keys": [
+                                    "amount",
+                                    "currency"
+                                  ],
+                                  "parts": {}
+                                }
+                              }
+                            }
+                          },
+                          "value": {
+                            "keys": [
+                              "amount",
+                              "currency"
+                            ],
+                            "parts": {}
+                          },
+                          "commitments": {
+                            "each": {
+                              "keys": [
+                                "name",
+                                "sha256"
+                              ],
+                              "parts": {}
+                            }
+                          }
+                        }
+                      }
+                    }
+                  }
+                }
+              },
+              "5": {
+                "each": {
+                  "length": 13,
+                  "parts": {}
+                }
+              }
+            }
+          }
+        }
+      }
+    }
+  },
+  "escort": {
+    "length": 11,
+    "parts": {
+      "1": {
+        "length": 15,
+        "parts": {}
+      },
+      "2": {
+        "length": 4,
+        "parts": {}
+      },
+      "3": {
+        "each": {
+          "length": 6,
+          "parts": {}
+        }
+      },
+      "4": {
+        "length": 5,
+        "parts": {}
+      },
+      "5": {
+        "length": 5,
+        "parts": {}
+      },
+      "6": {
+        "each": {
+          "length": 7,
+          "parts": {}
+        }
+      },
+      "7": {
+        "length": 20,
+        "parts": {}
+      },
+      "8": {
+        "length": 8,
+        "parts": {}
+      },
+      "9": {
+        "length": 2,
+        "parts": {
+          "0": {
+            "numbers": 29
+          },
+          "1": {
+            "encoded": {
+              "length": 6,
+              "parts": {
+                "4": {
+                  "each": {
+                    "length": 5
+                  }
+                },
+                "5": {
+                  "each": {
+                    "length": 5,
+                    "parts": {
+                      "1": {
+                        "each": {
+                          "length": 3,
+                          "parts": {}
+                        }
+                      },
+                      "2": {
+                        "each": {
+                          "length": 3,
+                          "parts": {}
+                        }
+                      },
+                      "4": {
+                        "each": {
+                          "length": 3
+                        }
+                      }
+                    },
+                    "min_bytes": 32,
+                    "encoded": {
+                      "length": 2,
+                      "parts": {
+                        "1": {
+                          "keys": [
+                            "burns_fuel",
+                            "seal_count",
+                            "tare_unknown",
+                            "poor_readings",
+                            "clearances",
+                            "assistance",
+                            "vehicle_changes",
+                            "awaiting_second",
+                            "calls",
+                            "referrals",
+                            "stand_ins",
+                            "witnesses",
+                            "tare_basis",
+                            "tare_has_containers",
+                            "by_crane",
+                            "container_tares",
+                            "tags",
+                            "weather_gains",
+                            "blockages"
+                          ],
+                          "parts": {
+                            "poor_readings": {
+                              "each": {
+                                "length": 7,
+                                "parts": {}
+                              }
+                            },
+                            "clearances": {
+                              "each": {
+                                "length": 3,
+                                "parts": {}
+                              }
+                            },
+                            "assistance": {
+                              "each": {
+                                "length": 4,
+                                "parts": {}
+                              }
+                            },
+                            "vehicle_changes": {
+                              "each": {
+                                "length": 3,
+                                "parts": {}
+                              }
+                            },
+                            "calls": {
+                              "each": {
+                                "length": 2,
+                                "parts": {}
+                              }
+                            },
+                            "blockages": {
+                              "each": {
+                                "length": 4,
+                                "parts": {}
+                              }
+                            },
+                            "referrals": {
+                              "each": {
+                                "length": 2,
+                                "parts": {}
+                              }
+                            },
+                            "stand_ins": {
+                              "each": {
+                                "length": 4,
+                                "parts": {}
+                              }
+                            },
+                            "witnesses": {
+                              "each": {
+                                "length": 2,
+                                "parts": {}
+                              }
+                            },
+                            "container_tares": {
+                              "each": {
+                                "length": 4,
+                                "parts": {}
+                              }
+                            },
+                            "weather_gains": {
+                              "each": {
+                                "length": 3,
+                                "parts": {}
+                              }
+                            }
+                          }
+                        }
+                      }
+                    }
+                  }
+                }
+              }
+            }
+          }
+        }
+      },
+      "10": {
+        "length": 27,
+        "parts": {
+          "15": {
+            "length": 6,
+            "parts": {}
+          },
+          "16": {
+            "each": {
+              "length": 5,
+              "parts": {}
+            }
+          },
+          "17": {
+            "each": {
+              "length": 6,
+              "parts": {}
+            }
+          },
+          "18": {
+            "each": {
+              "length": 4,
+              "parts": {}
+            }
+          },
+          "19": {
+            "each": {
+              "length": 8,
+              "parts": {}
+            }
+          },
+          "20": {
+            "each": {
+              "length": 15,
+              "parts": {}
+            }
+          },
+          "21": {
+            "each": {
+              "length": 17,
+              "parts": {}
+            }
+          },
+          "22": {
+            "each": {
+              "length": 7,
+              "parts": {}
+            }
+          },
+          "23": {
+            "each": {
+              "length": 8,
+              "parts": {}
+            }
+          },
+          "24": {
+            "each": {
+              "length": 7,
+              "parts": {}
+            }
+          },
+          "25": {
+            "each": {
+              "length": 5,
+              "parts": {}
+            }
+          },
+          "26": {
+            "each": {
+              "length": 13,
+              "parts": {}
+            }
+          }
+        }
+      }
+    }
+  },
+  "document": {
+    "length": 45,
+    "parts": {
+      "26": {
+        "encoded": {
+          "keys": [
+            "name",
+            "goods",
+            "inspection",
+            "details"
+          ]
+        }
+      },
+      "43": {
+        "each": {
+          "length": 2
+        }
+      },
+      "44": {
+        "each": {
+          "length": 13,
+          "parts": {}
+        }
+      }
+    }
+  },
+  "registry": {
+    "length": 14,
+    "parts": {
+      "9": {
+        "each": {
+          "length": 9,
+          "parts": {}
+        }
+      }
+    }
+  }
+};
+
+export const STORED_REFUSAL = "refused";
+
+export const MAX_IMPORTS = 256;
+
+export const MAX_IMPORTS_KEPT = 1024;
+
+export const HEADING_DIGITS = 4;
+
+export const RELEASED_STATES = [
+  "released",
+  "released_on_guarantee",
+  "cleared"
+];
+
+export const EXCESS_NOTE = "version ([0-9]+) declares [0-9]+ g less than has left or is under way";
+
+export const APPROVALS = [
+  "producer",
+  "declarant",
+  "carrier"
+];
+
+export const DOCUMENT_CHANGES_KEPT = 32;
+
 export const REMOVAL = [
   "ucr",
   "container",
@@ -951,6 +2321,7 @@ export const EVENTS = {
   "declaration.release_import": "Import released",
   "declaration.clear_import": "Import closed",
   "declaration.cancel_import": "Import declaration cancelled",
+  "declaration.assign_import": "Trucks of an import declaration named",
   "declaration.lodge": "Declaration lodged",
   "declaration.register": "Declaration received",
   "declaration.reject": "Registration refused",
@@ -1446,6 +2817,13 @@ export const TOPICS = {
     },
     "curable": []
   },
+  "later_recognition": {
+    "words": "recognition.state",
+    "values": {
+      "suspended": "notice"
+    },
+    "curable": []
+  },
   "import": {
     "words": "import.state",
     "values": {
@@ -1465,6 +2843,21 @@ export const TOPICS = {
     "words": "remark.figures",
     "values": {
       "goods": "critical",
+      "mass": "critical"
+    },
+    "curable": []
+  },
+  "unassigned_import": {
+    "words": "remark.unassigned_import",
+    "values": {
+      "cancelled": "pending",
+      "under_control": "pending"
+    },
+    "curable": []
+  },
+  "import_total": {
+    "words": "remark.figures",
+    "values": {
       "mass": "critical"
     },
     "curable": []
@@ -1497,6 +2890,24 @@ export const TOPICS = {
       "awaiting_recognition": "pending",
       "not_yet_valid": "pending",
       "in_force": null
+    },
+    "curable": []
+  },
+  "later_approval": {
+    "words": "document.state",
+    "values": {
+      "suspended": "notice",
+      "withdrawn": "notice",
+      "recognition_refused": "notice",
+      "recognition_suspended": "notice",
+      "recognition_withdrawn": "notice"
+    },
+    "curable": []
+  },
+  "approval_note": {
+    "words": "remark.note",
+    "values": {
+      "findings": "notice"
     },
     "curable": []
   },
@@ -1560,8 +2971,10 @@ export const TOPICS = {
       "history": "not_shown",
       "entries": "not_shown",
       "declaration": "not_shown",
+      "imports": "not_shown",
       "documents": "not_shown",
       "document": "not_shown",
+      "approval": "not_shown",
       "movements": "not_shown",
       "others": "not_shown"
     },

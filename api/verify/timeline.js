@@ -213,7 +213,8 @@ export function describe(timeline, id, title, time) {
   for (const { mass_g } of own("readings")) if (mass_g !== null) parts.push(kilograms(mass_g));
   parts.push(...own("findings").flatMap(findingParts));
   for (const { changes } of own("amendments")) parts.push(...changes.map(change));
-  if (own("steps").some(({ what }) => what === "breaches_lifted")) parts.push(text("breaches_lifted"));
+  for (const { what } of own("steps"))
+    if (["breaches_lifted", "own_hold_lifted"].includes(what)) parts.push(text(what));
   for (const each of own("breaches")) parts.push(text("breach", { what: kindOf(each) }));
   for (const each of own("notes"))
     parts.push(...[each.text, each.record, each.status === "pending" && text("pending")].filter(Boolean));

@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Hashable, Iterable, Iterator
 from typing import Protocol
 
+from comity._contracts.declaration.additions import CANCELLED
+from comity._contracts.declaration.import_coverage import is_far_beyond, is_lot, still_refused
 from comity._contracts.declaration.record import declaration_key, decode_declaration
 from comity._contracts.escort.record import movement_key
 from comity._contracts.escort.summary import remarks
-from comity._contracts.escort.summary.remark import Remark
+from comity._contracts.escort.summary.documents import of_inspection, of_used_document
+from comity._contracts.escort.summary.later_events import of_declaration
 from comity._contracts.escort.summary.table import classified
 from comity._contracts.kernel.working_set import WorkingSet
-from comity._contracts.official_documents.record import OfficialDocument, load_document
+from comity._contracts.official_documents.record import OfficialDocument, with_replacements
 from comity._ledger.audit.state import AuditState
 from comity._ledger.cbor import encode
 
@@ -24,20 +27,25 @@ class SearchableState(Protocol):
     def records(self) -> Iterable[tuple[bytes, bytes]]: ...
 
 
-def faults_of(state: AuditState, key: str) -> frozenset[Remark]:
-    """Return what a declaration or document holds against the trucks that rest on it."""
+def faults_of(state: AuditState, key: str) -> frozenset[Hashable]:
+    """Return what a declaration or document holds against trucks. If a truck becomes adverse, this gains a member."""
     raw = state.get(key)
     if raw is None:
         return frozenset()
-    if key.startswith(_DECLARATION):
-        record = decode_declaration(raw)
-        found, count = remarks.of_declaration(record), record.consignment
-        if count is not None and remarks.is_far_beyond(count.gone_g(), record.content.gross_mass_g):
-            found += classified("breach", "excess", expected=record.content.gross_mass_g)
-    else:
+    if key.startswith(_DOCUMENT):
         document = OfficialDocument.decode(raw)
-        found = [*remarks.of_used_document(document), *remarks.of_inspection(document)]
-    return frozenset(each for each in found if each.stands and each.value != "replaced")
+        return frozenset(each for each in (*of_used_document(document), *of_inspection(document)) if each.stands)
+    record = decode_declaration(raw)
+    found = [each for each in of_declaration(record) if each.stands]
+    count = record.consignment
+    if count is not None and is_far_beyond(count.gone_g(), record.content.gross_mass_g):
+        found += classified("breach", "excess", expected=record.content.gross_mass_g)
+    # The same fault reaches other trucks if its import is assigned anew, or if the export is no longer a lot.
+    subjects = {each.subject for each in found}
+    assigned = (each for each in record.all_imports if each.number in subjects or record.ucr in subjects)
+    assignments = ((each.number, mrn) for each in assigned for mrn in each.movements or ())
+    refused = (mrn for each in record.all_imports if each.state == CANCELLED for mrn in still_refused(record, each))
+    return frozenset((*((each, is_lot(record)) for each in found), *assignments, *refused))
 
 
 def dependent_movements(state: SearchableState, keys: Iterable[str]) -> Iterator[str]:
@@ -45,15 +53,15 @@ def dependent_movements(state: SearchableState, keys: Iterable[str]) -> Iterator
 
     Those records name only their latest trucks, so the state is searched once, by bytes and without decoding.
     """
-    working, ucrs, documents = WorkingSet(state), [], []
+    working = WorkingSet(state)
+    ucrs = []
+    documents: list[str] = []
     for key in keys:
         name = key.partition("/")[2]
         if key.startswith(_DECLARATION):
             ucrs.append(name)
-        # A truck that used a document is judged by the one that has replaced it.
-        while key.startswith(_DOCUMENT) and name and (document := load_document(working, name)):
-            documents.append(name)
-            name = document.replaces
+        else:  # a truck is also judged by the documents before and after the one that it lists
+            documents += with_replacements(working, name, crossed_ms=0)
     wanted = {movement_key(""): ucrs, **dict.fromkeys(remarks.document_row_keys(""), documents)}
     searches = {
         prefix.encode(): re.compile(b"|".join(re.escape(encode(each)) for each in names)).search

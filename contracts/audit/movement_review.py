@@ -19,7 +19,7 @@ from __future__ import annotations
 
 import heapq
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import Protocol
 
 from comity._contracts.audit.dependent_movements import SUPPORTING_PREFIXES, dependent_movements, faults_of
@@ -27,7 +27,7 @@ from comity._contracts.declaration.record import Declaration, declaration_key, d
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import OVERDUE, RECOVERY, Movement, decode_movement, movement_key
 from comity._contracts.escort.summary.movement import PLACES, MovementSummary, summarise, summarise_in_state
-from comity._contracts.escort.summary.remark import Remark, Severity, verdict_of
+from comity._contracts.escort.summary.remark import Severity, verdict_of
 from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.escort.timeline import JOURNEY, LATE, PLANNED
 from comity._contracts.kernel.working_set import WorkingSet
@@ -60,7 +60,7 @@ class MovementReviewer:
         self._changed: set[str] = set()
         self._opening_g = Counter[str]()
         self._opening_declarations: dict[str, bytes] = {}
-        self._opening_faults: dict[str, frozenset[Remark]] = {}  # of the declarations and documents that changed
+        self._opening_faults: dict[str, frozenset[Hashable]] = {}  # of the declarations and documents that changed
 
     def before_period(self, changes: Mapping[str, bytes | None]) -> None:
         for key, raw in changes.items():

@@ -4,12 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from comity._contracts.declaration.additions import UNDER_CONTROL
+from comity._contracts.declaration.import_coverage import awaiting_assignment, truck_count
 from comity._contracts.declaration.record import CLEARED, Declaration
 from comity._contracts.declaration.views import declaration_pending
+from comity._contracts.governance.changes import contract_version
 from comity._contracts.kernel.listing import Listing, Summary, Task
+from comity._contracts.kernel.machine import OFFICER, SYSTEM
+from comity._contracts.kernel.notes import note_tasks
 from comity._contracts.kernel.plain_view import task_of
 from comity._contracts.kernel.working_set import WorkingSet
 
+_FIRST_ASSIGNING_VERSION = 5
 _ROUTINE = ("register", "accept", "release")
 _STEPS = (*_ROUTINE, "clear")
 
@@ -27,6 +33,17 @@ def _tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
         is_overtaken = record.status == CLEARED and pending["event"].startswith("invalidate")
         if not is_overtaken and (pending["event"] != "clear" or goods_have_left):
             yield task_of(pending)
+    if truck_count(record):
+        yield from _import_tasks(record, working)
+        yield from note_tasks(record.notes)
+
+
+def _import_tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
+    """Yield what the partner must say before the verdicts of the export's trucks are settled."""
+    if awaiting_assignment(record) and contract_version(working, "declaration") >= _FIRST_ASSIGNING_VERSION:
+        yield Task("assign_import", record.partner, (OFFICER, SYSTEM))
+    if any(each.state == UNDER_CONTROL for each in record.imports):
+        yield Task("release_import or cancel_import", record.partner, (OFFICER, SYSTEM))
 
 
 # A sealed field is not in the payload, which has only its commitment. So it never reaches the index.

@@ -213,7 +213,17 @@ class Declaration:
 
     @property
     def imports(self) -> tuple[ImportDeclaration, ...]:
-        """The partner's import declarations, in the order in which they were recorded."""
+        """The partner's import declarations: the latest under each number."""
+        return tuple({each.number: each for each in self.additions.imports}.values())
+
+    @property
+    def earlier_imports(self) -> tuple[ImportDeclaration, ...]:
+        """The cancelled import declarations whose numbers have been used again; since version 5."""
+        latest = {each.number: each for each in self.additions.imports}
+        return tuple(each for each in self.additions.imports if each is not latest[each.number])
+
+    @property
+    def all_imports(self) -> tuple[ImportDeclaration, ...]:
         return self.additions.imports
 
     @property

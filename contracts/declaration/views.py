@@ -96,7 +96,7 @@ def _content_view(content: Content) -> ContentView:
 
 def _import_view(declared: ImportDeclaration) -> ImportView:
     code, time_ms = declared.receipt or ("", 0)
-    return {
+    view: ImportView = {
         "number": declared.number,
         "state": declared.state,
         "since": {"time_ms": declared.since_ms, "statement": declared.since_statement.hex(), "by": declared.by},
@@ -105,6 +105,9 @@ def _import_view(declared: ImportDeclaration) -> ImportView:
         "figures": _plain(declared.figures_payload()),
         "figures_statement": hex_view(declared.figures_statement),
     }
+    if declared.movements is not None:
+        view["movements"] = list(declared.movements)
+    return view
 
 
 def _differences_view(record: Declaration) -> list[ImportDifferenceView]:
@@ -162,7 +165,8 @@ def declaration_pending(record: Declaration) -> list[PendingView]:
         pending.append(pending_view("accept_amendment or refuse_amendment", record.home, "customs"))
     if record.invalidation_reason:
         pending.append(pending_view("invalidate or refuse_invalidation", record.home, "customs"))
-    corrected_after = record.status == d.CLEARED and record.recognition_before is not None
+    has_undecided_exits = bool(record.exits) and record.recognition.state == d.NONE
+    corrected_after = record.status == d.CLEARED and (record.recognition_before is not None or has_undecided_exits)
     if corrected_after or record.status in (d.ACCEPTED, d.UNDER_CONTROL, d.RELEASED):
         if record.recognition.state == d.NONE:
             pending.append(pending_view("recognise or refuse_recognition", record.partner, "customs"))
@@ -174,7 +178,7 @@ def declaration_pending(record: Declaration) -> list[PendingView]:
 def declaration_view(record: Declaration) -> DeclarationView:
     recognition = record.recognition
     agreement, article, effective = recognition.legal_basis
-    return {
+    view: DeclarationView = {
         "ucr": record.ucr,
         "status": record.status,
         "version": record.version,
@@ -231,3 +235,6 @@ def declaration_view(record: Declaration) -> DeclarationView:
         "flagged": record.flagged,
         "pending": declaration_pending(record),
     }
+    if earlier := record.earlier_imports:
+        view["earlier_imports"] = [_import_view(each) for each in earlier]
+    return view

@@ -1,9 +1,38 @@
-"""Whether a hold or a suspension was final before a barrier opened. The contract and every reader ask here."""
+"""Who holds a truck, and whether a stop was final before a barrier opened. The contract and every reader ask here."""
 
 from __future__ import annotations
 
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.escort.timeline import Step, Timeline
+from comity._contracts.escort.timeline import DEPARTING, HELD, OFFERED, Step, Timeline
+from comity._contracts.kernel.machine import ESEAL, OFFICER, TERMINAL, TRUCK
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.registry.record import load_participant
+
+
+def standing_stops(working: WorkingSet, timeline: Timeline) -> dict[str, Step]:
+    """Return the latest stop of each side that holds a truck before its handover.
+
+    An officer's stop belongs to that officer's side, and any other to the side with custody.
+    """
+    stops: dict[str, Step] = {}
+    if HELD not in timeline.flags or timeline.phase not in (DEPARTING, OFFERED):
+        return stops
+    for step in (each for each in timeline.steps if not each.void):
+        if step.what in ("resumed", "ruled"):
+            stops.clear()
+        elif step.what == "held":
+            stops[_side_of(working, timeline, step)] = step
+        elif step.what == "own_hold_lifted":
+            stops.pop(_side_of(working, timeline, step), None)
+    return stops
+
+
+def _side_of(working: WorkingSet, timeline: Timeline, step: Step) -> str:
+    signer = load_participant(working, step.by) if step.by else None
+    # An officer may have lost that role since, so only a device's stop is taken from its signer's side.
+    if signer is None or (OFFICER not in signer.roles and not {TRUCK, ESEAL, TERMINAL}.isdisjoint(signer.roles)):
+        return timeline.custody[-1].authority
+    return signer.authority
 
 
 def was_held_at(timeline: Timeline, time_ms: int) -> bool:

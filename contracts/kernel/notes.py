@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import Any, NamedTuple
 
+from comity._contracts.kernel.listing import Task
 from comity._contracts.kernel.machine import (
     OFFICER,
     SYSTEM,
@@ -118,6 +119,12 @@ def add_note(ctx: Context, notes: tuple[Note, ...]) -> tuple[Note, ...]:
 def notes_of(fields: Iterable[Any]) -> tuple[Note, ...]:
     """Build notes from their decoded CBOR arrays."""
     return tuple(Note(*each) for each in fields)
+
+
+def note_tasks(notes: Iterable[Note]) -> list[Task]:
+    """Return a task for each authority that has announced a result and has yet to give it."""
+    authorities = dict.fromkeys(each.authority for each in notes if each.authority and each.status == "pending")
+    return [Task("note", authority, (OFFICER, SYSTEM)) for authority in authorities]
 
 
 def notes_view(notes: Iterable[Note]) -> list[NoteView]:

@@ -164,6 +164,25 @@ def current_document(working: WorkingSet, document: str) -> OfficialDocument | N
     return record
 
 
+def with_replacements(working: WorkingSet, document: str, crossed_ms: int | None) -> dict[str, OfficialDocument | None]:
+    """Return the document on which a truck crossed and its replacements, oldest first. One that is absent ends them.
+
+    A truck's write-offs may have moved to a replacement since, so `document` can be any of them.
+    """
+    record = load_document(working, document)
+    earlier: dict[str, OfficialDocument | None] = {}
+    while record is not None and record.replaces and crossed_ms is not None and record.issued_ms > crossed_ms:
+        name = record.replaces
+        record = load_document(working, name)
+        earlier[name] = record
+    chain = dict(reversed(earlier.items()))
+    while document:
+        record = load_document(working, document)
+        chain[document] = record
+        document = "" if record is None else record.replaced_by
+    return chain
+
+
 def agency_group(authority: str, kind: str) -> str:
     """Return the name by which a record is shown to the agencies of one authority that handle a kind."""
     return f"agency:{authority}:{kind}"

@@ -42,6 +42,7 @@ from comity._contracts.proofs.crossing_history import (
     HistoryEvent,
     replay_history,
 )
+from comity._contracts.proofs.record_shapes import has_unknown_field
 from comity._contracts.proofs.recorded_history import RecordedHistory
 from comity._ledger.errors import LedgerError, Malformed, Untrue
 from comity._ledger.state.stateproof import verify_state_proof
@@ -95,6 +96,7 @@ class CertificateReport:
     quorum: QuorumResult | None = None
     story: CrossingHistory | None = None
     record: Movement | None = None
+    needs_later_release: bool = False  # every proof holds, but a record has a field that this release does not know
 
     @property
     def holds(self) -> bool:
@@ -400,7 +402,7 @@ def _record(report: CertificateReport, certificate: Certificate | None) -> None:
         report.add(9, "record", Verdict.NOT_REACHED, "needs all earlier checks to pass")
         return
     try:
-        record = _proven_record(certificate, checkpoint)
+        record = _decoded(_proven_value(certificate, checkpoint))
         _compare(story, record, certificate.abridgement)
     except LedgerError as error:
         report.add(9, "record", Verdict.FAILS, str(error))
@@ -422,10 +424,16 @@ def _story_of_record(report: CertificateReport, certificate: Certificate, times:
         report.add(9, "record", Verdict.NOT_REACHED, "needs all earlier checks to pass")
         return
     try:
-        record = _proven_record(certificate, checkpoint)
+        raw = _proven_value(certificate, checkpoint)
         last = certificate.block_records[-1][1]
         for key, value, proof in certificate.states or ():
             verify_state_proof(last.state_root, key, value, proof)
+        proven = [(movement_key(certificate.mrn), raw), *((key, value) for key, value, _ in certificate.states or ())]
+        if any(has_unknown_field(key, value) for key, value in proven):
+            report.needs_later_release = True
+            report.add(8, "format", Verdict.NOT_REACHED, "needs a later release")
+            return
+        record = _decoded(raw)
         if record.timeline is None:
             raise Untrue("record_differs", "the record has no history")
     except LedgerError as error:
@@ -457,12 +465,16 @@ def _story_of_record(report: CertificateReport, certificate: Certificate, times:
     _accept_record(report, record, checkpoint)
 
 
-def _proven_record(certificate: Certificate, checkpoint: Checkpoint) -> Movement:
+def _proven_value(certificate: Certificate, checkpoint: Checkpoint) -> bytes:
     value, proof = certificate.record or (b"", b"")
     index, last = certificate.entries[-1]
     if index != checkpoint.size - 1 or not isinstance(last, BlockRecord):
         raise Untrue("bad_state_proof", "the block record that closes the log is not in the certificate")
     verify_state_proof(last.state_root, movement_key(certificate.mrn), value, proof)
+    return value
+
+
+def _decoded(value: bytes) -> Movement:
     try:
         return decode_movement(value)
     except (UnreadableRecord, TypeError, ValueError) as error:

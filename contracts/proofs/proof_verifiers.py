@@ -223,6 +223,8 @@ _NAMES: dict[str, Callable[[str], object]] = {
 
 def check_status_proof(data: bytes, context: Context) -> Verification:
     """Verify a status proof: the value, or the absence, of one record in the state."""
+    from comity._contracts.proofs.record_shapes import has_unknown_field
+
     checks = CheckList()
     policy = _policy(checks, context)
     proof = None
@@ -237,6 +239,9 @@ def check_status_proof(data: bytes, context: Context) -> Verification:
     result = _check_checkpoint(checks, policy, proof)
     _block(checks, proof)
     _record_proven(checks, proof)
+    proven = Verification("status-proof", checks.made, STATUS_NOT_CHECKED)
+    if proven.holds and proof is not None and has_unknown_field(proof.key, proof.value):
+        return not_verified(proven)
     facts: dict[str, Any] = {}
     if proof is not None:
         facts = {

@@ -266,9 +266,13 @@ ADVICE: dict[Outcome, Advice] = {
         "allow this event.",
         "Read `imports` in the record. Send `declare_import` first, and `release_import` before `clear_import`.",
     ),
+    O.DECLARATION_NOT_CARRIED: Advice(
+        "A named movement does not exist, was cancelled, or does not carry this declaration.",
+        "List the declaration's movements with `comity find UCR`, and name those that had the import's goods.",
+    ),
     O.DECLARATION_LIMIT_REACHED: Advice(
         "The declaration has as many attachments, import declarations or import figures as it can hold.",
-        "Put several documents in one file, merge import items that have the same code, or cancel obsolete imports.",
+        "Put several documents in one file, merge import items that have the same code, or leave out the figures.",
     ),
     O.DECLARANT_NOT_REPRESENTED: Advice(
         "The statement is signed neither by the declarant, nor by the home authority's system in the declarant's name.",
@@ -867,6 +871,4 @@ def kinds_by_outcome() -> dict[Outcome, tuple[str, ...]]:
                 met = (contract.exists,) if creates else (contract.unknown, *machine.no_state, machine.not_allowed)
                 for outcome in (*met, *own):
                     found.setdefault(outcome, {})[kind] = None
-    # The guard `no_breach_follows` returns this for undeclared goods, but its released definition does not list it.
-    found[O.FINDINGS_ON_RECORD]["escort.resolve"] = None
     return {outcome: tuple(kinds) for outcome, kinds in found.items()}

@@ -113,6 +113,7 @@ class ImportView(TypedDict):
     receipt: ImportReceiptView | None
     figures: ImportFiguresView | None
     figures_statement: str | None
+    movements: NotRequired[list[str]]  # the trucks that it concerns, once the partner has said
 
 
 class ImportDifferenceView(TypedDict):
@@ -166,6 +167,7 @@ class DeclarationView(TypedDict):
     notes: list[NoteView]
     recognition: RecognitionView
     imports: list[ImportView]
+    earlier_imports: NotRequired[list[ImportView]]  # cancelled ones whose numbers were used again
     differences: list[ImportDifferenceView]
     movements_open: int
     exits: int

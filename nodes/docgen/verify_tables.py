@@ -11,6 +11,8 @@ from comity._api.documents.certificates.translations import EVENTS
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.corridors.in_force import pilot_corridor
+from comity._contracts.declaration import additions, import_coverage
+from comity._contracts.declaration.record import Recognition
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.proposals import REPORTED_STEPS
 from comity._contracts.escort.record import BROKEN, OPENED, progress_names
@@ -18,6 +20,8 @@ from comity._contracts.escort.record_extension import MovementExtension
 from comity._contracts.escort.rules.quantities import _MEASURED
 from comity._contracts.escort.special_cases import ENDINGS
 from comity._contracts.escort.summary import table, witnesses
+from comity._contracts.escort.summary.documents import APPROVALS
+from comity._contracts.escort.summary.later_events import EXCESS_NOTE
 from comity._contracts.escort.summary.movement import PLACES
 from comity._contracts.escort.timeline import (
     BY_RULE,
@@ -40,6 +44,8 @@ from comity._contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT, Note
 from comity._contracts.kernel.parameters import PARAMETERS
 from comity._contracts.official_documents.record import OfficialDocument
+from comity._contracts.official_documents.standing import _CHANGES_KEPT
+from comity._contracts.proofs import record_shapes
 from comity._contracts.proofs.assessment.result import Severity
 from comity._contracts.proofs.crossing_history import (
     ESCORT,
@@ -98,6 +104,18 @@ def tables_js() -> str:
             )
         },
         "SUPPLEMENT_DEFAULTS": {**Supplement()._asdict(), "additions": {}},
+        "DECLARATION": record_shapes.DECLARATION_FIELDS,
+        "IMPORT": record_shapes.stored_names(additions.ImportDeclaration),
+        "RECOGNITION": record_shapes.stored_names(Recognition),
+        "RECORD_SHAPES": record_shapes.SHAPES,
+        "STORED_REFUSAL": additions.STORED_REFUSAL,
+        "MAX_IMPORTS": additions.MAX_IMPORTS,
+        "MAX_IMPORTS_KEPT": additions.MAX_IMPORTS_KEPT,
+        "HEADING_DIGITS": import_coverage.HEADING_DIGITS,
+        "RELEASED_STATES": import_coverage.RELEASED_STATES,
+        "EXCESS_NOTE": EXCESS_NOTE.pattern,
+        "APPROVALS": APPROVALS,
+        "DOCUMENT_CHANGES_KEPT": _CHANGES_KEPT,
         "REMOVAL": list(Removal._fields),
         "JOURNEY": list(JOURNEY),
         "PLACES": PLACES,

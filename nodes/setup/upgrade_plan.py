@@ -16,9 +16,13 @@ from comity._contracts.release_history import PAST_RELEASES, current_release, re
 from comity._nodes.shell_commands import command
 
 # The last release that changed the lists, and the `VERSION` of `state_lists` that it brought. A test compares the two.
-LISTS_RELEASE, LISTS_VERSION = "0.8.0", 13
+LISTS_RELEASE, LISTS_VERSION = "0.9.0", 14
 # Measured on a new validator: see "Repair" in docs/explanations/performance.md.
 _REBUILD_S_PER_ENTRY = 0.000183
+_UNASSIGNED_IMPORTS = (
+    'A cancelled import leaves every truck of its lot "not yet" in order. '
+    "`declaration` 5 settles that: once it is active, the importing side's queue asks for the import's trucks."
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,6 +74,8 @@ class UpgradePlan:
             if each["code"] == "backup_stale"
         ]
         in_force = {each["name"]: each["version"] for each in governance["contracts"]}
+        if in_force.get("declaration", 5) < 5:
+            self.warnings.append(_UNASSIGNED_IMPORTS)
         self.contracts: list[dict[str, Any]] = [
             {
                 "name": name,

@@ -530,6 +530,7 @@ TABLES = {
     ("declaration", 2): _declaration(declaration_2.TAKEN, declaration_2.FACTS),
     ("declaration", 3): _declaration(declaration_3.TAKEN, declaration_3.FACTS),
     ("declaration", 4): _declaration(declaration_3.TAKEN, declaration_3.FACTS),
+    ("declaration", 5): _declaration(declaration_3.TAKEN_5, declaration_3.FACTS_5),
     ("escort", 1): _escort(ESCORT),
     ("escort", 2): _escort(ESCORT_2),
     ("escort", 3): _escort(ESCORT_3, ESCORT_3_FACTS),
@@ -538,6 +539,7 @@ TABLES = {
     ("escort", 6): _escort(escort_4.TAKEN_6, escort_4.FACTS_6),
     ("escort", 7): _escort(escort_4.TAKEN_6, escort_4.FACTS_6),
     ("escort", 8): _escort(escort_4.TAKEN_6, escort_4.FACTS_6),
+    ("escort", 9): _escort(escort_4.TAKEN_6, escort_4.FACTS_6),
     # The versions differ in what can be governed, not in who may say what.
     ("governance", 1): _governance(),
     ("governance", 2): _governance(),

@@ -49,3 +49,7 @@ FACTS = f"""{_as_if_recognised(version_2.FACTS)}
 lodge           -@customs.officer  declarant_not_represented
 declare_import  {_NOT_ACCEPTED}  declaration_not_accepted
 """
+
+# The assignment has an empty list, because these declarations have no trucks.
+TAKEN_5 = f"{TAKEN}assign_import  customs@partner  import:cancelled\n"
+FACTS_5 = f"{FACTS}assign_import  {_IN_FORCE}  import_transition_not_allowed\n"

@@ -281,6 +281,7 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.Ledger]]] = {
     ("declaration", 2): (DECLARATION_2_STATES, partial(declaration_in, version=2)),
     ("declaration", 3): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=3)),
     ("declaration", 4): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=4)),
+    ("declaration", 5): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=5)),
     ("escort", 1): (MOVEMENT_STATES, partial(movement_in, version=1)),
     ("escort", 2): (MOVEMENT_STATES, movement_in),
     ("escort", 3): (MOVEMENT_STATES, partial(movement_in, version=3)),
@@ -289,6 +290,7 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.Ledger]]] = {
     ("escort", 6): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 6)),
     ("escort", 7): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 7)),
     ("escort", 8): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 8)),
+    ("escort", 9): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 9)),
     ("trip", 1): (words(matrix_escort_4.TRIP_STATES), trip_in),
     ("trip", 2): (words(matrix_escort_4.TRIP_STATES), lambda state: trip_in(state).under("trip", 2)),
     ("trip", 3): (words(matrix_escort_4.TRIP_STATES), lambda state: trip_in(state).under("trip", 3)),
@@ -386,6 +388,8 @@ def _payload(contract: str, event: str, state: str, ledger: c.Ledger) -> dict[st
         return _document_payload(event, ledger)
     if contract == "phytosanitary":
         return _certificate_payload(event, ledger)
+    if event == "assign_import":
+        return {"number": s.IMPORT_NUMBER, "movements": []}
     if contract == "declaration":
         payload = (s.STATUS_EVENTS | s.CORRECTING_EVENTS | s.RECOGNITION_EVENTS | s.VERSION_3_EVENTS)[event].payload(
             s.declaration_at("accepted")
@@ -435,7 +439,7 @@ def test_the_whole_matrix_is_as_the_tables_say(contract: tuple[str, int]) -> Non
             payload = _payload(name, event, state, ledger)
             for sender in EVERYBODY:
                 on_behalf = (
-                    contract in (("declaration", 3), ("declaration", 4))
+                    contract in (("declaration", 3), ("declaration", 4), ("declaration", 5))
                     and event in ON_BEHALF
                     and sender.role == "customs.system"
                 )

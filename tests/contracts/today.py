@@ -36,8 +36,10 @@ class Today(c.Ledger):
 def versions_with(escort: int) -> dict[str, int]:
     """The newest versions that were released together with a version of `escort`."""
     versions = {**newest_versions(), "escort": escort}
+    if escort < 9:
+        versions |= {"declaration": 4}
     if escort < 6:
-        versions |= {"trip": 1, "declaration": 4, "document": 2}
+        versions |= {"trip": 1, "document": 2}
     if escort < 5:
         versions |= {"declaration": 3, "document": 1}
     return versions

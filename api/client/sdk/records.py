@@ -978,6 +978,7 @@ class Import(Record):
     receipt: ImportReceipt | None
     figures: ImportFigures | None
     figures_statement: str | None
+    movements: list[str] | None
 
 
 class ImportDifference(Record):
@@ -1033,6 +1034,7 @@ class Declaration(Record):
     notes: list[Note]
     recognition: Recognition
     imports: list[Import]
+    earlier_imports: list[Import] | None
     differences: list[ImportDifference]
     movements_open: int
     exits: int

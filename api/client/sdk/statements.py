@@ -693,7 +693,8 @@ class MovementStatements(Statements[R]):
         photo: bytes | None = None,
         idempotency_key: str | None = None,
     ) -> R:
-        """An officer lets a stopped movement continue, and confirms the open findings of their side.
+        """An officer lifts their side's stop, and confirms all its open findings. A missing mass is then booked as
+        lost, which cannot be undone, so `answer` a wrong reading first.
 
         - `seals`: new seals
         - `vehicle`: still accepted, but use `escort.amend`
@@ -1675,7 +1676,7 @@ class DeclarationStatements(Statements[R]):
         version: int,
         reason: str | None = None,
         legal_basis: LegalBasis,
-        number: str,
+        number: str | None = None,
         reason_code: Literal[
             "checked",
             "inspection",
@@ -1697,7 +1698,7 @@ class DeclarationStatements(Statements[R]):
         | None = None,
         idempotency_key: str | None = None,
     ) -> R:
-        """The partner recognises the present version, under its own number and a legal basis.
+        """The partner recognises the present version under a legal basis, with or without a number of its own.
 
         - `version`: the version of the declaration that was reviewed
         - `number`: the partner's own number
@@ -2129,6 +2130,23 @@ class DeclarationStatements(Statements[R]):
         - `line`: the line of the manifest or goods list that it is about
         """
         return self._statement("declaration.note", locals())
+
+    def assign_import(
+        self,
+        *,
+        number: str,
+        movements: list[str],
+        cancellation: bytes | None = None,
+        note: str | None = None,
+        idempotency_key: str | None = None,
+    ) -> R:
+        """The partner says which trucks an import declaration concerns. This replaces any earlier list.
+
+        - `number`: the partner's number of the import declaration
+        - `movements`: all the trucks with its goods; empty if it is cancelled and no goods stay refused
+        - `cancellation`: the statement that cancelled it, if its number was used again
+        """
+        return self._statement("declaration.assign_import", locals())
 
 
 class DocumentStatements(Statements[R]):

@@ -991,7 +991,7 @@ export interface MovementIncidentPayload {
   photo?: Uint8Array;
 }
 
-/** An officer lets a stopped movement continue, and confirms the open findings of their side. */
+/** An officer lifts their side's stop, and confirms all its open findings. A missing mass is then booked as lost, which cannot be undone, so `answer` a wrong reading first. */
 export interface MovementResumePayload {
   /** new seals */
   seals?: Array<NewSeal>;
@@ -1405,7 +1405,7 @@ export interface MovementStatements<R> {
   discharge(payload?: MovementDischargePayload, options?: Abortable): Promise<R>;
   /** A participant at the movement's location reports an incident. Its code determines the consequence. */
   incident(payload: MovementIncidentPayload, options?: Abortable): Promise<R>;
-  /** An officer lets a stopped movement continue, and confirms the open findings of their side. */
+  /** An officer lifts their side's stop, and confirms all its open findings. A missing mass is then booked as lost, which cannot be undone, so `answer` a wrong reading first. */
   resume(payload?: MovementResumePayload, options?: Abortable): Promise<R>;
   /** An officer of the side that has custody ends a held movement. Under the newest contract version, use `escort.end` with `result` `aborted`. */
   abort(payload?: MovementAbortPayload, options?: Abortable): Promise<R>;
@@ -1580,14 +1580,14 @@ export interface DeclarationInvalidatePayload {
   reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
 }
 
-/** The partner recognises the present version, under its own number and a legal basis. */
+/** The partner recognises the present version under a legal basis, with or without a number of its own. */
 export interface DeclarationRecognisePayload {
   /** the version of the declaration that was reviewed */
   version: number;
   reason?: string;
   legal_basis: LegalBasis;
   /** the partner's own number */
-  number: string;
+  number?: string;
   /** the reason, which each side reads in its language */
   reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
 }
@@ -1763,6 +1763,17 @@ export interface DeclarationNotePayload {
   note?: string;
 }
 
+/** The partner says which trucks an import declaration concerns. This replaces any earlier list. */
+export interface DeclarationAssignImportPayload {
+  /** the partner's number of the import declaration */
+  number: string;
+  /** all the trucks with its goods; empty if it is cancelled and no goods stay refused */
+  movements: Array<string>;
+  /** the statement that cancelled it, if its number was used again */
+  cancellation?: Uint8Array;
+  note?: string;
+}
+
 export interface DeclarationStatements<R> {
   /** A declarant lodges a declaration with its authority, and names the partner that is asked to recognise it. */
   lodge(payload: DeclarationLodgePayload, options?: Abortable): Promise<R>;
@@ -1794,7 +1805,7 @@ export interface DeclarationStatements<R> {
   refuseInvalidation(payload?: DeclarationRefuseInvalidationPayload, options?: Abortable): Promise<R>;
   /** The home authority makes the declaration invalid: at the declarant's request, or after release by its own decision. */
   invalidate(payload?: DeclarationInvalidatePayload, options?: Abortable): Promise<R>;
-  /** The partner recognises the present version, under its own number and a legal basis. */
+  /** The partner recognises the present version under a legal basis, with or without a number of its own. */
   recognise(payload: DeclarationRecognisePayload, options?: Abortable): Promise<R>;
   /** The partner does not recognise the present version. */
   refuseRecognition(payload: DeclarationRefuseRecognitionPayload, options?: Abortable): Promise<R>;
@@ -1828,6 +1839,8 @@ export interface DeclarationStatements<R> {
   cancelImport(payload: DeclarationCancelImportPayload, options?: Abortable): Promise<R>;
   /** Adds a result, a pending result or a reference to the record, in any state. The state does not change. */
   note(payload: DeclarationNotePayload, options?: Abortable): Promise<R>;
+  /** The partner says which trucks an import declaration concerns. This replaces any earlier list. */
+  assignImport(payload: DeclarationAssignImportPayload, options?: Abortable): Promise<R>;
 }
 
 /** A competent body issues a document, or replaces one. */
@@ -2405,7 +2418,8 @@ export const KINDS = {
     "releaseImport": "declaration.release_import",
     "clearImport": "declaration.clear_import",
     "cancelImport": "declaration.cancel_import",
-    "note": "declaration.note"
+    "note": "declaration.note",
+    "assignImport": "declaration.assign_import"
   },
   "document": {
     "issue": "document.issue",

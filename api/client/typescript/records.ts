@@ -866,6 +866,7 @@ export interface Import {
   receipt: ImportReceipt | null;
   figures: ImportFigures | null;
   figures_statement: string | null;
+  movements?: Array<string>;
 }
 
 /** A figure on which the export and its imports differ. */
@@ -916,6 +917,7 @@ export interface Declaration {
   notes: Array<Note>;
   recognition: Recognition;
   imports: Array<Import>;
+  earlier_imports?: Array<Import>;
   differences: Array<ImportDifference>;
   movements_open: number;
   exits: number;

@@ -160,6 +160,8 @@ class RoutineJudge:
         for request in (*self.requests, *filter(None, planned)):
             if may_replace(request, record, self._working):
                 raise NotRoutineError(f"it lay unused when {request.subject} asked for other goods on its vehicle")
+        if self._is_stale(record):
+            raise NotRoutineError("its plan is older than `plan_lapse_s`, and may have been meant for another load")
         return Intent("escort.start", subject, seed, _NOTE)
 
     def is_late(self, record: Trip | Movement | Declaration) -> bool:
@@ -175,7 +177,11 @@ class RoutineJudge:
         # The same key also signs plans that come from the national system.
         if request is None or mrn_of(request, self.countries[self.authority]) != record.plan.mrn:
             return False
-        return self.now_ms - due_ms(record, request) > read_parameters(self.state.get).plan_lapse_s * 1000
+        return self._is_stale(record)
+
+    def _is_stale(self, record: Movement) -> bool:
+        age_ms = self.now_ms - due_ms(record, request_of(record, self._working))
+        return age_ms > read_parameters(self.state.get).plan_lapse_s * 1000
 
     def check_result(self, statement: Statement, height: int) -> None:
         """Execute the step on a copy. Raise NotRoutineError unless the contract takes it and finds nothing."""
@@ -234,8 +240,9 @@ class RoutineJudge:
         declarations = self._declarations([ucr for ucr, _ in plan.declarations])
         _check_limits(rule, plan.carrier, (plan.exit_post, plan.entry_post), declarations)
         for each in summarise(record, declarations, _WholeState(self.state)).remarks:
-            # Only the clearance waits for a second source.
-            is_passable = each.topic == "movement" or (each.topic == "dismissal" and record.state != DISCHARGED)
+            # Only the clearance waits for a second source, or for news that may be about another truck.
+            can_wait = each.topic in ("dismissal", "unassigned_import") and record.state != DISCHARGED
+            is_passable = each.topic == "movement" or can_wait
             is_open = each.severity is Severity.PENDING and not is_passable
             if each.stands or is_open or each.severity is Severity.NOT_SHOWN:
                 raise NotRoutineError(remark_text(each))

@@ -4,7 +4,7 @@
 
 A lane finds a plan by its plate, so it would record a new load on a forgotten plan. With `cancels_unused_plans`, the
 connector cancels a plan of its own that has no reading, finding, note or later step `plan_lapse_s` after it was made or
-wanted. The vehicle's next request is then planned as usual. Any other plan of that age is in the officers' queue.
+wanted. The vehicle's next request is then planned as usual. Only an officer starts any other plan of that age.
 
 With or without that setting, an officer starts a plan if a request for other declarations came for its vehicle:
 
@@ -43,9 +43,10 @@ def is_untouched(record: Movement, planner: str) -> bool:
     return [step.by for step in timeline.steps] == [planner] and not has_traces
 
 
-def due_ms(record: Movement, request: Trip) -> int:
+def due_ms(record: Movement, request: Trip | None) -> int:
     """Return when the carrier meant to use a plan."""
-    return max(record.plan.planned_ms, int(request.view()["terms"].get("wanted_ms", 0)))
+    wanted_ms = 0 if request is None else int(request.view()["terms"].get("wanted_ms", 0))
+    return max(record.plan.planned_ms, wanted_ms)
 
 
 def was_cancelled_as_unused(record: Movement) -> bool:

@@ -10,7 +10,7 @@ Each certificate is verified before it is handed out.
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -18,7 +18,9 @@ from comity._api.documents.certificates.names import may_be_included, with_name_
 from comity._contracts.audit.state_from_archive import ArchivedState
 from comity._contracts.declaration.record import declaration_key
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
-from comity._contracts.official_documents.record import OfficialDocument
+from comity._contracts.escort.summary.crossing import crossing_time_ms
+from comity._contracts.kernel.working_set import StateView, WorkingSet
+from comity._contracts.official_documents.record import OfficialDocument, with_replacements
 from comity._contracts.official_documents.write_offs import DocumentUse
 from comity._contracts.proofs.certificate import MAX_CERTIFICATE_STATES, Abridgement, ProvenState, make_certificate
 from comity._contracts.proofs.certificate_check import CertificateReport, check_certificate
@@ -63,11 +65,15 @@ def declarations_of(statements: Iterable[Statement], mrn: str) -> tuple[str, ...
     raise NoSuchMovement(f"nothing on the ledger plans movement {mrn}")
 
 
-def related_keys(movement: Movement, rows: Mapping[str, bytes | None]) -> list[str]:
-    """Return the state keys of a movement's declarations, lists of documents, and documents. `rows` has those lists."""
+def related_keys(movement: Movement, rows: StateView) -> list[str]:
+    """Return the state keys of a movement's declarations, lists of documents, and documents.
+
+    `rows` has those lists. If it also has the documents, their replacements are included.
+    """
     mrn = movement.plan.mrn
     keys = [*document_row_keys(mrn), *map(declaration_key, movement.came_with())]
-    keys += [OfficialDocument.key(use.document) for use in documents_of(mrn, rows)]
+    for use in documents_of(mrn, {key: rows.get(key) for key in document_row_keys(mrn)}):
+        keys += map(OfficialDocument.key, with_replacements(WorkingSet(rows), use.document, crossing_time_ms(movement)))
     return list(dict.fromkeys(keys))[:MAX_CERTIFICATE_STATES]
 
 
@@ -186,7 +192,7 @@ def _proven_records(state: ArchivedState, mrn: str, related: bool) -> _Records:
     _, raw, proof = state.prove(movement_key(mrn))
     if raw is None or (movement := decode_movement(raw)).timeline is None:
         return None, None
-    keys = related_keys(movement, {key: state.get(key) for key in document_row_keys(mrn)}) if related else []
+    keys = related_keys(movement, state) if related else []
     return (raw, proof), states_that_fit(filter(may_be_included, map(state.prove, with_name_keys(keys, movement))))
 
 

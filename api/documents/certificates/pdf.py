@@ -431,7 +431,8 @@ class _Document:
 
         basis = declaration.legal_basis
         sides = ((declaration.number, declaration.home), (declaration.partner_number, declaration.partner))
-        numbers = ", ".join(f"{number or t('paper.not_yet')} ({side})" for number, side in sides)
+        no_number = t("paper.not_yet" if declaration.recognition == "none" else "check.none")
+        numbers = ", ".join(f"{number or no_number} ({side})" for number, side in sides)
         recognition = f"recognition.state.{declaration.recognition}"
         version = str(declaration.version)
         state_text = [
@@ -522,12 +523,18 @@ class _Document:
         )
         return [_BREAK_BEFORE_HEADING, _title(self._t("paper.told")), table, *note, Spacer(0, GAP)]
 
+    def _partial_lifts(self) -> set[bytes | None]:
+        steps = self._story.timeline.steps if isinstance(self._story, RecordedHistory) else ()
+        return {step.statement for step in steps if step.what == "own_hold_lifted"}
+
     def _timeline_row(self, told: HistoryEvent, countries: Sequence[str]) -> list[Any]:
         parts = zip(*(event_details(told, language) for language in self._languages), strict=True)
         detail = "; ".join(said for part in parts if (said := " / ".join(dict.fromkeys(part))))
         what: list[Any] = [make_paragraph(self._in_all_languages(partial(event_title, told)), 8, bold=True)]
         if is_delayed(told.time_ms, told.block_time_ms):
             what.append(make_paragraph(self._t("timeline.happened_at", time=f"{utc(told.time_ms)} UTC"), 8))
+        if told.event == "resume" and told.statement.id in self._partial_lifts():
+            what.append(make_paragraph(self._t("timeline.own_hold_lifted"), 8))
         if told.void:
             what.append(make_paragraph(self._t("timeline.void"), 8, color=BAD))
         if detail:

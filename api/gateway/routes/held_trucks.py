@@ -12,7 +12,6 @@ from comity._api.gateway.files.storage.threads import in_storage_thread
 from comity._api.gateway.hold_delivery import HoldOverview
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.truck_holds import TruckHold, holds_naming, names_of
-from comity._api.protocol.lanes import CUSTOMS_HOLD
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, load_movement
@@ -59,8 +58,7 @@ def hold_fields(gateway: Gateway, caller: Principal, overview: HoldOverview, rec
         if _is_own_officer(gateway, caller):
             fields["hold"] |= overview.describe(holds_on(overview.holds, record))
     timeline = timeline_of(record)
-    is_signed = HELD in timeline.flags and any(incident.code == CUSTOMS_HOLD for incident in record.incidents)
-    if OFFICER in caller.roles and (hold is not None or is_signed):
+    if OFFICER in caller.roles and (hold is not None or HELD in timeline.flags):
         fields["answer_first"] = [finding.number for finding in answerable(timeline, caller.authority)]
     return fields
 

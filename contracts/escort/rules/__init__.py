@@ -30,8 +30,9 @@ Read the files in this order. The first three groups are enough to follow an ord
 3. The journey: `departure`, `handover`, `crossing`, `destination`.
 4. Differences: `reports`, `readings`, `identity`, `findings`, `answers`, `verdicts`, `stale_readings`, `inspections`.
 5. Mass: `quantities`, `mass`, `tares`, `vehicle_mass`, `weather`, `scales`, `items`, `load_parts`.
-6. What a movement holds or uses up: `claims`, `seals`, `bookings`, `documents`, `order`, `settlement`, `queries`.
-7. Interventions: `stops`, `endings`, `amendments`, `rulings`, `ruling_guards`, `ruled_account`.
+6. What a movement holds or uses up: `claims`, `seals`, `bookings`, `documents`, `order`, `settlement`, `queries`,
+   `assigned_imports`.
+7. Interventions: `stops`, `endings`, `amendments`, `wrong_declarations`, `rulings`, `ruling_guards`, `ruled_account`.
 8. Unattended lanes: `lanes`, `outage`, `attendance`.
 9. Nobody's word alone: `terminals`, `second_source`, `passed_stops`, `attested_tares`, `containers`,
    `equipment_history`, `procedural_findings`.

@@ -33,6 +33,7 @@ from comity._contracts.escort.rules.readings import record_reading
 from comity._contracts.escort.rules.seals import amended_seals, end_seals, restate_seals, seals_in_force
 from comity._contracts.escort.rules.tares import take_tare
 from comity._contracts.escort.rules.verdicts import shows
+from comity._contracts.escort.rules.wrong_declarations import amended_away, drop_declarations, keep_other_shares
 from comity._contracts.escort.timeline import (
     ABOARD,
     CONFIRMED,
@@ -215,6 +216,8 @@ def _restate_load(draft: MovementDraft, ucrs: Sequence[str]) -> None:
     """Change the declarations aboard or their shares. Goods that come aboard add to what was loaded."""
     if not draft.rules.conserves_mass:
         restate_declarations(draft, ucrs)
+    elif draft.rules.drops_wrong_declarations and (wrong := amended_away(draft, ucrs)):
+        _replace_wrong_declarations(draft, ucrs, wrong)
     elif {*ucrs} - {ucr for ucr, _ in draft.plan.declarations}:
         with restating_the_load(draft):
             restate_declarations(draft, ucrs)
@@ -225,6 +228,20 @@ def _restate_load(draft: MovementDraft, ucrs: Sequence[str]) -> None:
         off_g = sum(lot.mass_g - supplement.removed_g(lot.ucr, abroad=True) + lost_g[lot.ucr] for lot in leaving)
         with explaining_a_loss(draft, off_g, abroad=draft.has_crossed):
             restate_declarations(draft, ucrs)
+
+
+def _replace_wrong_declarations(draft: MovementDraft, ucrs: Sequence[str], wrong: set[str]) -> None:
+    """The load keeps its mass, so that repeated replacements cannot lower it by one tolerance each."""
+    measure = draft.timeline.measure(GRAMS)
+    is_loaded = measure is not None or draft.timeline.milestone != states.PLANNED
+    before_g = {lot.ucr: lot.mass_g for lot in draft.aboard()}
+    with restating_the_load(draft):
+        drop_declarations(draft, wrong)
+        restate_declarations(draft, ucrs)
+        if is_loaded:
+            divide(draft, sum(before_g.values()), anew=True)
+        if is_loaded and "shares" not in draft.payload:
+            keep_other_shares(draft, before_g)
 
 
 def restate_declarations(draft: MovementDraft, ucrs: Sequence[str], how: str = "taken off") -> None:

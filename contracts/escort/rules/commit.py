@@ -11,9 +11,11 @@ from collections.abc import Sequence
 from comity._contracts.escort import record as states
 from comity._contracts.escort.account import account
 from comity._contracts.escort.base.fields import MAX_FINDINGS
+from comity._contracts.escort.holds import standing_stops
 from comity._contracts.escort.record import Custody, Movement, movement_key
 from comity._contracts.escort.record_extension import EMPTY_EXTENSION
 from comity._contracts.escort.rules import superseded_version_4 as version_4
+from comity._contracts.escort.rules.assigned_imports import release_assignments
 from comity._contracts.escort.rules.attested_tares import judge_tare
 from comity._contracts.escort.rules.claims import index_plates, update_claims
 from comity._contracts.escort.rules.draft import MovementDraft
@@ -26,6 +28,7 @@ from comity._contracts.escort.rules.scales import count_outvoted
 from comity._contracts.escort.rules.seals import seals_in_force
 from comity._contracts.escort.rules.second_source import update_second_sources
 from comity._contracts.escort.rules.settlement import balances_may_have_changed, judge_goods_abroad, settle
+from comity._contracts.escort.rules.wrong_declarations import forget_dropped_lots
 from comity._contracts.escort.timeline import (
     CLOSED,
     CONFIRMED,
@@ -35,6 +38,7 @@ from comity._contracts.escort.timeline import (
     GRAMS,
     HELD,
     LATE,
+    MAX_STEPS_KEPT,
     RETURNED,
     VEHICLE_CHANGED,
     Finding,
@@ -83,6 +87,10 @@ def commit(draft: MovementDraft) -> Movement:
         version_4.book_goods(draft)
     elif balances_may_have_changed(draft):
         settle(draft)
+    if rules.drops_wrong_declarations and draft.plan is not draft.record.plan:
+        forget_dropped_lots(draft)
+    if rules.imports_follow_goods:
+        release_assignments(draft)
     update_claims(draft)
     if rules.forgives_poor_readings and draft.event in ("plan", "amend"):
         index_plates(draft)
@@ -170,6 +178,8 @@ def _record_steps(draft: MovementDraft, state: str) -> None:
             happened_ms=happened_ms,
             recorded_ms=draft.time_ms,
         )
+        if draft.rules.each_side_lifts_own_stop and len(timeline.steps) >= MAX_STEPS_KEPT:
+            _make_room_for_step(draft)
         timeline.steps = appended(timeline.steps, step)
     # Only the last step can be undone, and only if a statement, not a deadline, changed the milestone or the flags.
     timeline.undo = None
@@ -182,6 +192,15 @@ def _record_steps(draft: MovementDraft, state: str) -> None:
             seal_states=tuple([seal.state for seal in draft.record.seals]),
             deadline_s=draft.record.deadline_s,
         )
+
+
+def _make_room_for_step(draft: MovementDraft) -> None:
+    """Drop a step from the middle, but no standing stop: otherwise a flood of steps would lift the other side's."""
+    steps = draft.timeline.steps
+    # The stops from before this statement count too, because an undo can bring them back.
+    stops = [stop for each in (draft.before, draft.timeline) for stop in standing_stops(draft.working, each).values()]
+    position = next(each for each in range(MAX_STEPS_KEPT // 2, len(steps)) if steps[each] not in stops)
+    draft.timeline.steps = (*steps[:position], *steps[position + 1 :])
 
 
 def _run_time_limit(draft: MovementDraft) -> None:

@@ -30,6 +30,7 @@ from comity._contracts.escort.rules.versions import (
     VERSION_6,
     VERSION_7,
     VERSION_8,
+    VERSION_9,
     Rules,
     only_if,
 )
@@ -149,3 +150,4 @@ ESCORT_5 = _contract(VERSION_5)
 ESCORT_6 = _contract(VERSION_6)
 ESCORT_7 = _contract(VERSION_7)
 ESCORT_8 = _contract(VERSION_8)
+ESCORT_9 = _contract(VERSION_9)

@@ -18,7 +18,7 @@ from comity._contracts.escort.rules.quantities import divide
 from comity._contracts.escort.rules.readings import append_reading, record_reading
 from comity._contracts.escort.rules.seals import restate_seals
 from comity._contracts.escort.rules.tares import is_still_empty, lacks_tare
-from comity._contracts.escort.timeline import GRAMS, PLANNED, CustodyPeriod, Lot, Timeline
+from comity._contracts.escort.timeline import GRAMS, PLANNED, CustodyPeriod, Lot, Part, Timeline
 from comity._contracts.kernel.machine import Context
 
 
@@ -62,7 +62,7 @@ def load(ctx: Context, draft: MovementDraft) -> None:
         append_reading(draft, None)
         return
     if "shares" not in ctx.payload and (timeline.supplement.stowage or timeline.supplement.items):
-        draft.amend_supplement(stowage=(), items=())
+        draft.amend_supplement(stowage=(), items=_ruled_items(draft))
     if timeline.phase == PLANNED:  # loading may go on until the start, so everything is weighed anew
         timeline.measures, timeline.assumed_tare_g = (), None
         if draft.extension.empty and draft.rules.weighs_empty_containers:
@@ -77,6 +77,15 @@ def load(ctx: Context, draft: MovementDraft) -> None:
     draft.changes["loaded_mass_g"], draft.undoable = ctx.payload.get("mass_g"), False
     if timeline.milestone == states.PLANNED:
         draft.move(states.LOADED, StepKind.LOADED)
+
+
+def _ruled_items(draft: MovementDraft) -> tuple[Part, ...]:
+    """Return the items that outlast a new loading: those of lots in which both sides have found undeclared goods."""
+    if not draft.rules.write_offs_follow_rulings:
+        return ()
+    supplement = draft.timeline.supplement
+    ucrs = {each.ucr for each in supplement.undeclared}
+    return tuple(each for each in supplement.items if each.ucr in ucrs)
 
 
 def seal(ctx: Context, draft: MovementDraft) -> None:

@@ -35,7 +35,7 @@ from comity._contracts.declaration.required_documents import declared_goods
 from comity._contracts.escort.account import crossed_at_ms
 from comity._contracts.escort.required_documents import _load_changed_ms
 from comity._contracts.escort.rules.draft import MovementDraft
-from comity._contracts.escort.rules.items import by_item, by_line
+from comity._contracts.escort.rules.items import by_item, by_line, within_ruled_undeclared
 from comity._contracts.escort.rules.order import held_by_later_trucks
 from comity._contracts.escort.rules.superseded_precedence import without_what_was_yielded
 from comity._contracts.escort.timeline import ABOARD, DELIVERED, DESTROYED, RETURNED, SEIZED, Removal, Supplement
@@ -150,6 +150,8 @@ def _goods(draft: MovementDraft, ucr: str, content: Content, mass_g: int) -> Dec
     timeline, supplement = draft.timeline, draft.timeline.supplement
     items_g = (supplement.items or supplement.removed) and by_item(timeline, ucr, mass_g, spent_at_home(supplement))
     if items_g:
+        if draft.rules.write_offs_follow_rulings:
+            items_g = within_ruled_undeclared(supplement, ucr, items_g, spent_at_home(supplement))
         whole = declared_goods(ucr, declarant, content)
         net_g = sum(line.mass_g for line in whole.lines)
         parts = zip(whole.lines, by_line(whole.lines, items_g), strict=True)

@@ -46,6 +46,7 @@ from comity._contracts.escort.rules.result_checks import (
     goods_may_start,
     invariants_hold,
     no_breach_follows,
+    nothing_stands_against_dropped_goods,
     record_follows_what_is_confirmed,
     vehicle_can_explain_it,
     what_crossed_stands,
@@ -70,6 +71,7 @@ from comity._contracts.kernel.machine import (
     Guard,
     Side,
 )
+from comity._contracts.kernel.outcome import Outcome
 
 Change = Callable[[Context, MovementDraft], None]
 SAME = ""  # as a target: the phase does not change
@@ -115,6 +117,12 @@ def _result_is_sound(rules: Rules) -> tuple[ResultCheck, ...]:
 
 def _record_follows(rules: Rules) -> tuple[ResultCheck, ...]:
     return only_if(rules.confirming_changes_record, record_follows_what_is_confirmed)
+
+
+def _no_breach_follows(rules: Rules) -> ResultCheck:
+    if rules.lists_every_outcome:
+        return ResultCheck(no_breach_follows.check, (*no_breach_follows.outcomes, Outcome.FINDINGS_ON_RECORD))
+    return no_breach_follows if rules.one_crossing_rule else version_4.no_breach_follows
 
 
 def _restated(rules: Rules) -> tuple[Guard | ResultCheck, ...]:
@@ -244,7 +252,7 @@ def _border(rules: Rules) -> Iterator[Event]:
             guards.decision_follows_the_stop,
             ruling_guards.signature_is_current,
             guards.new_seals_fit(rules),
-            no_breach_follows if rules.one_crossing_rule else version_4.no_breach_follows,
+            _no_breach_follows(rules),
             *_record_follows(rules),
         ),
         change=rulings.resolve,
@@ -326,7 +334,9 @@ def _stops(rules: Rules) -> Iterator[Event]:
     yield Event(
         name="resume",
         phases=JOURNEY,
-        senders=_senders(guards.custody_or_stopped_it, OFFICER),
+        senders=_senders(
+            guards.custody_or_holds_it if rules.each_side_lifts_own_stop else guards.custody_or_stopped_it, OFFICER
+        ),
         guards=(
             has_occasion("resume"),
             *only_if(rules.only_holder_changes_facts, guards.only_the_holder_restates),
@@ -405,6 +415,7 @@ def _mechanisms(rules: Rules) -> Iterator[Event]:
             reason_is_given,
             *_goods_are_aboard(rules),
             *_restated(rules),
+            *only_if(rules.drops_wrong_declarations, nothing_stands_against_dropped_goods),
         ),
         change=amendments.amend,
         also_to=_WITHDRAWS_OFFER,

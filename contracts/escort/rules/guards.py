@@ -21,6 +21,7 @@ from comity._contracts.escort.base.fields import MAX_SEALS
 from comity._contracts.escort.base.guards import new_seals, place_of
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
+from comity._contracts.escort.holds import standing_stops
 from comity._contracts.escort.incidents import INCIDENTS_3
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.rules.answers import answerable
@@ -93,6 +94,11 @@ def near(ctx: Context) -> bool:
     both = timeline.milestone in (states.AT_BORDER, states.OFFERED, states.SENT_BACK)
     is_out_of_place = any(each.kind == FindingKind.OUT_OF_PLACE for each in timeline.open_findings())
     return by.either(ctx) if both or is_out_of_place else by.custody(ctx)
+
+
+def custody_or_holds_it(ctx: Context) -> bool:
+    """The side that has custody, that stopped it where both sides are near it, or whose officer holds it."""
+    return custody_or_stopped_it(ctx) or ctx.issuer.authority in standing_stops(ctx.working, timeline_of(ctx.record))
 
 
 def custody_or_stopped_it(ctx: Context) -> bool:

@@ -1,9 +1,18 @@
 """The handover: the departure side offers the goods, and the destination side accepts or refuses them.
 
-A gate that was offline sends its statement late or out of order. Under `Rules.late_handover_counts`, an acceptance is
-judged as of when it was signed, but not before the offer or the departure side's last reading. It passes custody if an
-offer was open at that time, whichever of the two reaches the ledger first. Otherwise it stays on record as a finding,
-which reserves the goods until both sides have ruled.
+## The handover
+
+The departure side sends `offer`, and the destination side `accept`. Each is a reading, which is compared with the
+record. The way is *clear* if no finding, stop or dispute is open, and [the goods may cross](#the-rules).
+
+| the acceptance | is judged as of | custody passes | otherwise |
+| --- | --- | --- | --- |
+| online | now | if the way is clear | the truck waits; a finding of the destination begins a dispute |
+| late | its signing | if the way was clear | the same; if the barrier had opened, both sides must rule |
+| offline, on a pass | the opening | if the departure side had let the truck out | as in the next row |
+| without an open offer | its signing | if it has only overtaken an offer that agrees | both sides must rule |
+
+A late acceptance is never dated before the offer, or before the departure side's last reading.
 """
 
 from __future__ import annotations
@@ -76,38 +85,66 @@ def offer(ctx: Context, draft: MovementDraft) -> None:
 
 
 def accept(ctx: Context, draft: MovementDraft) -> None:
-    """Compare the receiving side's reading. Custody passes if nothing is open; otherwise a dispute begins."""
-    timeline, counts_late = draft.timeline, draft.rules.late_handover_counts
+    """Record the receiving side's reading, by its row of the table above."""
     has_opened = draft.passage.get("opened")
-    if (has_opened and not was_let_out(draft)) or (
-        timeline.phase != OFFERED and not (counts_late and _reopen_lapsed_offer(draft))
-    ):
+    is_unannounced = has_opened and not was_let_out(draft)
+    if is_unannounced or not _take_up_offer(draft):
         _accept_without_offer(draft)
         return
-    was_offline = counts_late and draft.happened_ms != draft.time_ms
-    if was_offline:
+    is_delayed = draft.rules.late_handover_counts and draft.happened_ms != draft.time_ms
+    if is_delayed:
         draft.happened_ms = _earliest_ms(draft, draft.happened_ms)
     _record_as(draft, "acceptance")
     if has_opened:
-        _doubt_acceptance(draft)
-        refer_to_both_sides(draft)
-        hand_over(draft)
-        return
-    if was_offline:
-        _judge_past_crossing(draft)
-    elif draft.rules.one_crossing_rule:
+        _accept_offline(draft)
+    elif is_delayed:
+        _accept_late(ctx, draft)
+    else:
+        _accept_online(draft)
+
+
+def _take_up_offer(draft: MovementDraft) -> bool:
+    """Return whether an offer is open, after reopening one that lapsed while its acceptance was on the way."""
+    return draft.timeline.phase == OFFERED or (draft.rules.late_handover_counts and _reopen_lapsed_offer(draft))
+
+
+def _accept_online(draft: MovementDraft) -> None:
+    if draft.rules.one_crossing_rule:
         open_findings_for(draft, as_findings(obstacles(draft)))
     else:
         open_findings_for(draft, version_4.crossing_violations(draft))
+    _hand_over_or_dispute(draft)
+
+
+def _accept_late(ctx: Context, draft: MovementDraft) -> None:
+    _judge_past_crossing(draft)
+    _hand_over_or_dispute(draft)
+    if not draft.has_crossed and _saw_no_difference(ctx, draft.rules):
+        open_finding(draft, FindingKind.OUT_OF_PLACE)  # the gate has let the truck through
+
+
+def _accept_offline(draft: MovementDraft) -> None:
+    """The lane has opened on a pass, so the goods are across whatever stood in their way."""
     _doubt_acceptance(draft)
-    if timeline.flags in ((), (BREACH,)):
+    refer_to_both_sides(draft)
+    hand_over(draft)
+
+
+def is_way_clear(draft: MovementDraft) -> bool:
+    """Return whether custody may pass. Every obstacle has set a flag by now, and an earlier breach is no obstacle."""
+    return draft.timeline.flags in ((), (BREACH,))
+
+
+def _hand_over_or_dispute(draft: MovementDraft) -> None:
+    timeline = draft.timeline
+    _doubt_acceptance(draft)
+    has_own_finding = any(each.authority == draft.authority for each in timeline.open_findings())
+    if is_way_clear(draft):
         hand_over(draft)
-    elif DISPUTED not in timeline.flags and any(each.authority == draft.authority for each in timeline.open_findings()):
+    elif has_own_finding and DISPUTED not in timeline.flags:
         draft.changes.update(departure_decision="", destination_decision="")
         draft.set_flag(DISPUTED)
         draft.step(StepKind.DISPUTED)
-    if was_offline and not draft.has_crossed and _saw_no_difference(ctx, draft.rules):
-        open_finding(draft, FindingKind.OUT_OF_PLACE)  # the gate has let the truck through
 
 
 def hand_over(draft: MovementDraft, acceptance: bytes = b"") -> None:

@@ -62,6 +62,21 @@ def by_item(timeline: Timeline, ucr: str, mass_g: int, at_home: Iterable[Removal
     return found
 
 
+def within_ruled_undeclared(
+    supplement: Supplement, ucr: str, items_g: Counter[str], at_home: Iterable[Removal]
+) -> Counter[str]:
+    """Correct a result of `by_item`, so that no more is undeclared than was ruled. The rest needs its documents."""
+    removed = (*(each for each in supplement.removed if each.abroad), *at_home)
+    ruled_g = sum(each.mass_g for each in supplement.undeclared if each.ucr == ucr)
+    ruled_g += sum(each.mass_g for each in removed if each.ucr == ucr and each.undeclared)
+    surplus_g = items_g[_UNDECLARED] - ruled_g
+    if surplus_g <= 0:
+        return items_g
+    codes = [hs for hs, mass_g in items_g.items() if hs != _UNDECLARED and mass_g] or [""]
+    parts_g = apportion(surplus_g, [items_g[hs] or 1 for hs in codes])
+    return items_g - Counter({_UNDECLARED: surplus_g}) + Counter(dict(zip(codes, parts_g, strict=True)))
+
+
 def has_named_goods(supplement: Supplement, ucr: str) -> bool:
     return any(each.ucr == ucr for each in supplement.items) or any(
         each.ucr == ucr and each.hs for each in supplement.removed

@@ -37,6 +37,7 @@ class StepKind(StrEnum):
     TAKEN_BACK = auto()
     HELD = auto()
     RESUMED = auto()
+    OWN_HOLD_LIFTED = auto()
     ABORTED = auto()
     LATE = auto()
     EXTENDED = auto()

@@ -442,7 +442,10 @@ def _stops(rules: Rules) -> dict[str, Schema]:
             REASON_CODE,
         ),
         "resume": _payload(
-            "An officer lets a stopped movement continue, and confirms the open findings of their side.",
+            "An officer lifts their side's stop, and confirms all its open findings. A missing mass is then booked as "
+            "lost, which cannot be undone, so `answer` a wrong reading first."
+            if rules.each_side_lifts_own_stop
+            else "An officer lets a stopped movement continue, and confirms the open findings of their side.",
             _NEW_SEALS,
             _NEXT_VEHICLE,
             _NEXT_TRUCK,

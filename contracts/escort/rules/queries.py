@@ -11,7 +11,7 @@ from comity._contracts.declaration.required_documents import declared_goods
 from comity._contracts.escort.account import account, crossed_at_ms
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
-from comity._contracts.escort.record import Movement
+from comity._contracts.escort.record import REFUSED, Movement, load_movement
 from comity._contracts.escort.required_documents import _REFUSALS, movement_coverage
 from comity._contracts.escort.rules.crossing import UNWEIGHED_LOAD, as_findings, missing_documents, obstacles
 from comity._contracts.escort.rules.documents import carried_g, matches
@@ -131,6 +131,12 @@ def _movements(ctx: Context, declaration: Declaration) -> Iterator[MovementDraft
         if (left := left - _work(draft, {})) < 0:
             return
         yield draft
+
+
+def carries_declaration(ctx: Context, mrn: str) -> bool:
+    """Return whether a movement has or had the statement's declaration, and is not a cancelled plan."""
+    record = load_movement(ctx.working, mrn)
+    return record is not None and record.state != REFUSED and ctx.record.ucr in record.came_with()
 
 
 def can_follow(ctx: Context, declaration: Declaration, content: Content) -> bool:

@@ -17,6 +17,7 @@ from comity._contracts.escort.rules.items import shifted_item
 from comity._contracts.escort.rules.mass import imbalance
 from comity._contracts.escort.rules.vehicle_mass import claimed_change_g
 from comity._contracts.escort.rules.verdicts import is_contradicted
+from comity._contracts.escort.rules.wrong_declarations import dropped_objection
 from comity._contracts.escort.timeline import _OF_VEHICLE, CONFIRMED, ENDED
 from comity._contracts.kernel.machine import Context
 from comity._contracts.kernel.outcome import Outcome
@@ -77,6 +78,17 @@ def goods_may_start(ctx: Context, draft: MovementDraft) -> Outcome | None:
 def no_breach_follows(ctx: Context, draft: MovementDraft) -> Outcome | None:
     """A handover that ends a dispute meets no obstacle. To record one that did, as a breach, use `rule`."""
     return rejection(ctx, draft.breaches)
+
+
+# "A wrong declaration": one officer must not free refused goods by giving them another declaration.
+@checks_result(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
+def nothing_stands_against_dropped_goods(ctx: Context, draft: MovementDraft) -> Outcome | None:
+    """A declaration that leaves a loaded truck without goods has no bad news that may concern that truck."""
+    objection = dropped_objection(draft)
+    if objection is None:
+        return None
+    ctx.detail = f"{objection}; replacing it needs a joint ruling (rule, with account and the reason data_error)"
+    return Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
 
 
 # Rule 6: both sides rely on what has crossed, so neither may lower it alone.

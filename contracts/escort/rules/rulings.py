@@ -73,6 +73,7 @@ from comity._contracts.escort.rules.superseded_displacement import (
 )
 from comity._contracts.escort.rules.verdicts import awaits_amendment
 from comity._contracts.escort.rules.versions import Rules, only_if
+from comity._contracts.escort.rules.wrong_declarations import drop_ruled_away
 from comity._contracts.escort.timeline import (
     BREACH,
     CONFIRMED,
@@ -260,6 +261,8 @@ def _apply(draft: MovementDraft, result: str, entry: Terms, signatures: tuple[Pr
         undo_removals_abroad(draft)
     if draft.rules.ruling_states_account:
         rule_account(draft, result, entry)
+        if draft.rules.drops_wrong_declarations:
+            drop_ruled_away(draft, signatures)
         _rule_steps(draft, result, entry, crossed_ms)
     else:
         _rule_count_and_steps(draft, result, entry, crossed_ms)

@@ -20,8 +20,6 @@ every scale would show the same after a theft.
 Or another officer of either side sends `answer` for the same finding, at any time. The same verdict settles it, and the
 opposite one opens a new finding. An officer who dismisses the same difference at a later lane counts too, and so does a
 joint ruling with the verdict `misread`.
-
-If the side of departure lifts a hold of the other side's officer, that side gets a finding, which keeps its gate shut.
 """
 
 from __future__ import annotations

@@ -20,14 +20,8 @@ An amendment of the goods is rejected (`too_many_movements_affected`) if more th
 matched again. The lines are added up over the declaration's movements, with six more for each declaration on a
 movement.
 
-### Known faults in write-offs
-
-- A truck that a ruling `departing` has put back can be written off twice, if its document stops being in force and it
-  crosses again on another. A joint ruling on the second crossing frees the first document.
-- Goods that left the vehicle without a tariff code count in the proportions of the goods named on it. If those include
-  undeclared goods, too little can be written off. Give `hs` in every entry of a ruling's `account`. A loss that a
-  weighing shows has no code, so the account lists it as declared goods even if it uses no document.
-- After a new `load` without `shares`, all goods on the vehicle are written off, even those ruled to be undeclared.
+A loss that a weighing shows has no tariff code. So the account lists lost undeclared goods as declared ones, although
+they use no document.
 """
 
 from __future__ import annotations
@@ -177,6 +171,8 @@ def _spent(draft: MovementDraft, earlier: Allocation, masses_g: Mapping[str, int
     is_open = any(crossed_at_ms(plan, each) is None and is_under_way(each) for each in (before, timeline))
     if not earlier or is_open or timeline.rulings[-1:] != before.rulings[-1:]:
         return {}
+    if draft.rules.write_offs_follow_rulings and _crosses_anew(draft):
+        return {}
     before_g, spent = _used_g(draft.record.plan, before), {}
     for share, amount in earlier.items():
         had_g, has_g = before_g[share.ucr], masses_g.get(share.ucr, 0)
@@ -188,6 +184,12 @@ def _spent(draft: MovementDraft, earlier: Allocation, masses_g: Mapping[str, int
         if has_g or not share.ucr:
             spent[share] = amount * has_g // had_g if has_g < had_g else amount
     return spent
+
+
+def _crosses_anew(draft: MovementDraft) -> bool:
+    """Return whether goods cross that a ruling had put back. Their first crossing has spent nothing."""
+    is_new_crossing = crossed_at_ms(draft.plan, draft.timeline) != crossed_at_ms(draft.plan, draft.before)
+    return is_new_crossing and not any(each.crossed for each in account(draft.record.plan, draft.before))
 
 
 def _covered_g(timeline: Timeline, ucr: str, mass_g: int, document: OfficialDocument) -> int:

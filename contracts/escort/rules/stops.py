@@ -1,4 +1,14 @@
-"""What interrupts a journey: incidents, time limits, and an undo."""
+"""What interrupts a journey: incidents, time limits, and an undo.
+
+## Stops
+
+Before the handover, an officer's stop belongs to that officer's side, and any other to the side with custody. `resume`
+ends the sender's stops. While the other side's stands, the truck stays `held`, and the step is `own_hold_lifted`. `end`
+and a joint ruling end all stops.
+
+`resume` also confirms the sender's open findings, and so books a missing mass as lost. The console and the command
+therefore ask for the answers first.
+"""
 
 from __future__ import annotations
 
@@ -9,6 +19,7 @@ from comity._contracts.escort import record as states
 from comity._contracts.escort.base.positions import newest_position
 from comity._contracts.escort.base.records import MAX_INCIDENTS_KEPT
 from comity._contracts.escort.finding_kinds import FindingKind
+from comity._contracts.escort.holds import standing_stops
 from comity._contracts.escort.incidents import INCIDENTS_3
 from comity._contracts.escort.record import IncidentReport
 from comity._contracts.escort.record_extension import append_bounded
@@ -75,6 +86,11 @@ def resume(ctx: Context, draft: MovementDraft) -> None:
     if draft.may_change_facts:
         confirm_answerable(draft)
         _restate_after_stop(draft)
+    if draft.rules.each_side_lifts_own_stop:
+        is_still_held = bool(standing_stops(draft.working, draft.before).keys() - {draft.authority})
+        draft.set_flag(HELD, is_still_held)
+        draft.step(StepKind.OWN_HOLD_LIFTED if is_still_held else StepKind.RESUMED)
+        return
     draft.set_flag(HELD, False)
     if draft.rules.dismissal_needs_second_source and not draft.has_crossed and _is_held_by_destination(draft):
         open_finding(draft, FindingKind.REPORTED, seen=HOLD_LIFTED, authority=draft.plan.destination)
@@ -82,7 +98,7 @@ def resume(ctx: Context, draft: MovementDraft) -> None:
 
 
 def _is_held_by_destination(draft: MovementDraft) -> bool:
-    """The side that has custody may lift any hold, but that must not open the other side's barrier."""
+    """In version 8, the side with custody may lift any hold, but that must not open the other side's barrier."""
     steps = (each for each in reversed(draft.before.steps) if not each.void)
     current = {
         each.statement for each in takewhile(lambda each: each.what not in (StepKind.RESUMED, StepKind.RULED), steps)

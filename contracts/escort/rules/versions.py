@@ -126,6 +126,12 @@ class Rules:
     request_follows_plan: bool = False
     # A plate may have Cyrillic letters.
     plates_in_any_alphabet: bool = False
+    # A declaration that was named by mistake leaves the movement without goods (`wrong_declarations`).
+    drops_wrong_declarations: bool = False
+    # An import no longer names a trip that was given up (`assigned_imports`).
+    imports_follow_goods: bool = False
+    # Write-offs follow a second crossing, and leave out exactly the goods that were ruled to be undeclared.
+    write_offs_follow_rulings: bool = False
 
     # Joint rulings.
 
@@ -142,6 +148,10 @@ class Rules:
 
     # `end`, `accept`, `read`, `amend` and `note` can say all that the events in `special_cases` say.
     general_events_suffice: bool = False
+    # Before the handover, only an officer's own side lifts that officer's stop (`stops`).
+    each_side_lifts_own_stop: bool = False
+    # The definition of `resolve` lists `findings_on_record`, which earlier versions return without listing it.
+    lists_every_outcome: bool = False
 
     # Privacy.
 
@@ -212,7 +222,16 @@ VERSION_8 = replace(
     passing_a_stop_is_breach=True,
     checks_tare_against_register=True,
 )
-_NEWEST_FIRST = (VERSION_8, VERSION_7, VERSION_6, VERSION_5, VERSION_4)
+VERSION_9 = replace(
+    VERSION_8,
+    version=9,
+    drops_wrong_declarations=True,
+    imports_follow_goods=True,
+    write_offs_follow_rulings=True,
+    each_side_lifts_own_stop=True,
+    lists_every_outcome=True,
+)
+_NEWEST_FIRST = (VERSION_9, VERSION_8, VERSION_7, VERSION_6, VERSION_5, VERSION_4)
 _Item = TypeVar("_Item")
 
 

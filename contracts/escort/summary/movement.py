@@ -28,6 +28,7 @@ from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.summary import remarks
 from comity._contracts.escort.summary.crossing import crossing_time_ms, vehicle_at
+from comity._contracts.escort.summary.later_events import judge_later_events
 from comity._contracts.escort.summary.next_steps import next_steps
 from comity._contracts.escort.summary.remark import Remark, worst_first
 from comity._contracts.escort.timeline import (
@@ -95,11 +96,7 @@ def summarise(
     """Return the summary. `documents` has the records of the movement's documents, if the reader may see them."""
     timeline, entries, crossed_ms = timeline_of(record), account_of(record), crossing_time_ms(record)
     found = remarks.of_movement(record)
-    for declaration in declarations:
-        found += (*remarks.of_declaration(declaration), *remarks.of_excess(entries, declaration))
-        found += remarks.of_suspension(timeline, declaration)
-    if documents is not None:
-        found += remarks.of_documents(record, documents)
+    found += judge_later_events(record, entries, crossed_ms, declarations, documents)
     return MovementSummary(
         goods=tuple(_consignment(timeline, lot.ucr, entries) for lot in timeline.lots),
         has_loaded=timeline.milestone != states.PLANNED or crossed_ms is not None,

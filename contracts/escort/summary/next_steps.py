@@ -9,6 +9,7 @@ from comity._contracts.escort.timeline import CLOSED, HELD
 from comity._contracts.kernel.plain_view import pending_view
 from comity._contracts.view_types.common import PendingView
 
+LIFT_STOP = "resume or abort"
 # The next expected step in each state: event, side (an attribute of the plan, or custody), role.
 _NEXT: dict[str, tuple[str, str, str]] = {
     states.PLANNED: ("load", "departure", "terminal"),
@@ -23,7 +24,7 @@ _NEXT: dict[str, tuple[str, str, str]] = {
     states.RECOVERY: ("discharge", "custody", "customs"),
     states.RETURNED: ("discharge", "custody", "customs"),
     states.ABORTED: ("recover or discharge", "custody", "customs"),
-    states.HELD: ("resume or abort", "custody", "officer"),
+    states.HELD: (LIFT_STOP, "custody", "officer"),
     states.OVERDUE: ("resolve_overdue", "custody", "officer"),
     states.SENT_BACK: ("take_back", "departure", "customs or terminal"),
 }

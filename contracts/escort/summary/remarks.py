@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
-from typing import Any, cast
+from typing import Any
 
+from comity._contracts.declaration.import_coverage import is_far_beyond
 from comity._contracts.declaration.list_summary import listed_codes
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.account import CROSSED, Entry, account_of, balance_of
@@ -33,18 +34,9 @@ from comity._contracts.escort.summary.table import (
 from comity._contracts.escort.summary.witnesses import unwitnessed_remarks, without_placeholder
 from comity._contracts.escort.timeline import BREACH, JOURNEY, Finding, Timeline
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT, Note
-from comity._contracts.kernel.working_set import WorkingSet
-from comity._contracts.official_documents import record as documents
-from comity._contracts.official_documents.indexes import movement_index_key, presented_for_movement
-from comity._contracts.official_documents.kinds import MASS
-from comity._contracts.official_documents.record import OfficialDocument, load_document
-from comity._contracts.official_documents.write_offs import movement_documents, uses_key
-from comity._ledger.cbor import decode
+from comity._contracts.official_documents.indexes import movement_index_key
+from comity._contracts.official_documents.write_offs import uses_key
 from comity._ledger.statement import Statement
-
-EXCESS_MARGIN_G = 500_000
-# The contract checked that a document was in force at the crossing. It has merely run out or been renewed since.
-_LATER_STANDINGS = (documents.EXPIRED, documents.AWAITING_RECOGNITION)
 
 
 def not_shown(what: str, subject: str = "") -> list[Remark]:
@@ -117,7 +109,9 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
     reasons += [code for ruling in timeline.rulings for _, _, _, code, _ in ruling.signatures]
     for code in filter(None, reasons):
         yield from classified("reason", code)
-    yield from _of_notes(timeline.notes)
+    for note in timeline.notes:
+        yield from of_note(note)
+    yield from of_dropped_notes(timeline.notes)
 
 
 def _of_finding(record: Movement, timeline: Timeline, finding: Finding) -> list[Remark]:
@@ -171,33 +165,14 @@ def _of_states(state: str, timeline: Timeline) -> Iterator[Remark]:
         yield from classified("movement", each, resolved=is_over)
 
 
-def _of_notes(notes: tuple[Note, ...], subject: str = "") -> Iterator[Remark]:
-    for note in notes:
-        # A note without an authority only makes earlier verifiers wait for a second source.
-        if note.authority and (value := "pending" if note.status == "pending" else note.result):
-            yield from classified("note", value, subject)
-    if len(notes) >= MAX_NOTES_KEPT:
-        yield from not_shown("entries", subject)
+def of_note(note: Note, subject: str = "") -> list[Remark]:
+    value = "pending" if note.status == "pending" else note.result
+    # A note without an authority only makes earlier verifiers wait for a second source.
+    return classified("note", value, subject) if note.authority and value else []
 
 
-def of_declaration(record: Declaration) -> list[Remark]:
-    return [
-        *classified("declaration", record.status, record.ucr),
-        *classified("recognition", record.recognition.state, record.ucr),
-        *(classified("request", "invalidation", record.ucr) if _asks_to_invalidate(record) else ()),
-        *(classified("request", "amendment", record.ucr) if record.amendment is not None else ()),
-        *_of_imports(record),
-        *_of_notes(record.notes, record.ucr),
-    ]
-
-
-def _asks_to_invalidate(record: Declaration) -> bool:
-    return bool(record.invalidation_reason) and record.status != "invalidated"
-
-
-def is_far_beyond(amount_g: int, limit_g: int) -> bool:
-    """A certificate does not prove the tolerance in force, so the margin is wider than any tolerance in use."""
-    return amount_g - limit_g > max(limit_g // 10, EXCESS_MARGIN_G)
+def of_dropped_notes(notes: tuple[Note, ...], subject: str = "") -> list[Remark]:
+    return not_shown("entries", subject) if len(notes) >= MAX_NOTES_KEPT else []
 
 
 def of_excess(account: Iterable[Entry], record: Declaration) -> Iterator[Remark]:
@@ -214,74 +189,9 @@ def declared_items(record: Declaration) -> list[tuple[str, str]]:
     return items + [(code, "") for code in (listed_codes(content["goods_list"]) if "goods_list" in content else ())]
 
 
-def _of_figures(record: Declaration, number: str, figures: bytes) -> Iterator[Remark]:
-    """Yield how the import's figures contradict the export. Two countries may fairly differ within a heading."""
-    goods, exported = cast(Any, decode(figures))["goods"], {code[:4] for code, _ in declared_items(record)}
-    if others := sorted({each["hs"] for each in goods if each["hs"][:4] not in exported}):
-        yield from classified("figures", "goods", number, seen=", ".join(others))
-    imported_g, exported_g = sum(each.get("mass_g", 0) for each in goods), record.content.gross_mass_g
-    if is_far_beyond(imported_g, exported_g):
-        yield from classified("figures", "mass", number, expected=exported_g, seen=imported_g)
-
-
-def of_overdraft(document: OfficialDocument) -> list[Remark]:
-    used, limit = document.used, document.quantity
-    if limit is None or not (is_far_beyond(used, limit) if document.unit == MASS else used > limit):
-        return []
-    amounts = (limit, used) if document.unit == MASS else (str(limit), str(used))
-    return classified("use", "overdrawn", document.subject, expected=amounts[0], seen=amounts[1])
-
-
 def document_row_keys(mrn: str) -> tuple[str, str]:
     """Return the state keys of the rows that list a movement's documents."""
     return uses_key(mrn), movement_index_key(mrn)
-
-
-def _of_imports(record: Declaration) -> Iterator[Remark]:
-    curable = TOPICS["import"].curable
-    for at, each in enumerate(record.imports):
-        is_replaced = each.state in curable and any(later.state not in curable for later in record.imports[at + 1 :])
-        yield from classified("import", each.state, each.number, resolved=is_replaced)
-        if each.figures is not None and each.state not in curable:
-            yield from _of_figures(record, each.number, each.figures)
-
-
-def of_documents(record: Movement, states: Mapping[str, bytes | None]) -> Iterator[Remark]:
-    """Yield the remarks on the documents that a movement used, and on inspections that no finding has taken up."""
-    mrn, working = record.plan.mrn, WorkingSet(states)
-    if not all(key in states for key in document_row_keys(mrn)):
-        yield from not_shown("documents")
-    for use in movement_documents(working, mrn):
-        name = use.document
-        while (document := load_document(working, name)) is not None and document.replaced_by:
-            name = document.replaced_by
-        if document is None:
-            yield from not_shown("document", name)
-            continue
-        yield from of_used_document(document)
-    taken_up = {each.subject for each in record.timeline.findings} if record.timeline else set()
-    for name in presented_for_movement(working, mrn):
-        document = load_document(working, name)
-        if document is None:
-            yield from not_shown("document", name)
-        elif name not in taken_up and document.state not in (documents.WITHDRAWN, documents.REPLACED):
-            yield from of_inspection(document)
-
-
-def of_used_document(document: OfficialDocument) -> Iterator[Remark]:
-    if document.standing() not in _LATER_STANDINGS:
-        yield from classified("document", document.standing(), document.subject)
-    yield from of_overdraft(document)
-
-
-def of_inspection(document: OfficialDocument) -> list[Remark]:
-    inspection = document.details().get("inspection")
-    if not inspection:
-        return []
-    found = classified("inspection", inspection["result"], document.subject)
-    for each in inspection.get("findings", ()):
-        found += classified("inspection_finding", each["code"], document.subject)
-    return found
 
 
 def of_statements(statements: Iterable[Statement], subject: str, *, with_incidents: bool = False) -> Iterator[Remark]:

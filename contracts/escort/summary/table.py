@@ -34,6 +34,7 @@ def _values(*rows: tuple[Severity | None, str]) -> dict[str, Severity | None]:
 
 
 _FINDINGS = {kind: Severity(row.severity) for kind, row in FINDING_ROWS.items()}
+_DOCUMENT_STOPS = "suspended withdrawn recognition_refused recognition_suspended recognition_withdrawn"
 
 TOPICS: Mapping[str, Topic] = {
     "movement": Topic(
@@ -126,7 +127,8 @@ TOPICS: Mapping[str, Topic] = {
         "recognition.state",
         _values((MAJOR, "refused suspended withdrawn"), (PENDING, "none"), (ORDINARY, "recognised")),
     ),
-    # A cancelled import declaration may be a refusal of the goods, so it stands until another follows it.
+    "later_recognition": Topic("recognition.state", _values((NOTICE, "suspended"))),
+    # A cancelled import declaration may be a refusal of the goods. `imports` says which trucks it concerns.
     "import": Topic(
         "import.state",
         _values(
@@ -138,17 +140,21 @@ TOPICS: Mapping[str, Topic] = {
         curable=("cancelled",),
     ),
     "figures": Topic("remark.figures", _values((CRITICAL, "goods mass"))),
+    "unassigned_import": Topic("remark.unassigned_import", _values((PENDING, "cancelled under_control"))),
+    "import_total": Topic("remark.figures", _values((CRITICAL, "mass"))),
     "request": Topic("remark.request", _values((PENDING, "invalidation amendment"))),
     "use": Topic("remark.use", _values((MAJOR, "overdrawn"))),
     "document": Topic(
         "document.state",
         _values(
-            (MAJOR, "suspended withdrawn recognition_refused recognition_suspended recognition_withdrawn"),
+            (MAJOR, _DOCUMENT_STOPS),
             (MINOR, "expired replaced"),
             (PENDING, "awaiting_recognition not_yet_valid"),
             (ORDINARY, "in_force"),
         ),
     ),
+    "later_approval": Topic("document.state", _values((NOTICE, _DOCUMENT_STOPS))),
+    "approval_note": Topic("remark.note", _values((NOTICE, "findings"))),
     # The gaps of a journey file, and the differences between its legs. Each value has a whole sentence as its words.
     "journey": Topic(
         "journey",
@@ -166,7 +172,7 @@ TOPICS: Mapping[str, Topic] = {
     "file": Topic("remark.file", _values((CRITICAL, "evidence"), (MAJOR, "no_record no_key may_not_pass"))),
     "not_shown": Topic(
         "remark.not_shown",
-        _values((NOT_SHOWN, "record history entries declaration documents document movements others")),
+        _values((NOT_SHOWN, "record history entries declaration imports documents document approval movements others")),
     ),
 }
 

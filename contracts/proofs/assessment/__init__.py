@@ -16,15 +16,16 @@ The answer to "in order" is one of these:
 
 - `yes`: the movement has ended, and nothing adverse is on record. A customs inspection, another tractor or a misread
   scale is not adverse.
-- `no`: there is a loss, a breach, a broken customs seal, an accident, a return of the goods, a withdrawn recognition or
-  permit, a cancelled import, or a truck that is stopped or overdue.
+- `no`: there is a loss, a breach, a broken customs seal, an accident, a return of the goods, a stopped or overdue
+  truck, or [later news against its own goods](docs/reference/border-rules.md#later-events).
 - `not_yet`: the truck is on the road, or a decision is still to come, such as a laboratory result or the second
   signature of a ruling.
-- `not_shown`: the file lacks a part of the record, such as a declaration that its maker may not see, or a document that
-  was replaced after the trip. The proof of a single statement lacks the whole record.
+- `not_shown`: the file lacks a part of the record, such as a declaration that its maker may not see.
+  The proof of a single statement lacks the whole record.
 
 The answer is read from the proven records, so a holder who leaves something out gets `not_shown` at best. An officer's
 reason counts by its code, and free text is not judged. A value that the verifier does not know counts as adverse.
+If a proven record has a field that it does not know, the file needs a newer release, and gets no answer.
 
 An event, such as a confirmed loss, stays adverse after the discharge. A condition, such as a stop, is marked as
 resolved when it ends. So is a reading that an officer declared wrong, and a loss after both sides have ruled that the

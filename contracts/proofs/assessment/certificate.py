@@ -12,7 +12,6 @@ from comity._contracts.escort.summary.movement import Consignment, MovementSumma
 from comity._contracts.escort.summary.table import classified
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.proofs.assessment.result import (
-    NOT_AUTHENTIC,
     Assessment,
     Goods,
     Overview,
@@ -32,7 +31,7 @@ Declarations = Mapping[str, Declaration | None]
 def assess_certificate(report: CertificateReport) -> Assessment:
     certificate, story, record = report.certificate, report.story, report.record
     if not report.holds or certificate is None or story is None or report.quorum is None:
-        return NOT_AUTHENTIC
+        return Assessment(authentic=False, later_format=report.needs_later_release)
     states = {key: value for key, value, _ in certificate.states or ()}
     raws = {ucr: states.get(declaration_key(ucr)) for ucr in story.plan["declarations"]}
     declarations = {ucr: None if raw is None else decode_declaration(raw) for ucr, raw in raws.items()}

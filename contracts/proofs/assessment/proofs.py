@@ -32,7 +32,7 @@ def _of_record(proof: StatusProof) -> Iterator[Remark]:
     # Imported here, because the proof of a statement needs no contract.
     from comity._contracts.declaration.record import decode_declaration
     from comity._contracts.escort.record import decode_movement
-    from comity._contracts.escort.summary import remarks
+    from comity._contracts.escort.summary import documents, later_events, remarks
     from comity._contracts.official_documents.record import OfficialDocument
     from comity._contracts.registry.record import decode_participant
 
@@ -45,11 +45,12 @@ def _of_record(proof: StatusProof) -> Iterator[Remark]:
         yield from (each for ucr in movement.came_with() for each in remarks.not_shown("declaration", ucr))
         yield from remarks.not_shown("documents")
     elif contract == "declaration":
-        yield from (*remarks.of_declaration(decode_declaration(proof.value)), *remarks.not_shown("movements", name))
+        yield from later_events.of_declaration(decode_declaration(proof.value))
+        yield from remarks.not_shown("movements", name)
     elif contract == "document":
         document = OfficialDocument.decode(proof.value)
         yield from classified("document", document.standing(time_ms), name)
-        yield from (*remarks.of_overdraft(document), *remarks.of_inspection(document))
+        yield from (*documents.of_used_document(document), *documents.of_inspection(document))
     elif contract == "registry":
         if not any(key.usable(time_ms) for key in decode_participant(proof.value).keys):
             yield from classified("file", "no_key", name)

@@ -33,7 +33,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from comity._contracts.proofs.assessment.result import NOT_AUTHENTIC, Assessment, worst_first
+from comity._contracts.proofs.assessment.result import Assessment, worst_first
 from comity._contracts.proofs.journey.comparison import ASPECTS
 from comity._contracts.proofs.journey.file import parse_journey
 from comity._contracts.proofs.journey.legs import FAILS, HOLDS, CheckedLeg, by_ledger, check_leg
@@ -91,7 +91,8 @@ class JourneyReport:
         """The union of the legs' own assessments, with the gaps and the differences between the legs."""
         verified = [each.verification.assessment for each in self.legs if each.verification]
         if len(verified) < len(self.legs):
-            return NOT_AUTHENTIC
+            is_later = all(each.verification or each.needs_later_release for each in self.legs)
+            return Assessment(authentic=False, later_format=is_later)
         legs = [verified[at] for at in self.counted]
         remarks = [replace(each, leg=at + 1) for at in self.counted for each in verified[at].remarks]
         # `irregular` only counts remarks that are here already.

@@ -142,6 +142,7 @@ class CheckedLeg:
     leg: Leg | None = None
     verification: Verification | None = None  # of the certificate alone; set only if it holds
     policy: bytes = b""  # under which its certificate is valid
+    needs_later_release: bool = False
 
 
 def declared_goods(record: Declaration) -> DeclaredGoods:
@@ -284,6 +285,8 @@ def check_leg(raw: bytes, trusted: TrustFiles, context: Context | None = None) -
         return CheckedLeg(digest, NOT_CHECKED, f"needs the trust file of {ledger}", ledger, mrn)
     for policy in policies:
         report = check_certificate(policy, raw)
+        if report.needs_later_release:
+            return CheckedLeg(digest, NOT_CHECKED, "needs a later release", ledger, mrn, needs_later_release=True)
         if failure := _first_failure(report.checks):
             return CheckedLeg(digest, FAILS, failure, ledger, mrn)
     if certificate.states is None or report.record is None or report.quorum is None:

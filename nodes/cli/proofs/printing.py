@@ -37,11 +37,8 @@ def stop_if_later_format(file: Path, raw: bytes, policies: Sequence[bytes]) -> N
     """Stop as `comity verify` does if the file claims a later format: with status 3, unless a known part fails."""
     from comity._api.documents.assessment_text import answers
     from comity._contracts.proofs.file_verifier import verify_file
-    from comity._contracts.proofs.later_formats import known_part
     from comity._contracts.proofs.verifier_types import Context
 
-    if known_part(raw) is None:
-        return
     assessment = verify_file(raw, file.name, Context(policies[0], 0, other_policies=tuple(policies[1:]))).assessment
     if assessment.later_format:
         stop(f"{file}: {answers(assessment)[0].text}", EXIT_UNAVAILABLE)

@@ -59,3 +59,16 @@ def test_a_certificate_that_is_withdrawn_later_changes_the_verdict(border, updat
     assert updated() == ("yes", [])
     border.do("document.withdraw", PLANTS, certificate, {"reason": "pests"})
     assert updated() == ("no", [])
+
+
+def test_an_upgrade_corrects_the_verdicts_of_release_0_8_0(border, tmp_path):
+    certificate = border.certificate(60)
+    border.trip(border.wheat(30), "discharged")
+    border.do("document.note", CN, certificate, {"kind": "certificate", "result": "findings"})
+    with built(tmp_path, border.entries()) as database, database.transaction():
+        expected = everything(database)
+        database.sql.execute("UPDATE movements SET in_order = 'yes'")
+        database.set(layout=6)
+    with built(tmp_path, border.entries()) as database:
+        assert everything(database) == expected
+        assert [row["in_order"] for row in rows(database, "movements")] == ["no"]

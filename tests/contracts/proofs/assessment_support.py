@@ -270,7 +270,9 @@ def imported_on_guarantee(x):
 
 def import_declared_again(x):
     x.do("declaration.cancel_import", CN_SYSTEM, {"number": x.declare_import(), "reason": "wrong code"})
-    x.declare_import()
+    number = x.declare_import()
+    x.do("declaration.amend_import", CN, {"number": number, "figures": {"goods": [{"hs": "843351", "mass_g": 30 * T}]}})
+    x.do("declaration.release_import", CN_SYSTEM, {"number": number})
 
 
 def import_under_control(x):

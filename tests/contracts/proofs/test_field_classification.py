@@ -82,12 +82,12 @@ FIELDS = {
     "ListedGoods": "hs | items mass_g dangerous | sha256 sealed",
     "Recognition": "state | version number legal_basis |",
     "Consignment": "| under_way gone gone_earlier breached |",
-    "Additions": "imports notes | attachments unrecognised | revision_statement amendment_statement",
-    "ImportDeclaration": "state figures | number control receipt figures_statement |",
-    "OfficialDocument": """state unit quantity used content replaced_by recognition
+    "Additions": "imports notes | attachments unrecognised has_every_import | revision_statement amendment_statement",
+    "ImportDeclaration": "state figures movements | follows_refusal number control receipt figures_statement |",
+    "OfficialDocument": """state unit quantity used content replaced_by recognition history notes
         | subject flagged number partner issuer issued_ms issued_statement applies_to valid_from valid_until
         valid_from_ms valid_until_ms holders ucr mrn codes attachments version replaces recognition_by recognition_ms
-        recognition_statement recognition_reason recognised_until_ms waived history notes
+        recognition_statement recognition_reason recognised_until_ms waived
         | TAG CONTRACT due_s replacements under_way finished acknowledged""",
 }
 # The summary reads these through properties.

@@ -34,6 +34,7 @@ from comity._api.gateway.routes.proofs.party_names import (
     party_disclosures,
 )
 from comity._api.gateway.routes.records.formats import preferred_media_type
+from comity._api.gateway.routes.remote_state import evaluate_on_snapshot
 from comity._api.gateway.routes.subjects import MrnInPath, check_sees_movement
 from comity._api.gateway.upstream.feed import PAGE_MAX_ENTRIES, FeedEntry
 from comity._api.protocol.problems import Problem
@@ -155,10 +156,11 @@ async def _current_status_proof(gateway: Gateway, mrn: str) -> StatusProof | Non
     return None
 
 
-async def _visible_keys(gateway: Gateway, caller: Principal, movement: Movement, rows: dict[str, bytes]) -> list[str]:
+async def _visible_keys(gateway: Gateway, caller: Principal, movement: Movement) -> list[str]:
     """Return the keys of the lists of documents, and of those related records that the caller may see."""
     lists = document_row_keys(movement.plan.mrn)
-    keys = [key for key in related_keys(movement, rows) if key not in lists]
+    related = await evaluate_on_snapshot(gateway, lambda state: related_keys(movement, state))
+    keys = [key for key in related if key not in lists]
     visible = [key for key in keys if await gateway.access.may_see_record(caller, *key.partition("/")[::2])]
     return [*lists, *visible]
 
@@ -191,10 +193,10 @@ async def _certificate_of_record(gateway: Gateway, caller: Principal, mrn: str, 
 
 
 async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declarations: bool) -> bytes:
-    rows = await gateway.pool.records([movement_key(mrn), *document_row_keys(mrn)])
+    rows = await gateway.pool.records([movement_key(mrn)])
     movement = decode_movement(rows[movement_key(mrn)]) if movement_key(mrn) in rows else None
     if movement is not None and movement.timeline is not None:
-        keys = await _visible_keys(gateway, caller, movement, rows) if declarations else []
+        keys = await _visible_keys(gateway, caller, movement) if declarations else []
         try:
             certificate = await _certificate_of_record(gateway, caller, mrn, with_name_keys(keys, movement))
         except (Malformed, Misuse) as error:

@@ -226,8 +226,8 @@ def test_goods_without_a_net_mass_cross_up_to_the_gross_mass_and_no_further():
     assert (record.consignment.gone_g(), record.content.payload()["goods"]) == (60 * T, goods)
 
 
-def test_new_networks_start_with_version_4():
-    assert default_versions()["declaration"] == 4
+def test_new_networks_start_with_version_5():
+    assert default_versions()["declaration"] == 5
 
 
 def test_governance_upgrades_a_network_with_declarations_under_way():

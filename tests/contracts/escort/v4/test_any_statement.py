@@ -167,7 +167,7 @@ def sum_g(parts):
     return sum(part.mass_g for part in parts)
 
 
-def certified_g(record, ucr):
+def certified_g(record, ucr, escort):
     """Return how much of the certificate one lot uses."""
     # Documents follow the contract's own account, in which a load that was ruled lost counts as destroyed.
     timeline = timeline_of(record)
@@ -183,15 +183,18 @@ def certified_g(record, ucr):
     items = [item for item in supplement.items if item.ucr == ucr]
     if items and coded == removed:
         return sum_g(entry for entry in using if not entry.undeclared)
-    # The reference says where the write-off departs from the account: removals without a code have the proportions
+    # Here the write-off departs from the account: removals without a code have the proportions
     # of the shares, and a load without shares is the declared goods.
     other_g = sum_g(item for item in items if item.hs not in ("", WHEAT))
     wheat_share = 1 - other_g / sum_g(items) if other_g else 1
-    return sum_g(part for part in coded if part.hs) + (sum_g(using) - sum_g(coded)) * wheat_share
+    proportional_g = sum_g(part for part in coded if part.hs) + (sum_g(using) - sum_g(coded)) * wheat_share
+    undeclared_g = sum_g(part for part in supplement.undeclared if part.ucr == ucr)
+    undeclared_g += sum_g(part for part in removed if part.undeclared)
+    return max(proportional_g, sum_g(using) - undeclared_g) if escort >= 9 else proportional_g
 
 
-def check_write_offs(post, mrns, ucrs, certificate):
-    expected_g = sum(certified_g(post.movement(mrn), ucr) for mrn in mrns for ucr in ucrs)
+def check_write_offs(post, mrns, ucrs, certificate, escort):
+    expected_g = sum(certified_g(post.movement(mrn), ucr, escort) for mrn in mrns for ucr in ucrs)
     # A crossing that is ruled to be older than the certificate does not use it.
     is_older = any(post.movement(mrn).custody_passages()[0].since_ms < c.NUMBERS_MS for mrn in mrns)
     # Nor does the part of a lot that exceeds its declaration by less than the tolerance.
@@ -223,7 +226,7 @@ def wander(seed, taken, escort):
                 if began >= 6:
                     check_balances(post, mrns)
                 if began >= 5:
-                    check_write_offs(post, mrns, ucrs, certificate)
+                    check_write_offs(post, mrns, ucrs, certificate, escort)
             states_masses = not {"removed", "shares", "account", "goods_g"}.isdisjoint(payload)
             assert outcome is not Outcome.ACCOUNT_UNBALANCED or states_masses, post.detail
             if outcome not in (Outcome.ROLE_NOT_ALLOWED, Outcome.SIDE_NOT_ALLOWED) and event not in ("rule", "resolve"):

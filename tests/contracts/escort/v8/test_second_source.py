@@ -178,7 +178,7 @@ def test_one_officer_cannot_set_aside_what_a_colleague_has_found(p, event, paylo
 
 @pytest.mark.parametrize(("holder", "resumer", "found"), [(CN, KZ, ["reported"]), (CN, CN, []), (KZ, KZ, [])])
 def test_lifting_the_other_sides_hold_does_not_open_its_gate(p, holder, resumer, found):
-    mrn = p.trip(p.declare(), "offered")
+    mrn = p.under("escort", 8).trip(p.declare(), "offered")
     p.do("incident", holder, mrn, {"code": "customs_hold"})
     p.do("resume", resumer, mrn, WHY)
     again(p, KZ, mrn)

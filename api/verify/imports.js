@@ -1,0 +1,92 @@
+// Judges a truck by the imports of its export (contracts/escort/summary/imports.py and
+// contracts/declaration/import_coverage.py). Tests compare the two.
+
+import { sum } from "./legs.js";
+import { declaredTotals, KILOGRAM } from "./quantities.js";
+import { classified, isFarBeyond, notShown } from "./remarks.js";
+import { HEADING_DIGITS, MAX_IMPORTS, MAX_IMPORTS_KEPT, RELEASED_STATES } from "./tables.js";
+
+const headingOf = (code) => code.slice(0, HEADING_DIGITS);
+const isReleased = ({ state }) => RELEASED_STATES.includes(state);
+const massOf = ({ items }) => sum(items.map(({ mass_g }) => mass_g));
+
+export const isLot = ({ trucks, content, shipped_g }) => trucks > 1 || isFarBeyond(content.gross_mass_g, shipped_g);
+
+// Return the export's net mass by heading, or null unless all its goods have one.
+function exportedMasses({ content }) {
+  const masses_g = new Map();
+  for (const [code, quantities] of declaredTotals(content.items, content.listed)) {
+    const mass_g = Number((quantities.get(KILOGRAM) ?? 0n) / 1000n);
+    if (!mass_g) return null;
+    masses_g.set(headingOf(code), (masses_g.get(headingOf(code)) ?? 0) + mass_g);
+  }
+  return masses_g.size ? masses_g : null;
+}
+
+function isWhollyReleased(record) {
+  const { trucks, shipped_g, content, imports } = record;
+  const left_g = exportedMasses(record);
+  if (left_g === null) return false;
+  const declared_g = record.version > 1 && trucks > 1 ? sum(left_g.values()) : content.gross_mass_g;
+  const hasSurplusTruck = 2 * trucks * (shipped_g - declared_g) > shipped_g;
+  if (hasSurplusTruck) return false;
+  for (const { hs, mass_g } of imports.filter(isReleased).flatMap(({ items }) => items))
+    left_g.set(headingOf(hs), (left_g.get(headingOf(hs)) ?? 0) - mass_g);
+  return [...left_g.values()].every((mass_g) => mass_g <= 0);
+}
+
+function mayBeReleasedSince(record, cancelled) {
+  const released = record.imports.filter(isReleased);
+  if (released.every(({ since_ms }) => since_ms < cancelled.since_ms)) return false;
+  const hasMasses = released.every(({ items }) => items.length && items.every(({ mass_g }) => mass_g));
+  return !hasMasses || exportedMasses(record) === null;
+}
+
+// Yield the remarks on the imports that may concern a truck, or on all of them if `mrn` is null.
+export function* ofImports(record, mrn) {
+  const { imports, hasEveryImport, ucr } = record;
+  const relevant = imports.filter(({ movements }) => mrn === null || !movements?.length || movements.includes(mrn));
+  const isCovered = isWhollyReleased(record);
+  for (const declared of relevant) yield* ofState(record, declared, mrn, isCovered);
+  yield* ofFigures(record, relevant);
+  const isIncomplete = imports.length >= MAX_IMPORTS_KEPT || (imports.length >= MAX_IMPORTS && !hasEveryImport);
+  if (isIncomplete && !isCovered) yield* notShown("imports", ucr);
+}
+
+// Return the trucks that a cancelled import names, without those released under its number since.
+function stillRefused({ imports }, { number, movements }) {
+  const latest = imports.findLast((each) => each.number === number);
+  if (!latest.follows_refusal || !isReleased(latest)) return movements;
+  return latest.movements === null ? [] : movements.filter((mrn) => !latest.movements.includes(mrn));
+}
+
+function ofState(record, declared, mrn, isCovered) {
+  const { state, number, movements } = declared;
+  const isCancelled = state === "cancelled";
+  if (isCancelled && movements !== null) {
+    const refused = stillRefused(record, declared);
+    const stands = mrn === null ? refused.length > 0 : refused.includes(mrn);
+    return classified("import", state, number, { resolved: !stands });
+  }
+  if (movements !== null || !(isCancelled || state === "under_control")) return classified("import", state, number);
+  if (isCancelled && isCovered) return classified("import", state, number, { resolved: true });
+  const isOneOfMany = mrn !== null && isLot(record);
+  const isUnclear = isOneOfMany || (isCancelled && mayBeReleasedSince(record, declared));
+  return classified(isUnclear ? "unassigned_import" : "import", state, number);
+}
+
+function* ofFigures({ content, imports, ucr }, relevant) {
+  const headings = new Set(content.items.map(({ hs }) => headingOf(hs)));
+  const expected = content.gross_mass_g;
+  for (const declared of relevant) {
+    const others = new Set(declared.items.map(({ hs }) => hs).filter((code) => !headings.has(headingOf(code))));
+    if (others.size) yield* classified("figures", "goods", declared.number, { seen: [...others].sort().join(", ") });
+    if (isFarBeyond(massOf(declared), expected))
+      yield* classified("figures", "mass", declared.number, { expected, seen: massOf(declared) });
+  }
+  // An import that is too heavy by itself has its own remark, which concerns only its trucks.
+  const masses_g = imports.filter(isReleased).map(massOf);
+  const seen = sum(masses_g.filter((mass_g) => !isFarBeyond(mass_g, expected)));
+  if (isFarBeyond(seen, expected) && relevant.some(isReleased))
+    yield* classified("import_total", "mass", ucr, { expected, seen });
+}

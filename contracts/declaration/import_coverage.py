@@ -1,0 +1,134 @@
+"""What an export's record shows about its trucks and imports. Verdicts and queues ask here; no contract does."""
+
+from __future__ import annotations
+
+from collections import Counter
+from functools import lru_cache
+from typing import Any, NamedTuple, cast
+
+from comity._contracts.declaration.additions import (
+    CANCELLED,
+    CLEARED,
+    MAX_IMPORTS,
+    MAX_IMPORTS_KEPT,
+    RELEASED,
+    RELEASED_ON_GUARANTEE,
+    UNDER_CONTROL,
+    ImportDeclaration,
+)
+from comity._contracts.declaration.comparison import declared_totals, six_digit_codes
+from comity._contracts.declaration.quantities import KILOGRAM, item_quantities
+from comity._contracts.declaration.record import Declaration
+from comity._ledger.cbor import decode
+
+EXCESS_MARGIN_G = 500_000
+HEADING_DIGITS = 4
+RELEASED_STATES = (RELEASED, RELEASED_ON_GUARANTEE, CLEARED)
+
+
+class ImportedItem(NamedTuple):
+    hs: str
+    mass_g: int  # 0 if it is not stated
+
+
+def is_far_beyond(amount_g: int, limit_g: int) -> bool:
+    """A certificate does not prove the tolerance in force, so the margin is wider than any tolerance in use."""
+    return amount_g - limit_g > max(limit_g // 10, EXCESS_MARGIN_G)
+
+
+@lru_cache(2 * MAX_IMPORTS_KEPT)  # every truck of a lot reads every import
+def imported_items(figures: bytes | None) -> tuple[ImportedItem, ...]:
+    goods = () if figures is None else cast(Any, decode(figures))["goods"]
+    return tuple(ImportedItem(each["hs"], item_quantities(each).get(KILOGRAM, 0) // 1000) for each in goods)
+
+
+def truck_count(record: Declaration) -> int:
+    """Return how many trucks have loaded the export's goods, without those that brought them back."""
+    count = record.consignment
+    if count is None:
+        return record.exits + record.movements_open
+    return len(count.gone) + len(count.under_way) + count.gone_earlier[0] + count.breached[0]
+
+
+def shipped_g(record: Declaration) -> int:
+    """Return the mass on those trucks. Before masses were tracked, a truck had the whole export."""
+    count = record.consignment
+    if count is None:
+        return record.content.gross_mass_g if truck_count(record) else 0
+    return count.gone_g() + count.under_way_g() + count.breached[1]
+
+
+def is_lot(record: Declaration) -> bool:
+    """Return whether an export has several trucks, or much still to load."""
+    return truck_count(record) > 1 or is_far_beyond(record.content.gross_mass_g, shipped_g(record))
+
+
+def _exported_g(record: Declaration) -> Counter[str] | None:
+    """Return the export's net mass by heading, or None unless all its goods have one."""
+    content = record.content.payload()
+    totals = declared_totals(content)
+    masses_g = Counter[str]()
+    for code in six_digit_codes(content):
+        mass_g = totals.get(code, {}).get(KILOGRAM, 0) // 1000
+        if not mass_g:
+            return None
+        masses_g[code[:HEADING_DIGITS]] += mass_g
+    return masses_g or None
+
+
+def _has_surplus_truck(record: Declaration, net_g: int) -> bool:
+    """Return whether a truck could be refused without leaving a shortfall.
+
+    A large lot's tolerance has room for whole trucks. A new version can make room too, by lowering only the net mass.
+    """
+    mass_g = shipped_g(record)
+    trucks = truck_count(record)
+    declared_g = net_g if record.version > 1 and trucks > 1 else record.content.gross_mass_g
+    return 2 * trucks * (mass_g - declared_g) > mass_g
+
+
+def still_refused(record: Declaration, refusal: ImportDeclaration) -> set[str]:
+    """Return the trucks that a cancelled import names, without those released under its number since."""
+    trucks = set(refusal.movements or ())
+    latest = next(each for each in reversed(record.all_imports) if each.number == refusal.number)
+    if not latest.follows_refusal or latest.state not in RELEASED_STATES:
+        return trucks
+    return set() if latest.movements is None else trucks - set(latest.movements)
+
+
+def is_wholly_released(record: Declaration) -> bool:
+    """Return whether released imports cover each heading's net mass. Any tolerance could hide a refused truck."""
+    exported_g = _exported_g(record)
+    if exported_g is None or _has_surplus_truck(record, exported_g.total()):
+        return False
+    released_g = Counter[str]()
+    for declared in record.imports:
+        if declared.state in RELEASED_STATES:
+            for item in imported_items(declared.figures):
+                released_g[item.hs[:HEADING_DIGITS]] += item.mass_g
+    return released_g >= exported_g
+
+
+def may_be_released_since(record: Declaration, cancelled: ImportDeclaration) -> bool:
+    """Return whether an import was released after a cancellation, and no masses show whether it has those goods."""
+    released = [each for each in record.imports if each.state in RELEASED_STATES]
+    if all(each.since_ms < cancelled.since_ms for each in released):
+        return False
+    has_masses = all(each.figures and all(item.mass_g for item in imported_items(each.figures)) for each in released)
+    return not has_masses or _exported_g(record) is None
+
+
+def may_lack_imports(record: Declaration) -> bool:
+    """Return whether the record can take no further import, or an earlier version may have dropped a cancelled one."""
+    count = len(record.all_imports)
+    return count >= MAX_IMPORTS_KEPT or (count >= MAX_IMPORTS and not record.additions.has_every_import)
+
+
+def awaiting_assignment(record: Declaration) -> list[ImportDeclaration]:
+    """Return the imports whose bad news affects a truck only because nobody has said which trucks they concern."""
+    unassigned = [each for each in record.all_imports if each.movements is None]
+    cancelled = [each for each in unassigned if each.state == CANCELLED]
+    examined = [each for each in unassigned if each.state == UNDER_CONTROL]
+    if cancelled and is_wholly_released(record):
+        cancelled = []
+    return cancelled + examined if examined and is_lot(record) else cancelled

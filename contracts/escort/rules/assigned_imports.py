@@ -1,0 +1,38 @@
+"""Takes back the assignment of an import to a trip that was given up, under `Rules.imports_follow_goods`.
+
+Its goods may go on another trip. News about the import would then be tied to the wrong one, and spare the right one.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from comity._contracts.declaration.additions import CANCELLED
+from comity._contracts.declaration.record import declaration_key
+from comity._contracts.escort import record as states
+from comity._contracts.escort.rules.draft import MovementDraft
+
+
+def release_assignments(draft: MovementDraft) -> None:
+    """Unassign the imports that name this movement, if the statement leaves their goods with the departure side."""
+    milestone = draft.timeline.milestone
+    has_ended = milestone != draft.before.milestone and milestone in (states.REFUSED, states.RETURNED, states.ABORTED)
+    if draft.has_crossed or not (has_ended or draft.plan.declarations != draft.record.plan.declarations):
+        return
+    remaining = () if has_ended else dict(draft.plan.declarations)
+    # A refusal stays with a truck that has gone home because of it.
+    keeps_refusals = has_ended and milestone != states.REFUSED
+    for ucr, _ in draft.record.plan.declarations:
+        if ucr not in remaining:
+            _unassign(draft, ucr, keeps_refusals=keeps_refusals)
+
+
+def _unassign(draft: MovementDraft, ucr: str, *, keeps_refusals: bool) -> None:
+    record = draft.declaration(ucr)
+    imports = []
+    for declared in record.all_imports:
+        is_named = draft.plan.mrn in (declared.movements or ())
+        is_kept = keeps_refusals and declared.state == CANCELLED
+        imports.append(replace(declared, movements=None) if is_named and not is_kept else declared)
+    if tuple(imports) != record.all_imports:
+        draft.working.put(declaration_key(ucr), record.with_additions(imports=tuple(imports)))

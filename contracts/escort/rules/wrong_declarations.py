@@ -1,0 +1,150 @@
+"""Takes a declaration that was named by mistake off a movement, under `Rules.drops_wrong_declarations`.
+
+### A wrong declaration
+
+The goods of a declaration that leaves a movement ordinarily count as returned, or after a ruling as missing. If no
+goods have been removed, it leaves without goods in these cases, and the certificate has a notice:
+
+- `amend` drops it before anything is loaded.
+- Before the handover, `amend` replaces it with the reason `data_error`, and with no mass or one that agrees.
+- A joint ruling replaces it on the same mass, and both officers give the reason `data_error`.
+
+Once the goods are loaded, only that ruling replaces a declaration whose recognition or document is stopped or has
+findings, or whose examined or cancelled import may be this truck's.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from comity._contracts.declaration.additions import CANCELLED, UNDER_CONTROL
+from comity._contracts.escort import record as states
+from comity._contracts.escort.account import apportion, crossed_at_ms
+from comity._contracts.escort.rules.draft import MovementDraft
+from comity._contracts.escort.rules.quantities import agrees, tare_of
+from comity._contracts.escort.timeline import (
+    ABOARD,
+    GRAMS,
+    MAX_DECISIONS_KEPT,
+    MISSING,
+    TAKEN_OFF,
+    Amendment,
+    Proposal,
+    appended,
+)
+from comity._contracts.kernel.notes import notes_of
+from comity._contracts.official_documents.record import IN_FORCE, current_document
+from comity._contracts.official_documents.write_offs import movement_documents
+
+_DATA_ERROR = "data_error"
+
+
+def amended_away(draft: MovementDraft, ucrs: Sequence[str]) -> set[str]:
+    """Return the declarations that leave without goods if an amendment makes `ucrs` those aboard."""
+    timeline = draft.timeline
+    if draft.event != "amend" or timeline.supplement.removed or crossed_at_ms(draft.plan, timeline) is not None:
+        return set()
+    aboard = {lot.ucr for lot in draft.aboard()}
+    is_unloaded = timeline.milestone == states.PLANNED and timeline.measure(GRAMS) is None
+    is_replacement = bool(set(ucrs) - aboard) and draft.payload.get("reason_code") == _DATA_ERROR
+    leaving = aboard - set(ucrs)
+    # Bringing back a declaration whose goods were taken off is no correction: it would erase their return.
+    brings_back = any(lot.place != ABOARD and lot.ucr in ucrs for lot in timeline.lots)
+    if brings_back or _has_undeclared_goods(draft, leaving):
+        return set()
+    return leaving if is_unloaded or (is_replacement and _states_same_mass(draft)) else set()
+
+
+def _has_undeclared_goods(draft: MovementDraft, ucrs: Collection[str]) -> bool:
+    """What both sides have ruled to be undeclared must not vanish with its declaration."""
+    return any(each.ucr in ucrs for each in draft.timeline.supplement.undeclared)
+
+
+def _states_same_mass(draft: MovementDraft) -> bool:
+    mass_g = draft.payload.get("mass_g")
+    measure = draft.timeline.measure(GRAMS)
+    if mass_g is None or measure is None:
+        return True
+    tare_g = draft.payload.get("tare_g") or tare_of(draft, mass_g)
+    return agrees(draft, GRAMS, mass_g - tare_g, measure.latest, tare_g)
+
+
+def dropped_objection(draft: MovementDraft) -> str | None:
+    """Return the bad news that loaded goods would leave behind with a declaration that the statement drops."""
+    if draft.before.milestone == states.PLANNED and draft.before.measure(GRAMS) is None:
+        return None
+    dropped = (lot.ucr for lot in draft.before.lots if lot.ucr not in _known_declarations(draft))
+    return next((f"{ucr}: {objection}" for ucr in dropped for objection in _objections(draft, ucr)), None)
+
+
+def _objections(draft: MovementDraft, ucr: str) -> Iterator[str]:
+    """The verdict may be corrected in any release, so this rule asks the records themselves, and errs towards doubt."""
+    record = draft.declaration(ucr)
+    mrn = draft.plan.mrn
+    if not record.recognised_under_way() or any(note.result == "findings" for note in record.notes):
+        yield "it is not recognised, or has findings"
+    for declared in record.all_imports:
+        if declared.state in (UNDER_CONTROL, CANCELLED) and (declared.movements is None or mrn in declared.movements):
+            yield f"its import {declared.number} is examined or cancelled"
+    for use in movement_documents(draft.working, mrn):
+        document = current_document(draft.working, use.document) if use.ucr == ucr else None
+        if document is None:
+            continue
+        if document.standing() != IN_FORCE or any(note.result == "findings" for note in notes_of(document.notes)):
+            yield "one of its documents is not in force, or has findings"
+
+
+def drop_ruled_away(draft: MovementDraft, signatures: Sequence[Proposal]) -> None:
+    """Drop the declarations whose goods a ruling has just put under others. Call it once its masses are applied."""
+    timeline = draft.timeline
+    before_g = {lot.ucr: lot.mass_g for lot in draft.before.lots if lot.place == ABOARD}
+    after_g = {lot.ucr: lot.mass_g for lot in draft.aboard()}
+    leaving = {lot.ucr for lot in timeline.lots if lot.place == MISSING and lot.ucr in before_g}
+    is_replacement = bool(leaving) and bool(after_g.keys() - before_g.keys())
+    is_data_error = all(each.reason_code == _DATA_ERROR for each in signatures)
+    if not is_replacement or not is_data_error or timeline.supplement.removed or _has_undeclared_goods(draft, leaving):
+        return
+    if not agrees(draft, GRAMS, sum(after_g.values()), sum(before_g.values())):
+        return
+    drop_declarations(draft, leaving)
+    amendment = Amendment(
+        changes=(("declarations", tuple(before_g), tuple(after_g)),),
+        reason_code=_DATA_ERROR,
+        reason="",
+        by=draft.by,
+        statement=draft.statement,
+        happened_ms=draft.happened_ms,
+        recorded_ms=draft.time_ms,
+    )
+    timeline.amendments = appended(timeline.amendments, amendment, MAX_DECISIONS_KEPT)
+
+
+def drop_declarations(draft: MovementDraft, ucrs: Collection[str]) -> None:
+    """Take declarations off the plan. Their empty lots stay until the commit has released what they had booked."""
+    timeline = draft.timeline
+    timeline.lots = tuple(lot._replace(mass_g=0, place=TAKEN_OFF) if lot.ucr in ucrs else lot for lot in timeline.lots)
+    declarations = tuple((ucr, version) for ucr, version in draft.plan.declarations if ucr not in ucrs)
+    draft.plan = replace(draft.plan, declarations=declarations)
+    draft.amend_supplement(
+        items=tuple(each for each in timeline.supplement.items if each.ucr not in ucrs),
+        stowage=tuple((box, ucr, mass_g) for box, ucr, mass_g in timeline.supplement.stowage if ucr not in ucrs),
+    )
+
+
+def keep_other_shares(draft: MovementDraft, before_g: Mapping[str, int]) -> None:
+    """Give the declarations that stay the masses that they had, and divide only the rest between the new ones."""
+    masses_g = {lot.ucr: before_g[lot.ucr] for lot in draft.aboard() if lot.ucr in before_g}
+    weights = {lot.ucr: lot.mass_g or 1 for lot in draft.aboard() if lot.ucr not in before_g}
+    rest_g = sum(before_g.values()) - sum(masses_g.values())
+    masses_g.update(zip(weights, apportion(rest_g, list(weights.values())), strict=True))
+    draft.timeline.lots = tuple(lot._replace(mass_g=masses_g.get(lot.ucr, lot.mass_g)) for lot in draft.timeline.lots)
+
+
+def _known_declarations(draft: MovementDraft) -> set[str]:
+    return {each[0] for each in (*draft.plan.declarations, *draft.extension.parted)}
+
+
+def forget_dropped_lots(draft: MovementDraft) -> None:
+    known = _known_declarations(draft)
+    draft.timeline.lots = tuple(lot for lot in draft.timeline.lots if lot.ucr in known)

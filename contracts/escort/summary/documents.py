@@ -1,0 +1,148 @@
+"""Judges a truck by its official documents, as `later_events` describes. `api/verify/documents.js` does the same."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+
+from comity._contracts.declaration.import_coverage import is_far_beyond
+from comity._contracts.escort.record import Movement
+from comity._contracts.escort.summary.remark import Remark
+from comity._contracts.escort.summary.remarks import document_row_keys, not_shown, of_dropped_notes
+from comity._contracts.escort.summary.table import classified
+from comity._contracts.kernel.notes import Note, notes_of
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.official_documents import kinds
+from comity._contracts.official_documents.indexes import presented_for_movement
+from comity._contracts.official_documents.record import (
+    AWAITING_RECOGNITION,
+    EXPIRED,
+    IN_FORCE,
+    NONE,
+    RECOGNISED,
+    REFUSED,
+    REPLACED,
+    SUSPENDED,
+    VALID,
+    WITHDRAWN,
+    OfficialDocument,
+    load_document,
+    with_replacements,
+)
+from comity._contracts.official_documents.standing import _CHANGES_KEPT
+from comity._contracts.official_documents.write_offs import movement_documents
+
+APPROVALS = (kinds.PRODUCER, kinds.DECLARANT, kinds.CARRIER)
+_ENDS = (EXPIRED, REPLACED)
+
+
+def of_documents(record: Movement, states: Mapping[str, bytes | None], crossed_ms: int | None) -> Iterator[Remark]:
+    """Yield the remarks on the documents that a movement used, and on inspections that no finding has taken up."""
+    mrn = record.plan.mrn
+    working = WorkingSet(states)
+    if not all(key in states for key in document_row_keys(mrn)):
+        yield from not_shown("documents")
+    for use in movement_documents(working, mrn):
+        yield from _of_use(with_replacements(working, use.document, crossed_ms), record, crossed_ms)
+    taken_up = {each.subject for each in record.timeline.findings} if record.timeline else set()
+    for name in presented_for_movement(working, mrn):
+        document = load_document(working, name)
+        if document is None:
+            yield from not_shown("document", name)
+        elif name not in taken_up and document.state not in (WITHDRAWN, REPLACED):
+            yield from of_inspection(document)
+
+
+def _of_use(chain: Mapping[str, OfficialDocument | None], record: Movement, crossed_ms: int | None) -> Iterator[Remark]:
+    """Judge a document from its newest replacement back. The issuer alone cannot end a decision by replacing it."""
+    is_superseded = False
+    for name, document in reversed(list(chain.items())):
+        if document is None:
+            yield from not_shown("document", name)
+            return
+        yield from of_used_document(document, crossed_ms, is_superseded=is_superseded)
+        was_recognised = document.recognition not in (NONE, REFUSED) or document.recognised_until_ms > 0
+        is_for_this_truck = document.ucr in ("", *record.came_with()) and document.mrn in ("", record.plan.mrn)
+        is_superseded = is_superseded or (was_recognised and is_for_this_truck)
+
+
+def of_used_document(
+    document: OfficialDocument, crossed_ms: int | None = None, *, is_superseded: bool = False
+) -> Iterator[Remark]:
+    """Yield the remarks on one document. Without a crossing, every decision against it counts."""
+    decisions = [] if is_superseded else list(_of_decisions(document))
+    if decisions and crossed_ms is not None and document.applies_to in APPROVALS:
+        decisions = _as_of_crossing(document, decisions, crossed_ms)
+    yield from decisions
+    yield from _of_notes(document)
+    if not document.replaced_by:
+        yield from of_overdraft(document)
+
+
+def _issuers_state(document: OfficialDocument) -> str:
+    """Return the issuer's last decision. An expiry or a replacement overwrites it, so only the history has it then."""
+    if document.state not in _ENDS:
+        return document.state
+    last = next((standing for _, standing in reversed(document.history) if standing not in _ENDS), VALID)
+    return last if last in (SUSPENDED, WITHDRAWN) else VALID
+
+
+def _of_decisions(document: OfficialDocument) -> Iterator[Remark]:
+    state = _issuers_state(document)
+    if state != VALID:
+        resolved = state == SUSPENDED and _is_cleared_after_expiry(document, document.authority)
+        yield from classified("document", state, document.subject, resolved=resolved)
+    if document.recognition not in (NONE, RECOGNISED):
+        resolved = document.recognition == SUSPENDED and _is_cleared_after_expiry(document, document.partner)
+        yield from classified("document", f"recognition_{document.recognition}", document.subject, resolved=resolved)
+
+
+def _is_clearance(note: Note, authority: str) -> bool:
+    return note.result == "satisfactory" and note.authority == authority and not note.status
+
+
+def _is_cleared_after_expiry(document: OfficialDocument, authority: str) -> bool:
+    """An expired document cannot be resumed. An earlier note does not count, or mere waiting would end a suspension."""
+    later = (each for each in notes_of(document.notes) if each.recorded_ms >= document.valid_until_ms)
+    return any(_is_clearance(each, authority) for each in later)
+
+
+def _as_of_crossing(document: OfficialDocument, decisions: list[Remark], crossed_ms: int) -> list[Remark]:
+    """Return the decisions against an approval as notices, if it had not been stopped when the truck crossed."""
+    earlier = [standing for changed_ms, standing in document.history if changed_ms <= crossed_ms]
+    if not earlier and len(document.history) >= _CHANGES_KEPT:
+        return not_shown("approval", document.subject)
+    if earlier and earlier[-1] not in (IN_FORCE, AWAITING_RECOGNITION):
+        return decisions
+    standing = (each for each in decisions if not each.resolved)
+    return [notice for each in standing for notice in classified("later_approval", each.value, document.subject)]
+
+
+def _of_notes(document: OfficialDocument) -> Iterator[Remark]:
+    notes = notes_of(document.notes)
+    is_approval = document.applies_to in APPROVALS
+    findings = classified("approval_note" if is_approval else "note", "findings", document.subject)
+    for position, note in enumerate(notes):
+        if note.result == "findings":
+            resolved = any(_is_clearance(later, note.authority) for later in notes[position + 1 :])
+            yield from (replace(each, resolved=resolved) for each in findings)
+    if not is_approval:
+        yield from of_dropped_notes(notes, document.subject)
+
+
+def of_overdraft(document: OfficialDocument) -> list[Remark]:
+    used, limit = document.used, document.quantity
+    if limit is None or not (is_far_beyond(used, limit) if document.unit == kinds.MASS else used > limit):
+        return []
+    amounts = (limit, used) if document.unit == kinds.MASS else (str(limit), str(used))
+    return classified("use", "overdrawn", document.subject, expected=amounts[0], seen=amounts[1])
+
+
+def of_inspection(document: OfficialDocument) -> list[Remark]:
+    inspection = document.details().get("inspection")
+    if not inspection:
+        return []
+    found = classified("inspection", inspection["result"], document.subject)
+    for each in inspection.get("findings", ()):
+        found += classified("inspection_finding", each["code"], document.subject)
+    return found

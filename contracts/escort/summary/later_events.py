@@ -1,0 +1,87 @@
+"""Judges a truck by the records that it shares with others, which go on changing after it has crossed.
+
+`judge_later_events` is the entrance. It needs no activation, so it also applies to earlier files.
+`api/verify/later_events.js` does the same.
+
+## Later events
+
+Trucks share declarations and documents. What happens to those after a crossing has this effect on its verdict:
+
+| event | is the truck in order? |
+| --- | --- |
+| A document expires. | no change, for better or worse |
+| A document for its goods is suspended, withdrawn or refused, or gets a note with `findings`. | no |
+| The same happens to the approval of a producer, declarant or carrier. | a notice |
+| The declaration's recognition is suspended. | a notice in a lot, and otherwise no |
+| That recognition is withdrawn, or a later version is refused. | no, until a version is recognised |
+| A version declares less than has left. | no, until it is corrected |
+| The declaration gets a note with `findings`. | no, so note one truck's results on its movement |
+
+A later `satisfactory` note on a document resolves the same authority's findings. Once the document has expired, it also
+resolves that authority's suspension, but never a withdrawal. The decisions on a replaced document count until a
+replacement for the same goods is recognised. A record whose notes are full gives `not_shown`, and so does a stopped
+approval whose history no longer reaches back to the crossing.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
+
+from comity._contracts.declaration.import_coverage import is_lot, shipped_g
+from comity._contracts.declaration.record import CLEARED, INVALIDATED, SUSPENDED, Declaration
+from comity._contracts.escort.account import Entry
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import Movement
+from comity._contracts.escort.summary import remarks
+from comity._contracts.escort.summary.documents import of_documents
+from comity._contracts.escort.summary.imports import of_imports
+from comity._contracts.escort.summary.remark import Remark
+from comity._contracts.escort.summary.table import classified
+from comity._contracts.kernel.notes import Note
+
+# `declaration.v3.crossings.noting_excess` stores this text, and released contracts never change it.
+EXCESS_NOTE = re.compile(r"version ([0-9]+) declares [0-9]+ g less than has left or is under way")
+
+
+def judge_later_events(
+    record: Movement,
+    account: list[Entry],
+    crossed_ms: int | None,
+    declarations: Iterable[Declaration],
+    documents: Mapping[str, bytes | None] | None,
+) -> Iterator[Remark]:
+    """Yield what a movement's declarations, their imports and its documents now hold against it."""
+    for declaration in declarations:
+        yield from of_declaration(declaration, record.plan.mrn, crossed_ms)
+        yield from remarks.of_excess(account, declaration)
+        yield from remarks.of_suspension(timeline_of(record), declaration)
+    if documents is not None:
+        yield from of_documents(record, documents, crossed_ms)
+
+
+def of_declaration(record: Declaration, mrn: str | None = None, crossed_ms: int | None = None) -> Iterator[Remark]:
+    """Yield the remarks on a declaration for one truck, or for all its goods if `mrn` is None."""
+    yield from classified("declaration", record.status, record.ucr)
+    recognition = record.recognition
+    is_later = crossed_ms is not None and recognition.since_ms > crossed_ms
+    is_for_the_rest = recognition.state == SUSPENDED and is_later and is_lot(record)
+    yield from classified("later_recognition" if is_for_the_rest else "recognition", recognition.state, record.ucr)
+    # A clearance overtakes the request, because nothing can answer it any more.
+    if record.invalidation_reason and record.status not in (INVALIDATED, CLEARED):
+        yield from classified("request", "invalidation", record.ucr)
+    if record.amendment is not None:
+        yield from classified("request", "amendment", record.ucr)
+    yield from of_imports(record, mrn)
+    for note in record.notes:
+        yield from (replace(each, resolved=_is_outdated(record, note)) for each in remarks.of_note(note, record.ucr))
+    yield from remarks.of_dropped_notes(record.notes, record.ucr)
+
+
+def _is_outdated(record: Declaration, note: Note) -> bool:
+    """Return whether a note is the contract's own, on an excess that has ended. Each version gets its own note."""
+    found = EXCESS_NOTE.fullmatch(note.text)
+    if found is None or note.status:
+        return False
+    return int(found[1]) < record.version or shipped_g(record) <= record.content.gross_mass_g
