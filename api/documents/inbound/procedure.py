@@ -104,6 +104,9 @@ def plan(group: Group, recorded: Mapping[str, Any] | None, *, amend: bool = Fals
 
 def plan_event(event: str, payload: Mapping[str, Any], recorded: Mapping[str, Any] | None) -> list[Step]:
     """Return the steps for an event that an officer enters by hand. A number that is new is declared first."""
+    if event == "assign_import":  # the ledger knows whether it changes anything
+        detail = f"it concerns {', '.join(payload['movements']) or 'no truck'}"
+        return [Step("", Result.TO_RECORD, detail, event, payload)]
     state = recorded["state"] if recorded else ""
     target = next(each for name, each in reversed(_EFFECTS.values()) if name == event)
     if payload.get("guarantee"):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, TypeVar
@@ -10,6 +11,8 @@ from typing import Any, TypeVar
 import click
 
 from comity._api.documents.inbound.figures import has_values
+from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
+from comity._contracts.kernel.identify import normalise_identifier
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.connection import _signing_as, gateway_option, open_client
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
@@ -128,7 +131,9 @@ def _by_hand(
     ucr: str | None,
     as_json: bool,
 ) -> None:
-    payload = {"number": typed_number(number)} | {name: value for name, value in fields.items() if value}
+    payload = {"number": typed_number(number)} | {
+        name: value for name, value in fields.items() if value not in (None, False, "")
+    }
     ucr = typed_ucr(ucr)
     with open_client(gateway, signer, key) as client:
         recorder = Recorder(client, private_key(key), signer, quiet=as_json)
@@ -184,3 +189,31 @@ def clear(**arguments: Any) -> None:
 def cancel(reason: str, **arguments: Any) -> None:
     """Cancel the import declaration NUMBER: withdrawn, refused, or recorded by mistake."""
     _by_hand("cancel_import", {"reason": reason}, **arguments)
+
+
+@inbound.command()
+@click.argument("number")
+@click.argument("mrns", nargs=-1, metavar="[MRN]...")
+@click.option("--none", "is_none", is_flag=True, help="It is cancelled, and no truck's goods stay refused.")
+@click.option("--cancellation", metavar="ID", help="The statement that cancelled it, if its number was used again.")
+@_signing_options
+@dry_run_option
+def assign(mrns: tuple[str, ...], is_none: bool, cancellation: str | None, **arguments: Any) -> None:
+    """Name all the trucks that had the goods of the import declaration NUMBER.
+
+    Its control or cancellation then counts against these trucks alone. This replaces any earlier list.
+    `comity find UCR` lists the export's trucks. It needs `declaration` 5.
+    """
+    if bool(mrns) == is_none:
+        raise click.UsageError("give either the MRN of each truck, or --none")
+    if cancellation is not None and not re.fullmatch("[0-9a-fA-F]{64}", cancellation):
+        raise click.UsageError("--cancellation: expected a statement's id, which has 64 hexadecimal digits")
+    try:
+        movements = sorted({normalise_identifier(parse_mrn, each) for each in mrns})
+    except IdentifierError as error:
+        stop(str(error), EXIT_USAGE)
+    _by_hand(
+        "assign_import",
+        {"movements": movements, "cancellation": cancellation and bytes.fromhex(cancellation)},
+        **arguments,
+    )

@@ -168,6 +168,8 @@ class Recorder:
         """Record one event that an officer enters by hand."""
         number = payload["number"]
         try:
+            if event == "assign_import" and not ucr:
+                self._require_one_export(number)
             export = self._export(number, ucr)
         except _UnknownExportError as error:
             self._run([Step("", Result.UNKNOWN_DECLARATION, str(error))], number, None)
@@ -178,17 +180,24 @@ class Recorder:
         view: _View = self._client.declaration(ucr)["record"]
         return view
 
+    def _exports_naming(self, number: str) -> Iterable[_View]:
+        found = self._client.find(number, kind="number")
+        return map(self._view, dict.fromkeys(each["subject"] for each in found if each["contract"] == "declaration"))
+
+    def _require_one_export(self, number: str) -> None:
+        """A cancelled import's number can go to another export, and either of the two may need its trucks named."""
+        ucrs = [export["ucr"] for export in self._exports_naming(number) if _import_of(export, number)]
+        if len(ucrs) > 1:
+            raise _UnknownExportError(f"{number} is recorded for {' and '.join(ucrs)}: name its export with --ucr")
+
     def _export(self, number: str, ucr: str) -> _View:
         if ucr:
             try:
                 return self._view(ucr)
             except NotFound as error:
                 raise _UnknownExportError(f"{self._signer} sees no declaration with the UCR {ucr}") from error
-        found = (
-            each["subject"] for each in self._client.find(number, kind="number") if each["contract"] == "declaration"
-        )
         cancelled = None
-        for export in map(self._view, found):
+        for export in self._exports_naming(number):
             recorded = _import_of(export, number)
             if recorded is not None and recorded["state"] != CANCELLED:
                 return export

@@ -6,9 +6,10 @@ import { exampleNumber, useFormats } from "../../core/formats.js";
 import { get, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
-import { Button, html, Notice, SelectField, TextField, useCheck } from "../../ui/index.js";
+import { Button, html, Notice, SelectField, stateName, TextField, useCheck } from "../../ui/index.js";
 import { useLayoutEffect, useState } from "../../vendor/hooks.js";
 import { SchemaField } from "../records/schema-fields.js";
+import { ASSIGNMENT } from "./assignment.js";
 import { loadChanges } from "./changes.js";
 
 /** @import { Declaration } from "../../records.js" */
@@ -73,7 +74,7 @@ const openImports = (/** @type {Declaration} */ record) => record.imports.filter
 
 const ImportNumber = ({ form, record }) =>
   html`<${SelectField} form=${form} name="number" label=${t("declaration.import")}
-    options=${openImports(record).map(({ number }) => ({ value: number, label: number }))} />`;
+    options=${openImports(record).map(({ number, state }) => ({ value: number, label: `${number} · ${stateName("import", state)}` }))} />`;
 
 const aboutImport = (fields = {}) => ({
   // Most exports have one import declaration.
@@ -135,4 +136,5 @@ export const FORMS = {
   release_import: aboutImport({ guarantee: {}, note: {} }),
   clear_import: aboutImport({ note: {} }),
   cancel_import: aboutImport(),
+  assign_import: ASSIGNMENT,
 };

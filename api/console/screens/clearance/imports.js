@@ -2,7 +2,8 @@
 
 import { mass, money } from "../../core/format.js";
 import { t, word } from "../../core/i18n.js";
-import { Badge, Card, EntryLink, html, quantityText, Status, Table, Time } from "../../ui/index.js";
+import { Badge, Card, EntryLink, html, quantityText, RecordLink, Status, Table, Time } from "../../ui/index.js";
+import { allImports } from "./assignment.js";
 
 const MAX_CODES_SHOWN = 5;
 
@@ -39,7 +40,15 @@ function Differences({ differences }) {
   `;
 }
 
-export function Imports({ record: { imports = [], differences = [] } }) {
+function Trucks({ movements }) {
+  if (!movements) return "—";
+  if (!movements.length) return t("assignment.none");
+  return movements.map((mrn) => html`<div><${RecordLink} contract="escort" subject=${mrn} /></div>`);
+}
+
+export function Imports({ record }) {
+  const { differences = [] } = record;
+  const imports = allImports(record);
   if (!imports.length) return null;
   const columns = [
     { title: t("declaration.number"), value: ({ number }) => number },
@@ -49,6 +58,7 @@ export function Imports({ record: { imports = [], differences = [] } }) {
       cell: ({ since }) => html`<${EntryLink} id=${since.statement}><${Time} ms=${since.time_ms} /><//>`,
     },
     { title: t("declaration.goods"), cell: ({ figures }) => html`<${Figures} figures=${figures} />` },
+    { title: t("field.movements"), cell: ({ movements }) => html`<${Trucks} movements=${movements} />` },
   ];
   return html`
     <${Card} id="imports" flush title=${t("imports")} count=${imports.length}>

@@ -173,6 +173,8 @@ function headline(view) {
   const { state, reason, reason_code: code } = record.recognition;
   if (event.includes("amendment")) return t("amendment.title");
   if (event.includes("invalidat")) return t("declaration.withdrawal_asked");
+  if (event === "assign_import") return t("assignment.question");
+  if (event.startsWith("release_import")) return pair(t("declaration.import"), stateName("import", "under_control"));
   if (event === "control_result")
     return pair(stateName("declaration", record.status), valueName("control", record.control));
   if (event === "clear" && hasGoodsLeft(record))
