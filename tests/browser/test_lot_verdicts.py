@@ -1,0 +1,116 @@
+"""The command, the browser's verifier, the audit and the tables give each truck of a lot the same verdict."""
+
+import json
+from collections import Counter
+from types import SimpleNamespace
+
+import pytest
+
+from comity._contracts.audit.movement_review import MovementReviewer
+from tests.browser import modules_support
+from tests.browser.cases import Case
+from tests.browser.modules_support import assert_same_answers, run
+from tests.commands import run_command
+from tests.contracts.crossings import POLICY, RealLedger
+from tests.contracts.lots.checks import play, verdict
+from tests.contracts.lots.lot_support import Lot
+from tests.contracts.lots.readers_support import readers_of
+from tests.contracts.lots.stories import STORIES
+from tests.contracts.lots.year import Year
+from tests.figures.ledger_support import ChainedBorder
+from tests.releases import RELEASES, Checkout
+
+VERIFY = """
+import json, pathlib
+from comity.verify import Context, verify_file
+def answer(path):
+    try:
+        return verify_file(path.read_bytes(), "", Context(pathlib.Path("policy").read_bytes(), 0)).assessment.in_order
+    except TypeError:
+        return "fails"
+pathlib.Path("answers").write_text(json.dumps([answer(each) for each in sorted(pathlib.Path().glob("*.crossing"))]))
+"""
+
+
+@pytest.fixture
+def readers(tmp_path):
+    with readers_of(ChainedBorder(9, phytosanitary="10"), tmp_path) as found:
+        yield found
+
+
+class Comparison:
+    def __init__(self, readers):
+        self.readers = readers
+        self.cases = []
+        self.verdicts = {}
+        self.records = {}
+
+    def after_event(self, trucks):
+        readers = self.readers
+        readers.catch_up()
+        expected = {mrn: verdict(readers.post, mrn) for mrn in trucks}
+        cases = [Case(mrn, readers.certificate(mrn)) for mrn in trucks]
+        assert {case.name: case.expected().assessment.in_order for case in cases} == expected
+        assert readers.tabled_verdicts() == expected
+        adverse = {mrn for mrn in trucks if expected[mrn] == "no"}
+        assert {mrn for mrn in adverse if self.verdicts.get(mrn) != "no"} <= self.listed_by_audit() <= adverse
+        self.cases += cases
+        self.verdicts = expected
+
+    def listed_by_audit(self):
+        """Return the trucks that the audit of the period since the last event lists."""
+        records = dict(self.readers.post.state.records)
+        reviewer = MovementReviewer()
+        reviewer.in_period(self.records, [key for key in records if records[key] != self.records.get(key)])
+        self.records = records
+        state = SimpleNamespace(get=records.get, records=lambda: ((key.encode(), raw) for key, raw in records.items()))
+        return {each.mrn for each in reviewer.of_period(state).worst}
+
+    def finish(self, node, folder):
+        assert_same_answers(self.cases, run(node, self.cases, folder))
+        (folder / "policy").write_bytes(POLICY)
+        post = self.readers.post
+        RealLedger.export_for_audit(SimpleNamespace(chain=post.chain, time_ms=post.now_ms), folder / "audited")
+        audit = run_command("audit", folder / "audited", "--policy", folder / "policy", "--jobs", 1, "--json")
+        assert json.loads(audit.stdout)["movements"]["verdicts"] == Counter(self.verdicts.values())
+
+
+@pytest.mark.parametrize("story", STORIES)
+def test_all_readers_agree_after_each_step_of_a_story(story, readers, node, tmp_path):
+    comparison = Comparison(readers)
+    for trucks, _ in story(readers.post):
+        comparison.after_event(trucks)
+    comparison.finish(node, tmp_path)
+
+
+@pytest.mark.parametrize("seed", [3, 4])
+def test_all_readers_agree_after_each_event_of_a_year(seed, readers, node, tmp_path):
+    comparison = Comparison(readers)
+    year = Year(readers.post, seed, has_new_versions=True)
+    assert not play(year, after_event=lambda: comparison.after_event([truck.mrn for truck in year.trucks]))
+    comparison.finish(node, tmp_path)
+
+
+def test_the_verifiers_of_0_8_0_never_call_an_assigned_refusal_in_order(readers, node, tmp_path, monkeypatch):
+    release = Checkout(RELEASES["0.8.0"], tmp_path / "release")
+    lot = Lot(post=readers.post)
+    cases = []
+
+    def keep_certificate():
+        readers.catch_up()
+        cases.append(Case(f"{len(cases)}.crossing", readers.certificate(lot.trucks[0])))
+        (release.folder / cases[-1].name).write_bytes(cases[-1].file)
+
+    lot.declare(1)
+    keep_certificate()
+    lot.do("cancel", 1)
+    lot.assign(1, 0)
+    lot.declare(2, "release")
+    keep_certificate()
+    lot.declare(1)
+    keep_certificate()
+    monkeypatch.setattr(modules_support, "HERE", release.folder / "tests/browser")
+    assert [each["assessment"]["in_order"] for each in run(node, cases, tmp_path)] == ["yes", "no", "no"]
+    (release.folder / "policy").write_bytes(POLICY)
+    release.python("-c", VERIFY)
+    assert json.loads((release.folder / "answers").read_text()) == ["yes", "fails", "fails"]

@@ -1,0 +1,188 @@
+"""The rare cases of the two tables of later events. Each story yields its trucks and their verdicts after each step."""
+
+from comity._contracts.declaration.additions import MAX_IMPORTS
+from tests.contracts import corridor as c
+from tests.contracts.escort.v4.post_support import AGRO, CN, DAY, KZ
+from tests.contracts.escort.v5.border_support import BEEF, PLANTS
+from tests.contracts.lots.lot_support import Lot
+
+REASON = {"reason": "as decided"}
+STORIES = []
+
+
+def story(function):
+    STORIES.append(function)
+    return function
+
+
+def note(post, who, document, result, **more):
+    post.do("document.note", who, document, {"kind": "certificate", "result": result, **more})
+
+
+@story
+def one_truck_is_refused_until_releases_cover_its_whole_mass(post):
+    lot = Lot(1, post=post)
+    lot.declare(1, "cancel")
+    lot.declare(2, tonnes=29.999)
+    yield lot.trucks, "no"
+    lot.do("release", 2)
+    yield lot.trucks, "no"
+    lot.declare(3, "release", tonnes=0.001)
+    yield lot.trucks, "yes"
+
+
+@story
+def only_a_later_release_without_masses_leaves_the_question_open(post):
+    lot = Lot(1, post=post)
+    lot.declare(1, "release")
+    lot.declare(2, "cancel")
+    yield lot.trucks, "no"
+    lot.declare(3, "release")
+    yield lot.trucks, "not_yet"
+    lot.assign(2)
+    yield lot.trucks, "yes"
+
+
+@story
+def cover_resolves_a_lots_cancellation_unless_it_names_a_truck(post):
+    lot = Lot(post=post)
+    lot.declare(1, "cancel")
+    lot.declare(2, "release", tonnes=30)
+    yield lot.trucks, "not_yet not_yet"
+    lot.declare(3, "release", tonnes=30)
+    yield lot.trucks, "yes yes"
+    lot.assign(1, 1)
+    yield lot.trucks, "yes no"
+
+
+@story
+def contradicting_figures_count_against_the_named_trucks_or_else_all(post):
+    lot = Lot(post=post)
+    lot.declare(1, "release", tonnes=30)
+    lot.declare(2, "release", tonnes=300, hs="720449")
+    yield lot.trucks, "no no"
+    lot.assign(2, 0)
+    yield lot.trucks, "no yes"
+
+
+@story
+def released_imports_must_not_add_up_to_more_than_the_export(post):
+    lot = Lot(1, post=post)
+    lot.declare(1, "release", tonnes=30)
+    lot.declare(2, tonnes=30)
+    yield lot.trucks, "yes"
+    lot.do("release", 2)
+    yield lot.trucks, "no"
+
+
+@story
+def a_refusal_outlasts_a_long_list_of_imports(post):
+    lot = Lot(post=post)
+    lot.declare(0, "cancel")
+    lot.assign(0, 0)
+    for serial in range(1, MAX_IMPORTS + 2):
+        lot.declare(serial)
+    yield lot.trucks, "no yes"
+
+
+@story
+def only_its_own_authority_ends_a_suspension_and_only_after_the_expiry(post):
+    document = post.certificate(30)
+    trucks = [post.trip(post.wheat(30), "discharged")]
+    post.do("document.suspend", PLANTS, document, REASON)
+    note(post, KZ, document, "satisfactory")
+    post.wait(91 * DAY)
+    note(post, CN, document, "satisfactory")
+    note(post, KZ, document, "satisfactory", pending=True)
+    yield trucks, "no"
+    note(post, KZ, document, "satisfactory")
+    yield trucks, "yes"
+    post.do("document.withdraw_recognition", CN, document, REASON)
+    note(post, CN, document, "satisfactory")
+    yield trucks, "no"
+
+
+@story
+def findings_outlast_a_replacement_and_spare_the_trucks_after_it(post):
+    forged = post.certificate(60)
+    ucr = post.wheat(60)
+    trucks = [post.trip(ucr, "discharged")]
+    post.certificate(60, "2", replaces=forged)
+    trucks.append(post.trip(ucr, "discharged"))
+    yield trucks, "yes yes"
+    post.amend_declaration(ucr, post.declaration(ucr).content.payload() | {"consignor": "Other LLP"})
+    post.recognise(ucr)
+    note(post, CN, forged, "findings")
+    yield trucks, "no yes"
+    for _ in range(64):
+        post.do("document.note", CN, forged, {"kind": "remark"})
+    yield trucks, "not_shown yes"
+
+
+@story
+def an_approval_is_judged_as_of_the_crossing_while_its_history_reaches_back(post):
+    plant = post.issue("producer", "KZ-77", KZ)
+    ucr = post.declare(60, hs=BEEF, item={"producer": {"registration": "KZ-77"}})
+    trucks = [post.trip(ucr, "discharged"), post.trip(ucr, "started")]
+    note(post, CN, plant, "findings")
+    post.do("document.suspend_recognition", CN, plant, REASON)
+    yield trucks, "yes no"
+    for _ in range(16):
+        post.do("document.resume_recognition", CN, plant, REASON)
+        post.do("document.suspend_recognition", CN, plant, REASON)
+    yield trucks, "not_shown no"
+
+
+@story
+def a_lots_suspension_concerns_the_trucks_that_have_yet_to_cross(post):
+    lot = Lot(1, 60, post)
+    trucks = [*lot.trucks, post.trip(lot.ucr, "started")]
+    post.do("declaration.suspend_recognition", CN, lot.ucr, c.decision())
+    yield trucks, "yes no"
+    post.do("declaration.withdraw_recognition", CN, lot.ucr, c.decision())
+    yield trucks, "no no"
+
+
+@story
+def a_mistyped_mass_and_an_overtaken_request_are_resolved(post):
+    lot = Lot(1, post=post)
+    post.correct(lot.ucr, 3)
+    post.correct(lot.ucr, 4)
+    yield lot.trucks, "no"
+    post.correct(lot.ucr, 30)
+    post.do("declaration.request_invalidation", AGRO, lot.ucr, REASON)
+    yield lot.trucks, "not_yet"
+    post.clear(lot.ucr)
+    yield lot.trucks, "yes"
+
+
+@story
+def a_release_under_the_same_number_frees_only_the_trucks_that_it_names(post):
+    lot = Lot(post=post)
+    lot.declare(1, "cancel")
+    lot.assign(1, 0, 1)
+    lot.declare(1, "release")
+    yield lot.trucks, "yes yes"
+    lot.assign(1, 0)
+    yield lot.trucks, "yes no"
+    lot.assign(1, 1)
+    yield lot.trucks, "no yes"
+
+
+@story
+def lowering_the_net_mass_covers_no_refusal(post):
+    lot = Lot(post=post)
+    lot.declare(1, "cancel")
+    lot.declare(2, "release", tonnes=30)
+    post.correct(lot.ucr, 60, item={"mass_g": 30_000_000})
+    yield lot.trucks, "not_yet not_yet"
+
+
+@story
+def a_replacement_for_other_goods_ends_no_withdrawal(post):
+    forged = post.certificate(90)
+    other = post.wheat(30)
+    trucks = [post.trip(post.wheat(30), "discharged")]
+    post.do("document.withdraw_recognition", CN, forged, REASON)
+    post.certificate(90, "2", replaces=forged, ucr=other)
+    yield trucks, "no"

@@ -1,0 +1,39 @@
+"""Seeded years of lots, checked against each truck's true standing."""
+
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+
+from tests.contracts.lots.checks import play_seed
+from tests.releases import RELEASES, Checkout
+
+
+def assert_true(seeds):
+    for seed in seeds:
+        for story in play_seed(seed).values():
+            pytest.fail(f"seed {seed}\n{story}")
+
+
+def test_a_few_years_hold():
+    assert_true((3, 4, 25))
+
+
+@pytest.mark.parametrize("first", range(0, 400, 100))
+def test_many_years_hold(first):
+    assert_true(range(first, first + 100))
+
+
+def test_the_model_finds_the_faults_of_release_0_8_0(tmp_path):
+    release = Checkout(RELEASES["0.8.0"], tmp_path)
+    shutil.copytree(Path(__file__).parent, tmp_path / "tests/contracts/lots")
+    release.python("-m", "tests.contracts.lots", "--seeds", 30, "--without-activation", "--json", "broken.json")
+    assert json.loads((tmp_path / "broken.json").read_text()).keys() >= {
+        "no without a fault of its own (import)",
+        "yes with refused goods",
+        "yes with bad document",
+        "another truck's news stops a routine start",
+        "no without a fault of its own (document)",
+        "a false account",
+    }
