@@ -40,7 +40,7 @@ class LaneHolds:
         status = report.content
         lifted = frozenset(status.get("lifted_holds", ()))
         others = [
-            TruckHold(hold["id"], hold["by"], hold["since_ms"] / 1000, hold["names"], hold["entry"])
+            TruckHold(hold["id"], hold["by"], hold["since_ms"] / 1000, hold["names"], hold["entry"], is_reported=True)
             for hold in status.get("other_holds", ())
         ]
         is_silent = abs(now_s - report.at_s) >= SILENT_AFTER_S
@@ -49,8 +49,9 @@ class LaneHolds:
         )
 
     def delivery_of(self, hold_ids: Collection[str]) -> HoldDelivery:
-        """Any one of a truck's holds keeps the barrier shut."""
-        if not self.kept.isdisjoint(hold_ids):
+        """Any one of a truck's holds keeps the barrier shut. A silent lane may since have dropped an earlier one."""
+        is_confirmed = self.kept.issuperset(hold_ids) if self.is_silent else not self.kept.isdisjoint(hold_ids)
+        if is_confirmed:
             return "confirmed"
         if self.lifted.issuperset(hold_ids):
             return "lifted"

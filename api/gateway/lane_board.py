@@ -72,7 +72,8 @@ class LaneBoard:
     def report(self, terminal: str, status: dict[str, Any]) -> dict[str, Any]:
         """Store a lane's state. Return its open orders, this side's holds, and the photos that it should upload."""
         key, now_s, shown = _key(terminal, status["lane"]), self._clock_s(), _photos_in(status)
-        self._notices.put(_STATES, Notice(key, terminal, now_s, status))
+        report = Notice(key, terminal, now_s, status)
+        self._notices.put(_STATES, report)
         kept = self._notices.senders(_PHOTOS, now_s)
         for name in [name for name, sender in kept.items() if sender == key and name not in shown]:
             self._notices.remove_notice(_PHOTOS, name)
@@ -90,7 +91,9 @@ class LaneBoard:
                 }
                 for hold in holds
             ],
-            "lifted": self.holds.lifted_among(sorted({*status.get("holds", ())} - {hold.id for hold in holds})),
+            "lifted": self._lifted(
+                LaneHolds.of_report(report, now_s), {*status.get("holds", ())} - {hold.id for hold in holds}
+            ),
             "orders": [{"id": each.name, **each.content} for each in orders if each.name not in status["results"]],
             "wanted_photos": wanted[: max(0, MAX_PHOTOS - len(kept))],
         }
@@ -112,14 +115,22 @@ class LaneBoard:
             rows.append({"terminal": notice.sender, **status, "age_ms": age_ms, "silent": is_silent, **withheld})
         return rows
 
+    def _lifted(self, lane: LaneHolds, hold_ids: set[str]) -> list[str]:
+        """Return those of a lane's holds that were lifted here: as this gateway's own, or as that lane reports them."""
+        ids = {hold_id: hold_id for hold_id in hold_ids}
+        ids |= {hold.lifting_id: hold.id for hold in lane.others if hold.id in hold_ids}
+        return sorted({ids[name] for name in self.holds.lifted_among(ids)})
+
     def hold_overview(self) -> HoldOverview:
         now_s = self._clock_s()
         own = self.holds.all()
         reports = sorted(self._notices.all(_STATES, now_s), key=lambda each: each.name)
         lanes = [LaneHolds.of_report(report, now_s) for report in reports]
-        reported = {hold.id: hold for lane in lanes for hold in lane.others}
-        known = {*(hold.id for hold in own), *self.holds.lifted_among(reported)}
-        return HoldOverview(own, [hold for hold in reported.values() if hold.id not in known], lanes)
+        reported = {hold.lifting_id: hold for lane in lanes for hold in lane.others}
+        lifted = self.holds.lifted_among({*reported, *(hold.id for hold in reported.values())})
+        known = {*(hold.id for hold in own), *lifted}
+        others = [hold for name, hold in reported.items() if known.isdisjoint((name, hold.id))]
+        return HoldOverview(own, others, lanes)
 
     def hold_observations(self, gateway: str) -> list[Observation]:
         return [*self.hold_overview().observations(gateway, self._clock_s())]

@@ -82,6 +82,8 @@ class SignedHolds:
             signed = [hold for hold in signed if isinstance(target, bytes) and hold.id == target.hex()]
             holds = [hold for hold in holds if any(hold.by == undone.by for undone in signed)]
         # A statement may have waited out an outage. Its signer knew nothing of the holds that were placed meanwhile.
-        known_s = max([min(statement.iat_s + 1, answer.block_time_ms / 1000), *(hold.at_s for hold in signed)])
-        unsigned = [hold for hold in holds if not hold.entry and hold.at_s <= known_s]
-        self._holds.lift([hold.id for hold in (*signed, *unsigned)], statement.iss)
+        own_times_s = [hold.at_s for hold in signed if not hold.is_reported]
+        known_s = max([min(statement.iat_s + 1, answer.block_time_ms / 1000), *own_times_s])
+        # A gateway of 0.8.0 does not date its holds.
+        unsigned = [hold for hold in holds if not hold.entry and 0 < hold.at_s <= known_s]
+        self._holds.lift([hold.lifting_id for hold in (*signed, *unsigned)], statement.iss)

@@ -9,6 +9,8 @@ when it stops. A signed `resume` leaves a hold that was placed on another trip o
 
 from __future__ import annotations
 
+import hashlib
+import json
 import math
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
@@ -35,6 +37,12 @@ class TruckHold(NamedTuple):
     at_s: float
     names: Sequence[str]
     entry: int
+    is_reported: bool = False  # another gateway's, of which only a terminal has told
+
+    @property
+    def lifting_id(self) -> str:
+        """The name under which its lifting is stored. A false report must not get the real hold with its id lifted."""
+        return hashlib.sha256(json.dumps(self).encode()).hexdigest() if self.is_reported else self.id
 
     @property
     def movement(self) -> str:

@@ -121,3 +121,32 @@ async def test_a_followers_plate_is_signed_as_unread_but_its_hold_counts(tmp_pat
     lane.ledger.do("read", KZ, mrn, {"lane": lane.who})
     assert (await opens(lane), lane.ledger.open(mrn)) == (not is_held, [])
     assert BEHIND not in [reading["vehicle"] for reading in lane.ledger.view(mrn)["readings"]]
+
+
+async def test_two_trucks_alarms_with_one_plate_are_two_tasks(lane):
+    for plate in (NEAR, PLATE):
+        await drives_in(lane, empty(lane.ledger, plate), 15)
+        lane.hear("portal", answer="alarm", plate=NEAR)
+        await after(lane, 10)
+    assert len(lane.lane.core.state.alarms) == 2
+
+
+async def test_an_alarm_that_an_officer_has_attributed_spares_the_next_truck(tmp_path):
+    lane = Gate(Ledger(), tmp_path, EXIT)
+    unread, following = (empty(lane.ledger, plate) for plate in (PLATE, BEHIND))
+    lane.lane.weighed(0)
+    lane.lane.weighed(grams(15))
+    lane.hear("portal", answer="alarm")
+    await after(lane, 10)
+    await close_alarm(lane, unread)
+    await drives_in(lane, following, 15)
+    assert (lane.ledger.open(unread), lane.ledger.open(following)) == (["reported"], [])
+
+
+async def test_a_held_tractor_does_not_pass_under_the_movement_of_its_new_trailer(tmp_path):
+    lane = Gate(Ledger(), tmp_path, EXIT)
+    mrn = trip(lane.ledger, "started")
+    lane.ledger.do("incident", KZ, empty(lane.ledger, BEHIND), {"code": "customs_hold"})
+    await drives_in(lane, mrn, plate=[BEHIND])
+    lane.ledger.do("read", KZ, mrn, {"lane": lane.who})
+    assert not await opens(lane)

@@ -7,7 +7,7 @@ the portal's place, so check those two yourself.
 
 | equipment | in the lane's file | without it |
 | --- | --- | --- |
-| a scale under the waiting truck | `weighbridge`, or a reader of `mass` | two close trucks can be taken for one |
+| a scale under the waiting truck | `weighbridge`, or `mass` without `once` | two close trucks can be taken for one |
 | a light curtain, not only a loop | a reader of `presence` | half a truck, or two trucks, can be weighed |
 | an entry signal | `zero_between_trucks = true` | a follower can get another truck's mass or answer, or lose its yes |
 | a rear camera | a reader of `trailer` | an unread truck can pass as the one behind it |
@@ -62,8 +62,9 @@ class Need(Enum):
 
 def lacking(rules: LaneRules, readers: Sequence[ReaderConfig], *, has_trigger: bool) -> list[Need]:
     systems = [reader for reader in readers if "answer" in reader.reads]
+    weighs_once = any(rule.once for reader in readers if reader.mapping for rule in reader.mapping.fields.values())
     is_met = {
-        Need.SCALE: "weighbridge" in rules.devices and rules.weighed_until_open,
+        Need.SCALE: "weighbridge" in rules.devices and rules.weighed_until_open and not weighs_once,
         Need.PRESENCE: "presence" in rules.devices,
         Need.ENTRY_SIGNAL: rules.zero_between_trucks,
         Need.REAR_CAMERA: rules.reads_trailers,

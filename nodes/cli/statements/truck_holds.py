@@ -41,7 +41,8 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: Mappin
         return False
     lanes = _await_lanes(session, mrn) if is_hold else None
     text = f"{mrn}: {'held' if is_hold else 'no longer held'} {_where(lanes)}"
-    _warn_of_open_lanes(lanes)
+    if is_hold:
+        _warn_of_open_lanes(lanes)
     if is_hold and may_sign:
         if not session.as_json:
             click.echo(text, err=True)
@@ -54,9 +55,14 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: Mappin
 
 def _await_lanes(session: Session, mrn: str) -> list[dict[str, str]] | None:
     """Return each lane's state once those that report have confirmed. A gateway of an earlier release gives None."""
+    from comity._api.client.exchange import ClientError
+
     lanes = None
     for _ in range(round(SILENT_AFTER_S / _POLL_S)):
-        lanes = (session.client._view("escort", mrn, 0).get("hold") or {}).get("lanes")
+        try:
+            lanes = (session.client._view("escort", mrn, 0).get("hold") or {}).get("lanes")
+        except ClientError:  # the hold is placed, and must still be signed
+            break
         if not any(lane["state"] == "waiting" for lane in lanes or ()):
             break
         time.sleep(_POLL_S)
@@ -70,7 +76,9 @@ def _where(lanes: list[dict[str, str]] | None) -> str:
 
 
 def _warn_of_open_lanes(lanes: list[dict[str, str]] | None) -> None:
-    if lanes == []:
+    if lanes is None:
+        click.echo("warning: the gateway has not said which lanes have the hold", err=True)
+    elif not lanes:
         click.echo("warning: no lane reports to this gateway, so none has the hold", err=True)
     for lane in lanes or ():
         if lane["state"] != "confirmed":

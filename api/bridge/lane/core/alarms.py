@@ -3,9 +3,9 @@
 ### An alarm in the queue
 
 Every alarm is one task in the officers' queue, with the plate that came with it and the movements that have got its
-finding. Repeats within five minutes are counted in it. It stays, also after a restart, until an officer closes it. A
-movement that the officer names then gets the finding too. Closing answers no finding, and frees no truck. The queue
-shows the newest eight of each lane, and the others as these are closed.
+finding. Repeats within five minutes of one visit are counted in it. It stays, also after a restart, until an officer
+closes it. A movement that the officer names then gets the finding, unless it has had it. Closing answers no finding,
+and frees no truck. The queue shows the newest eight of each lane, and the others as these are closed.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ def note(lane: LaneContext, source: str, plate: str) -> Alarm:
     """Open a task for an alarm that has just come, or count it in the one that it repeats."""
     alarms = lane.state.alarms
     front = lane.tracker.front
-    visit = "" if plate or front is None else front.name
+    visit = "" if front is None else front.name
     for alarm in alarms:
         is_same = (alarm.source, alarm.plate, alarm.visit) == (source, plate, visit)
         if is_same and not lane.has_lasted(alarm.repeated_ms, _REPEAT_S):

@@ -110,8 +110,11 @@ def choose(lane: LaneContext, known: Sequence[MovementView]) -> MovementView | H
         return halt
     if chosen is named and (lane.state.position is not State.FOLLOWING or lane.has_lasted(visit.began_ms, CLEARANCE_S)):
         lane.tracker.vouch()
-    if chosen is named:  # any other movement's plate is that of the truck behind; `_bind` keeps its own
-        visit.identity.foreign += tuple(plate for plate in visit.front_plates if plate in lane.in_use.plates)
+    if chosen is named:
+        # Another movement's plate is that of the truck behind, unless it is held and so has reason to swap its tractor.
+        # `_bind` keeps the movement's own.
+        free = {view["vehicle"] for view in known if "held" not in view["flags"]}
+        visit.identity.foreign += tuple(plate for plate in visit.front_plates if plate in free)
     return _bind(lane, visit, chosen, known)
 
 

@@ -161,7 +161,8 @@ def close_alarm(lane: LaneContext, heard_ms: int, mrn: str) -> bool:
         return False
     state.alarms.remove(alarm)
     if mrn:
-        state.notices = [notice for notice in state.notices if (notice.kind, notice.alarm_ms) != ("next", heard_ms)]
+        guesses = (("next", heard_ms), ("visit", heard_ms))
+        state.notices = [notice for notice in state.notices if (notice.kind, notice.alarm_ms) not in guesses]
         if mrn not in alarm.movements:
             add(lane, Notice("mrn", mrn, ALARM, alarm.source))
     return True

@@ -82,8 +82,7 @@ def report_to_all(lane: Lane, reporters: Sequence[StatusReporter]) -> None:
     """Have a lane ask all its gateways for holds, because an officer may have used any of them."""
 
     async def refresh_holds() -> None:
-        is_informed = any(reporter.is_current for reporter in reporters)
-        due = [each for each in reporters if not each.is_current and not (is_informed and each.error)]
+        due = [each for each in reporters if not each.is_current and not each.is_down_alone]
         results = await asyncio.gather(*(reporter.refresh_holds() for reporter in due), return_exceptions=True)
         for error in filter(None, results):
             if not (isinstance(error, ClientError) and any(reporter.is_current for reporter in reporters)):
@@ -103,6 +102,8 @@ class StatusReporter:
         self._lane, self._link, self._health, self._devices, self._log = lane, link, health, devices, say
         self._uploading: asyncio.Task[None] | None = None
         self._answered_ms = 0
+        self._reached_ms = 0  # when the first report of the present connection began
+        self._failed_ms: int | None = None  # when the last report began, if it has failed
         self._listed: Collection[str] = ()  # the ids of this gateway's holds
         self.error: Exception | None = None  # why the last regular report has failed
         self.peers: Sequence[StatusReporter] = (self,)
@@ -111,6 +112,12 @@ class StatusReporter:
     @property
     def is_current(self) -> bool:
         return not has_lasted(self._answered_ms, self._lane.clock_ms(), SILENT_AFTER_S)
+
+    @property
+    def is_down_alone(self) -> bool:
+        """Whether it has failed while another gateway answered. A failure in a common outage says nothing of now."""
+        failed_ms = self._failed_ms
+        return failed_ms is not None and any(peer.is_current and peer._reached_ms <= failed_ms for peer in self.peers)
 
     async def refresh_holds(self) -> None:
         """After a restart or an outage, the lane must not be quicker than the news of a hold."""
@@ -154,7 +161,15 @@ class StatusReporter:
 
     async def report(self, status: dict[str, Any]) -> None:
         """Raises ClientError, KeyUnavailable or OSError."""
-        answer = await with_timeout(self._link._report_lane(status))
+        began_ms = self._lane.clock_ms()
+        try:
+            answer = await with_timeout(self._link._report_lane(status))
+        except ClientError:
+            self._failed_ms = began_ms
+            raise
+        if not self.is_current or self._failed_ms is not None:
+            self._reached_ms = began_ms
+        self._failed_ms = None
         self._answered_ms = self._lane.clock_ms()
         for each in answer["orders"]:
             self._lane.order(OfficersOrder(*(each[name] for name in OfficersOrder._fields)))

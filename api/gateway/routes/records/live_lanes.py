@@ -162,7 +162,7 @@ async def set_truck_hold(mrn: MrnInPath, request: Request, gateway: GatewayDep, 
         await in_storage_thread(holds.place, secrets.token_hex(8), names, caller.id)
     else:
         placed = holds_naming((await in_storage_thread(gateway.lane_board.hold_overview)).holds, names)
-        await in_storage_thread(holds.lift, [hold.id for hold in placed], caller.id)
+        await in_storage_thread(holds.lift, [hold.lifting_id for hold in placed], caller.id)
     return json_response({"held": wanted.held}, 200, NO_STORE)
 
 
