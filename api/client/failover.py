@@ -17,7 +17,7 @@ from comity._api.client.http import AsyncClient, Client
 from comity._api.client.httpx_transport import _tls_verification
 from comity._api.client.sender.gateways import Gateways
 from comity._api.client.sender.verdicts import Verdict, classify, is_from_gateway
-from comity._api.runtime.proxies import httpx_mounts
+from comity._api.runtime.http_clients import http_client
 
 # A gateway that works gives these answers too.
 _ORDINARY_CODES = ("not_found", "not_final", "token_expired")
@@ -31,19 +31,19 @@ def client_of(urls: Sequence[str], ca: Path | None = None, **options: Any) -> As
     """Return a client that uses the first gateway that works, and returns to an earlier one once that is ready."""
     if len(urls) == 1:
         return AsyncClient(urls[0], verify=ca or True, **options)
-    clients = [httpx.AsyncClient(**_link_options(url, ca)) for url in urls]
+    clients = [http_client(httpx.AsyncClient, url, **_link_options(url, ca)) for url in urls]
     return AsyncClient("http://gateway.invalid", transport=Failover(clients), **options)
 
 
 def blocking_client_of(urls: Sequence[str], ca: Path | None = None, **options: Any) -> Client:
     if len(urls) == 1:
         return Client(urls[0], verify=ca or True, **options)
-    clients = [httpx.Client(**_link_options(url, ca)) for url in urls]
+    clients = [http_client(httpx.Client, url, **_link_options(url, ca)) for url in urls]
     return Client("http://gateway.invalid", transport=BlockingFailover(clients), **options)
 
 
 def _link_options(url: str, ca: Path | None) -> dict[str, Any]:
-    return {"base_url": url, "mounts": httpx_mounts(url), "verify": _tls_verification(ca or True, url)}
+    return {"base_url": url, "verify": _tls_verification(ca or True, url)}
 
 
 class _Preference(Gateways):

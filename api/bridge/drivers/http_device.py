@@ -37,7 +37,7 @@ from urllib.parse import urlsplit
 import httpx
 
 from comity._api.bridge.drivers.command_errors import AnswerLost, BarrierFailed, LoginRefused
-from comity._api.runtime.proxies import httpx_mounts
+from comity._api.runtime.http_clients import http_client
 from comity._api.runtime.redaction import redact
 from comity._api.runtime.settings import Matches, OneOf
 
@@ -114,10 +114,14 @@ class HttpCommand:
         auth = scheme(self.username, self.password) if self.username else None
         headers = {"Content-Type": self.content_type} if self.content_type else {}
         content, answer = None if self.method == "GET" else self.body, b""
+        try:
+            client = http_client(
+                httpx.AsyncClient, self.url, auth=auth, timeout=RESPONSE_TIMEOUT_S, event_hooks={"request": [note]}
+            )
+        except OSError as error:
+            raise httpx.ConnectError(str(error)) from error  # nothing has been sent
         async with (
-            httpx.AsyncClient(
-                auth=auth, timeout=RESPONSE_TIMEOUT_S, mounts=httpx_mounts(self.url), event_hooks={"request": [note]}
-            ) as client,
+            client,
             client.stream(self.method, self.url, content=content, headers=headers) as response,
         ):
             if self.expect and response.is_success:

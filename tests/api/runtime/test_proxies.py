@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 import socket
 import threading
 import urllib.request
 from collections.abc import Iterator
+from types import SimpleNamespace
 
 import pytest
 
+from comity._api.bridge.drivers.http_device import BarrierFailed, HttpCommand
+from comity._api.bridge.lane.shell.offers import OfferRelay, try_entry_lane
+from comity._api.client.failover import blocking_client_of, client_of
 from comity._api.client.grpc import DeviceClient
 from comity._api.client.http import AsyncClient, Client, Retry, Unreachable
 from comity._api.gateway.config import ValidatorEndpoint
@@ -17,10 +22,11 @@ from comity._api.gateway.upstream.channel import channel_to
 from comity._api.proto import validator_pb2 as wire
 from comity._api.proto import validator_pb2_grpc as service
 from comity._api.runtime.proxies import is_loopback, open_url
+from comity._nodes.setup.doctor.gateway import _check_source
 from comity._nodes.validator.transport.grpc_calls import _CHANNEL_OPTIONS
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement
-from tests.waiting import PATIENCE_S
+from tests.waiting import PATIENCE_S, until
 
 FORBIDDEN = b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
 
@@ -114,9 +120,28 @@ def test_loopback_addresses_are_recognised(address: str, here: bool) -> None:
 async def test_loopback_ignores_a_socks_proxy(running, proxied, monkeypatch, scheme):
     monkeypatch.setenv("all_proxy", os.environ["all_proxy"].replace("http", scheme))  # noqa: SIM112
     Client(running.url).close()
-    async with AsyncClient(running.url) as client:
-        assert await client.status()
+    blocking_client_of([running.url] * 2).close()
+    for count in (1, 2):
+        async with client_of([running.url] * count) as client:
+            assert await client.status()
+    await HttpCommand(f"{running.url}/healthz", "GET").send()
+    assert "it answers" in await asyncio.to_thread(try_entry_lane, f"{running.url}/healthz")
+    source = SimpleNamespace(authority="kz-kgd", url=running.url, ca_certificate=None)
+    assert "connected to" in str(await _check_source(source))
     assert proxied == []
+
+
+async def test_a_lane_names_an_unusable_proxy_and_keeps_running(running, proxied, monkeypatch, tmp_path):
+    monkeypatch.setenv("http_proxy", os.environ["http_proxy"].replace("http", "socks"))
+    monkeypatch.setattr("comity._api.runtime.http_clients.is_loopback", lambda _: False)
+    with pytest.raises(BarrierFailed, match=r"cannot be reached.*http_proxy"):
+        await HttpCommand(running.url, answers=False).send()
+    assert "http_proxy" in await asyncio.to_thread(try_entry_lane, running.url)
+    lines = []
+    relay = asyncio.create_task(OfferRelay(tmp_path, [running.url], lines.append).run())
+    await until(lambda: lines or relay.done())
+    assert relay.cancel()
+    assert "http_proxy" in lines[0]
 
 
 def test_an_unusable_proxy_is_named_only_where_it_applies(proxied, monkeypatch):

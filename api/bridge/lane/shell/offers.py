@@ -19,7 +19,7 @@ from starlette.routing import Route
 from comity._api.bridge.alerts import RESPONSE_TIMEOUT_S
 from comity._api.bridge.lane.devices.listeners import BodyReader
 from comity._api.bridge.report import Unreadable
-from comity._api.runtime.proxies import httpx_mounts
+from comity._api.runtime.http_clients import http_client
 from comity._api.runtime.redaction import redact
 from comity._contracts.proofs.crossing_pass import MAX_PASS_BYTES
 from comity._contracts.proofs.pass_code import encode_pass_code
@@ -60,7 +60,13 @@ class OfferRelay:
 
     async def _deliver(self, url: str) -> None:
         unsent, reported = self._unsent[url], ""
-        async with httpx.AsyncClient(timeout=RESPONSE_TIMEOUT_S, mounts=httpx_mounts(url)) as client:
+        try:
+            client = http_client(httpx.AsyncClient, url, timeout=RESPONSE_TIMEOUT_S)
+        except (OSError, httpx.InvalidURL) as error:
+            self._log(redact(f"{url} will get no offers: {error}"))
+            await asyncio.Event().wait()  # the lane must keep working, and only a restart changes its settings
+            return
+        async with client:
             while True:
                 if not unsent:
                     await asyncio.sleep(_RETRY_S / 10)
@@ -85,12 +91,12 @@ def try_entry_lane(url: str) -> str:
     """Return why `url` would not take offers, or "". A POST to a wrong address could open a barrier."""
 
     async def get() -> httpx.Response:
-        async with httpx.AsyncClient(timeout=RESPONSE_TIMEOUT_S, mounts=httpx_mounts(url)) as client:
+        async with http_client(httpx.AsyncClient, url, timeout=RESPONSE_TIMEOUT_S) as client:
             return await client.get(url)
 
     try:
         response = asyncio.run(get())
-    except (httpx.HTTPError, httpx.InvalidURL) as error:
+    except (httpx.HTTPError, httpx.InvalidURL, OSError) as error:
         return redact(str(error) or type(error).__name__)
     return "" if response.text == _GREETING else "it answers, but is not the `offers_listen` of an entry lane"
 
