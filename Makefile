@@ -63,6 +63,7 @@ typescript: web-tools
 # Regenerate the screenshot of the console.
 picture: setup
 	$(BIN)/python -m tests.browser.picture
+	$(BIN)/python -m tests.browser.report_picture
 
 # make demo DEMO="--trucks 12 --out out"
 demo: $(call installed_for,$(DEMO))
