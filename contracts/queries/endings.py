@@ -42,6 +42,13 @@ def endings_of(record: Movement) -> dict[bytes, str]:
     return endings
 
 
+def ending_at(record: Movement, time_ms: int, state: str) -> bytes | None:
+    """Return the id of the statement that ended a trip in this state and at this block time, if its timeline has it."""
+    steps = record.timeline.steps if record.timeline else ()
+    of_block = {each.statement for each in steps if each.recorded_ms == time_ms}
+    return next((each for each, ended in endings_of(record).items() if each in of_block and ended == state), None)
+
+
 def possibly_ended(statement: Statement, state: str | None) -> list[str]:
     """Return the movements that a statement may have ended, by MRN. `state` is its subject's afterwards, if known."""
     if not statement.kind.startswith("escort.") or statement.kind == "escort.position":

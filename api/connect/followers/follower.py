@@ -69,13 +69,13 @@ class Batch:
         elif event.kind in CAUSES and (left := self.get(key)):
             self.changes[key] = b" ".join(each for each in left.split() if each != event.kind.encode()) or None
 
-    def add(self, event: RecordEvent) -> None:
+    def add(self, event: RecordEvent, *, derived_only: bool = False) -> None:
         self._note_causes(event)
         before = self.summary(event.key)
         events, after = with_derived_events(event, before)
         if after != before:
             self.changes[_SUMMARY + event.key] = json.dumps(after).encode()
-        for each in events:
+        for each in events[1:] if derived_only else events:
             last = self.events[-1] if self.events else None
             shares_index = last is not None and last.index == each.index
             self.events.append(replace(each, ordinal=last.ordinal + 1) if last and shares_index else each)

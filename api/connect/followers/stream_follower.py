@@ -7,20 +7,22 @@ by looking at the record once it is due, so one whose effect was undone before t
 
 from __future__ import annotations
 
+import heapq
 import time
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from comity._api.client.errors import NotFound
-from comity._api.client.responses import Event
-from comity._api.connect.followers.events import DEADLINE, RecordEvent
+from comity._api.client.errors import NotFound, ProblemError
+from comity._api.client.responses import Event, StreamedEnding, member
+from comity._api.connect.followers.events import AFFECTED, DEADLINE, RecordEvent
 from comity._api.connect.followers.follower import NOTE, Batch, EventSink
 from comity._api.connect.ledger import PROVABLE, Ledger
 from comity._api.connect.store import Store
 from comity._contracts.catalogue import contract_of, read_record
 from comity._contracts.execute import main_state
 from comity._contracts.kernel import machine
+from comity._contracts.queries.endings import ending_at
 from comity._ledger.errors import Untrue
 from comity._ledger.state.status_proof import StatusProof
 from comity._ledger.tlog.checkpoint import Checkpoint
@@ -45,7 +47,11 @@ class StreamFollower:
         # Statements from before such a proof must be delivered before the deadline that it shows.
         end = max([end, *(proof.checkpoint.size for proof in due.values() if proof is not None and until is None)])
         batch, proofs = Batch(self._store, self._participant), dict[str, StatusProof | None]()
-        for event in self._ledger.client.events(first=position, until=end) if position < end else ():
+        for event in self._events(position, end) if position < end else ():
+            if isinstance(event, StreamedEnding):
+                self._add_ending(batch, event, proofs)
+                due.pop(f"escort/{event.mrn}", None)
+                continue  # its entry may have ended further trips, so the position must not pass it yet
             self._add(batch, event, proofs)
             due.pop(batch.events[-1].key, None)
             if len(batch.events) >= _BATCH_EVENTS:
@@ -57,6 +63,51 @@ class StreamFollower:
         if position < end or batch.changes:
             batch.commit(self._sink, position=max(position, end))
             yield max(position, end)
+
+    def _events(self, first: int, until: int) -> Iterator[Event | StreamedEnding]:
+        """Yield statements and endings by entry. A ruling on a list is hidden, so only its endings show it."""
+        client = self._ledger.client
+        try:
+            endings = {(each.index, each.mrn): each for each in client._endings(first, "", until)}
+        except ProblemError as error:
+            if error.code != "bad_request":
+                raise
+            endings = {}  # a gateway from before release 0.9.0
+        statements: Iterator[Event | StreamedEnding] = client.events(first=first, until=until)
+        yield from heapq.merge(statements, endings.values(), key=lambda each: each.index)
+
+    def _add_ending(self, batch: Batch, ending: StreamedEnding, proofs: dict[str, StatusProof | None]) -> None:
+        """Add what follows from an ending that no statement has shown, if the proven record has it."""
+        key = f"escort/{ending.mrn}"
+        state = member(ending.document, "state", str)
+        if state == batch.summary(key).state:
+            return
+        proof = self._record_after(key, ending.index, proofs)
+        if proof is None or proof.value is None:
+            return
+        time_ms = member(ending.document, "block_time_ms", int)
+        cause = ending_at(_remember(batch, key, proof.value), time_ms, state)
+        if cause is not None:
+            event = RecordEvent(
+                f"escort.{AFFECTED}",
+                ending.mrn,
+                cause.hex(),
+                ending.index,
+                time_ms,
+                state=state,
+                states=_main_states("escort", state),
+                record=proof.value,
+                record_size=proof.checkpoint.size,
+            )
+            batch.add(event, derived_only=True)
+
+    def _record_after(self, key: str, index: int, proofs: dict[str, StatusProof | None]) -> StatusProof | None:
+        proof = proofs.get(key)
+        if proof is None or proof.checkpoint.size <= index:
+            proof = proofs[key] = self._record(key)
+        if proof is not None and proof.value is not None and proof.checkpoint.size <= index:
+            raise Untrue("stale_record", f"the gateway's proof of {key} is older than entry {index}")
+        return proof
 
     def _due_records(self) -> list[str]:
         notes = self._store.rows("SELECT key, value FROM state WHERE key > ?1 AND key < ?1 || '~'", _DUE)
@@ -84,20 +135,21 @@ class StreamFollower:
             state=streamed.state,
             states=dict(streamed.states),
         )
-        proof = proofs.get(event.key)
-        if proof is None or proof.checkpoint.size <= event.index:
-            proof = proofs[event.key] = self._record(event.key)
+        proof = self._record_after(event.key, event.index, proofs)
         if "content" in statement.payload and event.version is not None:
             version = event.version + (statement.kind == "declaration.request_amendment")
             batch.changes[f"{_CONTENT}{version}/{event.subject}"] = statement.raw
         if proof is not None and proof.value is not None:
-            if proof.checkpoint.size <= event.index:
-                raise Untrue("stale_record", f"the gateway's proof of {event.key} is older than entry {event.index}")
             record = _remember(batch, event.key, proof.value)
             event = replace(event, record=proof.value, record_size=proof.checkpoint.size)
             if event.version not in (None, getattr(record, "version", None)):
                 event = replace(event, content_statement=batch.get(f"{_CONTENT}{event.version}/{event.subject}"))
         batch.add(event)
+
+
+def _main_states(name: str, state: str) -> dict[str, str]:
+    contract = contract_of(name)
+    return {} if contract is None else {contract.machines[0].name: state}
 
 
 def _remember(batch: Batch, key: str, raw: bytes) -> Any:
@@ -119,9 +171,11 @@ def _add_deadline(batch: Batch, key: str, proof: StatusProof | None) -> None:
         record = _remember(batch, key, proof.value)
         if getattr(record, "by", "") != machine.DEADLINE:
             return
-        main, size = contract.machines[0], proof.checkpoint.size
+        size = proof.checkpoint.size
         state = main_state(contract, record)
         if state != batch.summary(key).state:
             event = RecordEvent(f"{name}.{DEADLINE}", subject, str(record.since_ms), size - 1, record.since_ms)
-            batch.add(replace(event, state=state, states={main.name: state}, record=proof.value, record_size=size))
+            batch.add(
+                replace(event, state=state, states=_main_states(name, state), record=proof.value, record_size=size)
+            )
     batch.changes[_DUE + key] = None
