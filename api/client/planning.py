@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import datetime
 import secrets
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
@@ -45,14 +45,15 @@ def new_mrn(country: str) -> str:
     return make_mrn(datetime.datetime.now(datetime.UTC).year, country, secrets.token_hex(6).upper())
 
 
-def open_trip_warning(client: Client, vehicle: str) -> str:
+def open_trip_warning(client: Client, vehicle: str, queued: Sequence[str] = ()) -> str:
     """Name the trips of a vehicle that have not ended, if there are any. A failed search must not prevent a plan."""
     try:
         latest = list(islice(client.find(vehicle, kind="vehicle", page_items=_LATEST_RECORDS), _LATEST_RECORDS))
     except ClientError:
-        return ""
+        latest = []
     own = (each for each in latest if each["contract"] == "escort" and each["identifiers"]["vehicle"] == vehicle)
-    trips = ", ".join(f"{each['subject']} ({each['state']})" for each in own if not has_ended(each["state"]))
+    states = dict.fromkeys(queued, "queued") | {each["subject"]: each["state"] for each in own}
+    trips = ", ".join(f"{mrn} ({state})" for mrn, state in states.items() if not has_ended(state))
     return trips and f"{vehicle} already has an open trip: {trips}"
 
 

@@ -8,6 +8,7 @@ import math
 import os
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Any, Literal, Self, TypeVar, cast
@@ -19,6 +20,7 @@ from comity._api.client.errors import (
     NotFinal,
     NotFound,
     ProblemError,
+    RejectedStatement,
     UntrueAnswer,
 )
 from comity._api.client.exchange import Paginator, Retry
@@ -264,18 +266,20 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
         stated = stated_arguments(arguments)
         payload = self._with_client(partial(plans.completed_plan, self.participant, stated), deadline_s)
         key = payload.get(IDEMPOTENCY_KEY)
-        queued = {each.sub for each in self.unconfirmed}
+        queued = {each.sub: each.payload for each in self.unconfirmed if each.kind == kind}
         mrn = self._with_client(partial(plans.mrn_for, self._identity, key, queued), deadline_s)
-        statement = self._sign(kind, mrn, payload)
-        if key is None:
+        statement = self._delivery.repeated_under_new_subject(self._sign(kind, mrn, payload))
+        if key is None and statement.sub == mrn:
+            vehicle = payload["vehicle"]
+            unsent = [subject for subject, plan in queued.items() if plan.get("vehicle") == vehicle]
             # While validators rebuild their index, the search must leave time for the plan.
             soon_s = self._delivery.runtime.now_s() + self._settings.timeout_s / 10
-            if warning := self._with_client(partial(open_trip_warning, vehicle=payload["vehicle"]), soon_s):
+            if warning := self._with_client(partial(open_trip_warning, vehicle=vehicle, queued=unsent), soon_s):
                 warn(f"{warning}; give an idempotency_key, so that a retry cannot plan twice")
         try:
             return self._send(statement, deadline_s, is_own=True)
         except ClientError as error:
-            error.add_note(f"The MRN is {mrn}.")
+            error.add_note(f"The MRN is {statement.sub}.")
             raise
 
     def lodge(
@@ -310,7 +314,12 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
         )
         deadline_s = self._delivery.deadline_s()
         keys = self._envelope_keys(deadline_s)
-        prepared = self._with_client(partial(lodging.prepare, consignment, self._identity, keys), deadline_s)
+        prepare = partial(lodging.prepare, consignment, self._identity, keys)
+        prepared = self._with_client(partial(prepare, queued=self.unconfirmed), deadline_s)
+        if prepared.is_queued:
+            with suppress(RejectedStatement):  # this call may be its correction
+                self._send(prepared.statement, deadline_s, is_own=True)
+            prepared = self._with_client(prepare, deadline_s)
         for warning in prepared.warnings:
             warn(warning)
         result = self._send(prepared.statement, deadline_s, is_own=prepared.is_new)

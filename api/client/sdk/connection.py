@@ -42,6 +42,7 @@ import math
 import os
 import re
 from collections.abc import AsyncIterator, Callable, Coroutine, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Any, Literal, Self, TypeVar, cast
@@ -54,6 +55,7 @@ from comity._api.client.errors import (
     NotFinal,
     NotFound,
     ProblemError,
+    RejectedStatement,
     UntrueAnswer,
 )
 from comity._api.client.exchange import Paginator, Retry
@@ -302,18 +304,20 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
         stated = stated_arguments(arguments)
         payload = await self._with_client(partial(plans.completed_plan, self.participant, stated), deadline_s)
         key = payload.get(IDEMPOTENCY_KEY)
-        queued = {each.sub for each in self.unconfirmed}
+        queued = {each.sub: each.payload for each in self.unconfirmed if each.kind == kind}
         mrn = await self._with_client(partial(plans.mrn_for, self._identity, key, queued), deadline_s)
-        statement = self._sign(kind, mrn, payload)
-        if key is None:
+        statement = self._delivery.repeated_under_new_subject(self._sign(kind, mrn, payload))
+        if key is None and statement.sub == mrn:
+            vehicle = payload["vehicle"]
+            unsent = [subject for subject, plan in queued.items() if plan.get("vehicle") == vehicle]
             # While validators rebuild their index, the search must leave time for the plan.
             soon_s = self._delivery.runtime.now_s() + self._settings.timeout_s / 10
-            if warning := await self._with_client(partial(open_trip_warning, vehicle=payload["vehicle"]), soon_s):
+            if warning := await self._with_client(partial(open_trip_warning, vehicle=vehicle, queued=unsent), soon_s):
                 warn(f"{warning}; give an idempotency_key, so that a retry cannot plan twice")
         try:
             return await self._send(statement, deadline_s, is_own=True)
         except ClientError as error:
-            error.add_note(f"The MRN is {mrn}.")
+            error.add_note(f"The MRN is {statement.sub}.")
             raise
 
     async def lodge(
@@ -348,7 +352,12 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
         )
         deadline_s = self._delivery.deadline_s()
         keys = await self._envelope_keys(deadline_s)
-        prepared = await self._with_client(partial(lodging.prepare, consignment, self._identity, keys), deadline_s)
+        prepare = partial(lodging.prepare, consignment, self._identity, keys)
+        prepared = await self._with_client(partial(prepare, queued=self.unconfirmed), deadline_s)
+        if prepared.is_queued:
+            with suppress(RejectedStatement):  # this call may be its correction
+                await self._send(prepared.statement, deadline_s, is_own=True)
+            prepared = await self._with_client(prepare, deadline_s)
         for warning in prepared.warnings:
             warn(warning)
         result = await self._send(prepared.statement, deadline_s, is_own=prepared.is_new)

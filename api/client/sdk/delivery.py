@@ -266,14 +266,22 @@ class Delivery:
         self.dispatcher.wake(None if statement.kind == POSITION and is_patient else statement.sub)
         self.dispatcher.watch()
 
-    def repeated(self, statement: Statement) -> Statement:
+    def repeated(self, statement: Statement, subject: str = "") -> Statement:
         """Return the statement of the call that this one repeats, or else this one.
 
         Programs without a folder repeat a call that got no verdict. Each call that returns still has its own event.
         """
-        earlier, at_s = self._failed.pop(statement.sub, (statement, 0.0))
+        earlier, at_s = self._failed.pop(subject or statement.sub, (statement, 0.0))
         is_same = key_of(statement) is None and (earlier.kind, earlier.payload) == (statement.kind, statement.payload)
         return earlier if is_same and self.runtime.now_s() - at_s < _REPEAT_S else statement
+
+    def repeated_under_new_subject(self, statement: Statement) -> Statement:
+        """Like `repeated`, for a call that makes a new subject each time."""
+        for earlier, _ in list(self._failed.values()):
+            is_same = (earlier.kind, earlier.payload) == (statement.kind, statement.payload)
+            if is_same and self.repeated(statement, earlier.sub) is earlier:
+                return earlier
+        return statement
 
     async def deliver(self, statement: Statement, deadline_s: float, *, is_own: bool) -> tuple[Entry, bytes]:
         """Queue a statement, wait until it is recorded, upload its files, and return it with its verified proof."""

@@ -70,9 +70,17 @@ class Prepared(NamedTuple):
     statement: Statement
     is_new: bool
     warnings: Sequence[str]
+    # The earlier call has no verdict yet. Wait for that and prepare again, because a second sealing would be refused.
+    is_queued: bool = False
 
 
-def prepare(consignment: Consignment, identity: Identity, keys: Mapping[str, bytes], client: Client) -> Prepared:
+def prepare(
+    consignment: Consignment,
+    identity: Identity,
+    keys: Mapping[str, bytes],
+    client: Client,
+    queued: Sequence[Statement] = (),
+) -> Prepared:
     network = network_of(client)
     home = client.participant(identity.participant)["record"]["authority"]
     documents = _documents("goods", consignment.goods)
@@ -87,6 +95,9 @@ def prepare(consignment: Consignment, identity: Identity, keys: Mapping[str, byt
         result = _under_lodged_ucr(client, identity, result)
     if (record := record_if_any(client, "declaration", result.subject)) is not None:
         return _repetition(client, consignment, result, record)
+    for earlier in queued:
+        if (earlier.kind, earlier.sub, earlier.iss) == (LODGE, result.subject, identity.participant):
+            return Prepared(earlier, False, (), is_queued=True)
     if not takes_files(result, network.contract_version):
         original = None
     lodgement = seal(result, keys, original=original, documents=documents)

@@ -7,7 +7,7 @@ movement plan`, on the gateway's word. A handle's plan gets none if it states it
 containers, posts, route, width and time to the border, and neither do `sign` and `queue`, which use no network.
 
 Give `connection.plan` an `idempotency_key`, such as your order number. The same participant and key always get the same
-MRN, so a retry cannot plan twice. Without a key, each call is a new trip, and warns if its vehicle has an open one.
+MRN, so a retry cannot plan twice. Without a key, a new plan warns if its vehicle has an open or queued trip.
 """
 
 from __future__ import annotations
