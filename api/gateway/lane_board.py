@@ -166,9 +166,15 @@ class LaneBoard:
                 with_plate = dict.fromkeys((*names, truck["vehicle"]))
                 self.holds.place(f"{order_id}-{number}", list(with_plate), order["by"])
         elif order["order"] == "release":
-            hold_ids = truck.get("holds")
-            if hold_ids is None:
-                hold_ids = [hold.id for hold in holds_naming(self.holds.all(), known_as)]
+            holds = self.hold_overview().holds
+            listed = truck.get("holds")
+            if listed is None:
+                listed = [hold.id for hold in holds_naming(holds, known_as)]
+            # The terminal chose those ids, so a hold on a movement is lifted only if the officer saw that truck.
+            shown = holds_naming(holds, [*known_as, truck["read"]["vehicle"]])
+            known = {hold.id for hold in holds}
+            hold_ids = [hold.lifting_id for hold in holds if hold.id in listed and (hold in shown or not hold.movement)]
+            hold_ids += [hold_id for hold_id in listed if hold_id not in known]
             self.holds.lift(hold_ids, order["by"])
 
     def _lanes_showing(self, name: str) -> list[dict[str, Any]]:

@@ -27,15 +27,21 @@ export function* ofDocuments(movement, states, crossed_ms) {
 
 // Judge a document from its newest replacement back. The issuer alone cannot end a decision by replacing it.
 function* ofUse(load, listed, { mrn, declarations }, crossed_ms) {
-  let isSuperseded = false;
+  const recognised = [];
   for (const id of withReplacements(load, listed, crossed_ms).reverse()) {
     const document = load(id);
     if (document === null) return yield* notShown("document", id);
+    const isSuperseded = recognised.some((each) => hasSameGoods(each, document));
     yield* ofUsedDocument(document, crossed_ms, isSuperseded);
     const wasRecognised = !["none", "refused"].includes(document.recognition) || document.recognised_until_ms > 0;
     const isForThisTruck = ["", ...declarations].includes(document.ucr) && ["", mrn].includes(document.mrn);
-    isSuperseded ||= wasRecognised && isForThisTruck;
+    if (wasRecognised && isForThisTruck) recognised.push(document);
   }
+}
+
+function hasSameGoods({ codes, holders }, replaced) {
+  const covers = (code) => !codes.length || codes.some((each) => code.startsWith(each) || each.startsWith(code));
+  return replaced.codes.every(covers) && replaced.holders.every((each) => holders.includes(each));
 }
 
 // Return the id of the document on which a truck crossed, and those of its replacements. Any of them may be listed.

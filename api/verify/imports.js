@@ -29,7 +29,9 @@ function isWhollyReleased(record) {
   if (left_g === null) return false;
   const declared_g = record.version > 1 && trucks > 1 ? sum(left_g.values()) : content.gross_mass_g;
   const hasSurplusTruck = 2 * trucks * (shipped_g - declared_g) > shipped_g;
-  if (hasSurplusTruck) return false;
+  const lists = imports.filter(isReleased).map(({ movements }) => movements);
+  const leavesOutATruck = lists.every(Boolean) && new Set(lists.flat()).size < trucks;
+  if (hasSurplusTruck || leavesOutATruck) return false;
   for (const { hs, mass_g } of imports.filter(isReleased).flatMap(({ items }) => items))
     left_g.set(headingOf(hs), (left_g.get(headingOf(hs)) ?? 0) - mass_g);
   return [...left_g.values()].every((mass_g) => mass_g <= 0);
@@ -54,10 +56,15 @@ export function* ofImports(record, mrn) {
 }
 
 // Return the trucks that a cancelled import names, without those released under its number since.
-function stillRefused({ imports }, { number, movements }) {
+function stillRefused({ imports, trucks, shipped_g }, { number, movements }) {
   const latest = imports.findLast((each) => each.number === number);
   if (!latest.follows_refusal || !isReleased(latest)) return movements;
-  return latest.movements === null ? [] : movements.filter((mrn) => !latest.movements.includes(mrn));
+  if (latest.movements !== null) return movements.filter((mrn) => !latest.movements.includes(mrn));
+  // An unassigned release may free only a part of what was refused.
+  const named = new Set(imports.filter((each) => each.number === number).flatMap((each) => each.movements ?? []));
+  const twice_g = 2 * massOf(latest) * trucks;
+  const isUnderHalfALoad = twice_g > 0 && twice_g < shipped_g;
+  return isUnderHalfALoad || named.size > 1 ? movements : [];
 }
 
 function ofState(record, declared, mrn, isCovered) {

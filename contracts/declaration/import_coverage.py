@@ -93,13 +93,31 @@ def still_refused(record: Declaration, refusal: ImportDeclaration) -> set[str]:
     latest = next(each for each in reversed(record.all_imports) if each.number == refusal.number)
     if not latest.follows_refusal or latest.state not in RELEASED_STATES:
         return trucks
-    return set() if latest.movements is None else trucks - set(latest.movements)
+    if latest.movements is not None:
+        return trucks - set(latest.movements)
+    return trucks if _is_unclear_release(record, latest) else set()
+
+
+def _is_unclear_release(record: Declaration, declared: ImportDeclaration) -> bool:
+    """Return whether an unassigned release may free only a part of what was refused under its number."""
+    if not declared.follows_refusal or declared.state not in RELEASED_STATES:
+        return False
+    namesakes = (each for each in record.all_imports if each.number == declared.number)
+    mass_g = sum(item.mass_g for item in imported_items(declared.figures))
+    is_under_half_a_load = 0 < 2 * mass_g * truck_count(record) < shipped_g(record)
+    return is_under_half_a_load or len({mrn for each in namesakes for mrn in each.movements or ()}) > 1
+
+
+def _leaves_out_a_truck(record: Declaration) -> bool:
+    """Return whether every release names its trucks, and some truck has none."""
+    lists = [each.movements or () for each in record.imports if each.state in RELEASED_STATES]
+    return all(lists) and len({mrn for movements in lists for mrn in movements}) < truck_count(record)
 
 
 def is_wholly_released(record: Declaration) -> bool:
     """Return whether released imports cover each heading's net mass. Any tolerance could hide a refused truck."""
     exported_g = _exported_g(record)
-    if exported_g is None or _has_surplus_truck(record, exported_g.total()):
+    if exported_g is None or _has_surplus_truck(record, exported_g.total()) or _leaves_out_a_truck(record):
         return False
     released_g = Counter[str]()
     for declared in record.imports:
@@ -131,4 +149,6 @@ def awaiting_assignment(record: Declaration) -> list[ImportDeclaration]:
     examined = [each for each in unassigned if each.state == UNDER_CONTROL]
     if cancelled and is_wholly_released(record):
         cancelled = []
-    return cancelled + examined if examined and is_lot(record) else cancelled
+    if examined and not is_lot(record):
+        examined = []
+    return cancelled + examined + [each for each in unassigned if _is_unclear_release(record, each)]

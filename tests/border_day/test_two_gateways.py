@@ -115,3 +115,11 @@ async def test_a_silent_lane_confirms_no_new_hold_by_an_earlier_one(site):
     first.board.holds.place("new", [mrn, PLATE], KZ)
     overview = first.board.hold_overview()
     assert [lane["state"] for lane in overview.describe(overview.holds)["lanes"]] == ["silent"]
+
+
+@pytest.mark.parametrize(("plate", "is_lifted"), [(PLATE, True), (BEHIND, False)])
+def test_a_release_lifts_only_the_holds_of_the_truck_that_the_officer_saw(site, plate, is_lifted):
+    board = site[2].board
+    truck = {"movement": "", "vehicle": plate, "read": {"vehicle": plate}, "holds": ["hold"]}
+    board._change_holds("order", {"order": "release", "by": KZ}, truck)
+    assert (not board.holds.all()) == is_lifted

@@ -82,6 +82,8 @@ def test_one_truck_of_five_is_refused(computers, corridor, tmp_path):
 
 def test_any_stop_asks_for_the_answers_before_it_is_lifted(computers, corridor):
     mrn = weighed_short(corridor)
+    with client_of(corridor, f"{KZ}/officer") as client:
+        assert client._view("escort", mrn, 0)["answer_first"] == [1]
     seal = record_of(corridor, "movements", mrn)["seals"][0]["id"]
     say(corridor, f"{KZ}/officer", "escort.incident", mrn, {"code": "customs_opened", "seal": seal})
     page = computers.enter(corridor)

@@ -14,6 +14,7 @@ from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.truck_holds import TruckHold, holds_naming, names_of
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.escort.rules.answers import answerable
 from comity._contracts.escort.timeline import CLOSED, HELD
@@ -21,6 +22,7 @@ from comity._contracts.kernel.machine import OFFICER, TERMINAL
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.terminal_steps import Standing, standing_of
 
+_AMOUNTS = (FindingKind.MASS, FindingKind.TARE, FindingKind.QUANTITY, FindingKind.EXCESS)
 HELD_HERE = "an officer of this side holds the truck"
 
 
@@ -58,8 +60,14 @@ def hold_fields(gateway: Gateway, caller: Principal, overview: HoldOverview, rec
         if _is_own_officer(gateway, caller):
             fields["hold"] |= overview.describe(holds_on(overview.holds, record))
     timeline = timeline_of(record)
-    if OFFICER in caller.roles and (hold is not None or HELD in timeline.flags):
-        fields["answer_first"] = [finding.number for finding in answerable(timeline, caller.authority)]
+    if OFFICER in caller.roles:
+        findings = answerable(timeline, caller.authority)
+        # Where only findings stop the truck, `resume` with a new seal is their answer. It must book no loss unasked.
+        amounts = [finding.number for finding in findings if finding.kind in _AMOUNTS]
+        if hold is not None or HELD in timeline.flags:
+            fields["answer_first"] = [finding.number for finding in findings]
+        elif amounts:
+            fields["answer_first"] = amounts
     return fields
 
 

@@ -3,13 +3,15 @@
 ### The trucks of an import
 
 No national message reliably names a trip. So the partner names an import's movements with `assign_import`, in any state
-and as often as needed. Only an examination or a cancellation needs that, and the queue asks for it. For a cancelled
-import, an empty list says that no goods stay refused.
+and as often as needed. Only bad news needs that, and the queue asks after an examination or a cancellation. For a
+cancelled import, an empty list says that no goods stay refused.
 
 If a cancelled import's number is used again, that import moves to `earlier_imports`, and `cancellation` selects it. If
-it had named its trucks by then, the release of the new import ends their refusal, unless that names other trucks.
+it had named its trucks by then, the release of the new import ends the refusal of the trucks that the new one names. If
+only one truck was refused, it need name none, unless it states less than half a load.
 
-If a named trip is given up, its import is unassigned again. A refusal stays with a truck that has turned back.
+If a named trip is given up, its import is unassigned again. A refusal stays with a truck that has turned back. The
+record cannot tell whether a later trip brings the same goods, so the partner must then name that trip too.
 """
 
 from __future__ import annotations

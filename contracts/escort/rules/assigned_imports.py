@@ -33,6 +33,10 @@ def _unassign(draft: MovementDraft, ucr: str, *, keeps_refusals: bool) -> None:
     for declared in record.all_imports:
         is_named = draft.plan.mrn in (declared.movements or ())
         is_kept = keeps_refusals and declared.state == CANCELLED
-        imports.append(replace(declared, movements=None) if is_named and not is_kept else declared)
+        if is_named and not is_kept:
+            # It was for this trip, so its release must not come to count for an earlier refusal under its number.
+            imports.append(replace(declared, movements=None, follows_refusal=False))
+        else:
+            imports.append(declared)
     if tuple(imports) != record.all_imports:
         draft.working.put(declaration_key(ucr), record.with_additions(imports=tuple(imports)))

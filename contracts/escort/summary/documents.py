@@ -55,15 +55,22 @@ def of_documents(record: Movement, states: Mapping[str, bytes | None], crossed_m
 
 def _of_use(chain: Mapping[str, OfficialDocument | None], record: Movement, crossed_ms: int | None) -> Iterator[Remark]:
     """Judge a document from its newest replacement back. The issuer alone cannot end a decision by replacing it."""
-    is_superseded = False
+    recognised: list[OfficialDocument] = []
     for name, document in reversed(list(chain.items())):
         if document is None:
             yield from not_shown("document", name)
             return
+        is_superseded = any(_has_same_goods(each, document) for each in recognised)
         yield from of_used_document(document, crossed_ms, is_superseded=is_superseded)
         was_recognised = document.recognition not in (NONE, REFUSED) or document.recognised_until_ms > 0
         is_for_this_truck = document.ucr in ("", *record.came_with()) and document.mrn in ("", record.plan.mrn)
-        is_superseded = is_superseded or (was_recognised and is_for_this_truck)
+        if was_recognised and is_for_this_truck:
+            recognised.append(document)
+
+
+def _has_same_goods(replacement: OfficialDocument, replaced: OfficialDocument) -> bool:
+    has_codes = all(replacement.match_length(code) is not None for code in replaced.codes)
+    return has_codes and set(replacement.holders) >= set(replaced.holders)
 
 
 def of_used_document(

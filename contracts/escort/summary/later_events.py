@@ -13,7 +13,7 @@ Trucks share declarations and documents. What happens to those after a crossing 
 | A document for its goods is suspended, withdrawn or refused, or gets a note with `findings`. | no |
 | The same happens to the approval of a producer, declarant or carrier. | a notice |
 | The declaration's recognition is suspended. | a notice in a lot, and otherwise no |
-| That recognition is withdrawn, or a later version is refused. | no, until a version is recognised |
+| That recognition is withdrawn, or a later version is refused. | no; while a further version is undecided, not yet |
 | A version declares less than has left. | no, until it is corrected |
 | The declaration gets a note with `findings`. | no, so note one truck's results on its movement |
 

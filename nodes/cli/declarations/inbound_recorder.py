@@ -175,6 +175,11 @@ class Recorder:
             self._run([Step("", Result.UNKNOWN_DECLARATION, str(error))], number, None)
             return
         self._run(plan_event(event, payload, _import_of(export, number)), number, export)
+        is_about_latest = event == "assign_import" and payload["movements"] and "cancellation" not in payload
+        for earlier in export.get("earlier_imports", ()) if is_about_latest else ():
+            if earlier["number"] == number:
+                advice = f"to name its trucks, add --cancellation {earlier['since']['statement']}"
+                click.echo(f"warning: an earlier, cancelled import with this number is unchanged: {advice}", err=True)
 
     def _view(self, ucr: str) -> _View:
         view: _View = self._client.declaration(ucr)["record"]

@@ -162,7 +162,8 @@ def a_release_under_the_same_number_frees_only_the_trucks_that_it_names(post):
     lot.declare(1, "cancel")
     lot.assign(1, 0, 1)
     lot.declare(1, "release")
-    yield lot.trucks, "yes yes"
+    assert lot.partners_tasks() == ["assign_import"]
+    yield lot.trucks, "no no"
     lot.assign(1, 0)
     yield lot.trucks, "yes no"
     lot.assign(1, 1)
@@ -184,5 +185,35 @@ def a_replacement_for_other_goods_ends_no_withdrawal(post):
     other = post.wheat(30)
     trucks = [post.trip(post.wheat(30), "discharged")]
     post.do("document.withdraw_recognition", CN, forged, REASON)
-    post.certificate(90, "2", replaces=forged, ucr=other)
+    second = post.certificate(90, "2", replaces=forged, ucr=other)
     yield trucks, "no"
+    barley = post.certificate(90, "3", replaces=second, goods=[{"hs": "1003"}])
+    yield trucks, "no"
+    post.certificate(90, "4", replaces=barley)
+    yield trucks, "yes"
+
+
+@story
+def one_refused_truck_is_freed_by_its_number_unless_that_went_to_another_trip(post):
+    lot = Lot(1, 90, post)
+    lot.declare(1, "cancel")
+    lot.assign(1, 0)
+    lot.declare(1, "release")
+    yield lot.trucks, "yes"
+    lot.trucks.append(post.trip(lot.ucr, "planned"))
+    lot.assign(1, 1)
+    post.do("end", KZ, lot.trucks[1], {"result": "cancelled", **REASON})
+    yield lot.trucks, "no no"
+
+
+@story
+def releases_of_a_sample_or_of_another_truck_free_no_refused_load(post):
+    lot = Lot(post=post)
+    lot.declare(1, "cancel")
+    lot.declare(2, "release", tonnes=60)
+    lot.assign(2, 0)
+    yield lot.trucks, "not_yet not_yet"
+    lot.assign(1, 1)
+    lot.declare(1, "release", tonnes=0.1)
+    assert lot.partners_tasks() == ["assign_import"]
+    yield lot.trucks, "yes no"

@@ -192,7 +192,8 @@ function stepsOfDevices({ record, tasks }) {
 
 /** The user's tasks, with one first that their side can finish alone. A new seal also answers the findings. */
 function suggested(view, awaited) {
-  if (view.answer_first?.length) return [["answer"]];
+  const isHeld = view.hold || view.record.flags?.includes("held");
+  if (isHeld && view.answer_first?.length) return [["answer"]];
   if (view.hold && !view.record.summary.stopped_by) return [];
   if (awaited.flat().every((event) => event === "reach_border")) return stepsOfDevices(view);
   // What the other side has signed already needs only this side's signature.

@@ -186,3 +186,14 @@ def test_an_import_is_recorded_only_for_the_export_version_that_it_names(client,
     refused = run(*command, *UCR, "--export-version", "2")
     assert (refused.exit_code, "declaration_version_differs" in refused.output, client.states()) == (1, True, [])
     assert (run(*command, *UCR, "--export-version", "1").exit_code, client.states()) == (0, ["declared"])
+
+
+def test_an_assignment_is_recorded_once_and_points_to_an_earlier_import_of_its_number(client):
+    run("declare", NUMBER, *UCR)
+    run("cancel", NUMBER, "--reason", "mistake")
+    assert [run("assign", NUMBER, *more).exit_code for more in ((), (c.MRN, "--none"), ("no MRN",))] == [2, 2, 2]
+    run("declare", NUMBER, *UCR)
+    cancellation = client.declaration(c.UCR)["record"]["earlier_imports"][0]["since"]["statement"]
+    assert f"--cancellation {cancellation}" in run("assign", NUMBER, c.MRN).output
+    assert results("assign", NUMBER, "--none", "--cancellation", cancellation) == (0, ["recorded"])
+    assert results("assign", NUMBER, "--none") == (0, ["already_recorded"])
