@@ -45,3 +45,8 @@ def test_a_failure_is_shrunk_to_its_cause():
     with planted(bug := "a lost answer counts as an opening"):
         story = shrink(with_ideal_devices(FINDING_SEEDS[bug]), lambda story: play(story).violation)
     assert [incident.what for incident in story.incidents] == ["lost answer"]
+
+
+def test_a_misplaced_alarm_a_followers_yes_and_a_flickering_loop_do_no_harm():
+    # Each of these fails on the lane of 0.8.0.
+    assert failures((123, 1601, 12), poorly_equipped) == {}
