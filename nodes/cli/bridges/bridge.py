@@ -88,7 +88,7 @@ def check(file: Path, as_json: bool, listen_s: float | None = None, open_barrier
     marked with --. Exit status: 0 it can run, 1 a check failed, 2 FILE or a key, certificate or password file is
     invalid, 3 a service or device cannot be reached.
     """
-    from comity._api.bridge.lane.needs import lacking, to_check_on_site
+    from comity._api.bridge.lane.devices.needs import lacking, to_check_on_site
     from comity._nodes.cli.bridges.check import try_commands
     from comity._nodes.cli.bridges.observation import check_readers
 

@@ -1,7 +1,7 @@
 """Says which warnings of `comity bridge check` cover a failure."""
 
+from comity._api.bridge.lane.devices.needs import Need, lacking
 from comity._api.bridge.lane.devices.parsing import ReaderConfig
-from comity._api.bridge.lane.needs import Need, lacking
 from tests.border_day.faults.story import UP_THE_QUEUE
 
 _WRONG_TRUCK = {Need.PRESENCE, Need.CURTAIN, Need.ENTRY_SIGNAL, Need.REAR_CAMERA, Need.SECOND_IDENTIFIER}

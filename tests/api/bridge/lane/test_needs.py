@@ -2,7 +2,7 @@
 
 import pytest
 
-from comity._api.bridge.lane.needs import Need
+from comity._api.bridge.lane.devices.needs import Need
 from tests.commands import run_command
 
 UNATTENDED = """
