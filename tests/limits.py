@@ -33,7 +33,7 @@ SUBJECTS: dict[str, str] = {
     "MAX_PARTY_CHARS,MAX_PACKAGES,MAX_AMOUNT contracts.declaration.v1.payloads"
     " contracts.declaration.private_fields",
     "declaration, from version 3": "contracts.declaration.v3.payloads contracts.declaration.additions"
-    " contracts.declaration.v3.crossings",
+    " contracts.declaration.v3.crossings contracts.declaration.v5.imports",
     "large declaration": "contracts.declaration.content_schemas:MAX_LISTED_ITEMS,MAX_LISTED_DANGERS"
     " contracts.declaration.goods_list contracts.declaration.list_summary",
     "private fields": "contracts.declaration.commitments contracts.proofs.disclosure",
