@@ -19,6 +19,7 @@ from what a colleague has proposed or the other side has attested.
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import product
@@ -63,13 +64,32 @@ _HEADINGS = {
     "type": ("type", "containertype", "тип", "типконтейнера", "түрі", "类型", "箱型"),
 }
 _TRACTOR_HEADINGS = ("tractor", "тягач", "тартқыш", "车号", "牵引车", "主车")
-# Russian tractors and trailers, and Uzbek and Kyrgyz vehicles. `typed_equipment` needs their country.
-_NEIGHBOURS_PLATE = re.compile(
-    r"[A-Z]\d{3}[A-Z]{2}\d{2,3}|[ABCEHKMOPTXY]{2}\d{6}|\d{2}(KG)?\d{3}[A-Z]{3}|\d{2}[A-Z]\d{3}[A-Z]{2}"
+# Under such a heading, any number is a tractor's, whatever its form.
+_TRACTOR_NUMBER_HEADING = re.compile(
+    "((гос|рег)?номер|грнз)?(truck|lorry|tractor|тягача?|грузовика?|тартқыш|牵引车|主车|车头)"
+    "(plate|reg|registration|车?牌)?(no|number|нөмірі|号[码牌]?)?"
 )
+# `typed_equipment` needs the country of these plates.
+_NEIGHBOURS_PLATE = re.compile(
+    r"[A-Z]\d{3}[A-Z]{2}\d{2,3}"  # Russia
+    r"|\d{2}(KG)?\d{3}[A-Z]{3}|\d{2}[A-Z]\d{3}[A-Z]{2}"  # Kyrgyzstan and Uzbekistan
+    r"|[A-Z]\d{3}[A-Z]{3}"  # Kazakhstan's former series
+    r"|\d{4}(?!KG)[A-Z]{2}0\d"  # Tajikistan
+)
+# Plates of Russian trailers, Belarus and Turkmenistan. A document's series and number can have the same form.
+_PLATE_OR_DOCUMENT = re.compile(r"[ABCEHKMOPTXY]{2}\d{6}|[ABCEHIKMOPTX]{2}\d{4}[1-8]|[A-Z]{2}\d{4}(AG|AH|BN|DZ|LB|MR)")
+# Chinese has no spaces, so a plate may stand in the middle of a word.
+_CHINESE_PLATE = re.compile(r"[\u4e00-\u9fff][A-Z][·\s-]?[A-Z0-9]{4,6}挂?")
 _MAX_PLATE_WORDS = 4
-# A model such as MAZ-5440 has the form of a fleet number, and only its heading tells them apart.
-_MODEL_HEADING = re.compile("make|model|марка|модел|品牌|型号|车型", re.IGNORECASE)
+# MAZ-5440 or a ticket's WB-1042 has the form of a fleet number. Only the heading or a known name tells them apart.
+_MODEL_OR_DOCUMENT_HEADING = re.compile(
+    "make|model|марка|модел|品牌|型号|车型|passport|certificate|ticket|паспорт|свидетельств|талон|куәлі|行驶证|磅单",
+    re.IGNORECASE,
+)
+_MODEL_OR_EMISSION_CLASS = re.compile(
+    r"\b(kamaz|maz|kraz|gaz|zil|ural|камаз|маз|краз|газ|зил|урал|daf|man|faw|howo|volvo|scania|actros|euro|евро)-\d+\b",
+    re.IGNORECASE,
+)
 _TYPES = {described.name: described.type for described in SCHEMAS["equipment.register"].fields}
 # The ledger takes more, but among hundreds of rows nobody sees that a zero is missing or doubled.
 _USUAL_TARES_G = range(1_000_000, 40_000_001)
@@ -115,25 +135,35 @@ def _refuse_second_vehicle(row: ListRow) -> None:
             raise FormatError("malformed", Message("tare_list.two_columns"), where=heading.value.path)
         title = heading.text if heading else ""
         names_vehicle = _without_unit(title) in _TRACTOR_HEADINGS and not is_placeholder(cell.text)
-        has_plate = _has_plate(cell.text, may_be_model=bool(_MODEL_HEADING.search(title)))
-        if (names_vehicle or has_plate) and bare_text(cell.text) != bare_text(own_plate):
+        text = _MODEL_OR_EMISSION_CLASS.sub("", cell.text[:80])
+        has_tractor_number = _TRACTOR_NUMBER_HEADING.fullmatch(bare_text(title)) and re.search("[0-9]", text)
+        has_plate = _has_plate(text, expects_other_code=bool(_MODEL_OR_DOCUMENT_HEADING.search(title)))
+        if (names_vehicle or has_tractor_number or has_plate) and bare_text(cell.text) != bare_text(own_plate):
             problem = Message("tare_list.second_plate", column=repr(title[:40]), got=repr(cell.text[:40]))
             raise FormatError("malformed", problem, where=cell.value.path)
 
 
-def _has_plate(text: str, *, may_be_model: bool) -> bool:
+def _has_plate(text: str, *, expects_other_code: bool) -> bool:
     """Return whether a cell has a plate or a container's number, alone or beside other words such as a make."""
-    words = re.split(r"[\s,;()]+", text[:80])
-    for start, length in product(range(len(words)), range(1, _MAX_PLATE_WORDS + 1)):
-        candidate = " ".join(words[start : start + length])
-        if _NEIGHBOURS_PLATE.fullmatch(bare_text(candidate).upper().translate(LOOK_ALIKES)):
+    for candidate in _possible_plates(text):
+        code = bare_text(candidate).upper().translate(LOOK_ALIKES)
+        if _NEIGHBOURS_PLATE.fullmatch(code) or (_PLATE_OR_DOCUMENT.fullmatch(code) and not expects_other_code):
             return True
         with suppress(IdentifierError):
             subject = typed_equipment(candidate)
-            is_model = may_be_model and subject.startswith("fleet/")
-            if re.search("[0-9]", subject) and not is_model and not plate_doubt(subject):
+            is_other_code = expects_other_code and subject.startswith("fleet/")
+            if re.search("[0-9]", subject) and not is_other_code and not plate_doubt(subject):
                 return True
     return False
+
+
+def _possible_plates(text: str) -> Iterator[str]:
+    yield from _CHINESE_PLATE.findall(text)
+    # A slash follows a plate's country, or stands between two plates.
+    for separators in (r"[\s,;()]+", r"[\s,;()/+:]+"):
+        words = re.split(separators, text)
+        for start, length in product(range(len(words)), range(1, _MAX_PLATE_WORDS + 1)):
+            yield " ".join(words[start : start + length])
 
 
 def _listed(row: ListRow, names: Names) -> ListedTare:

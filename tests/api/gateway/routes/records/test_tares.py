@@ -84,6 +84,14 @@ def test_a_tractor_and_its_trailer_cannot_share_a_row():
         ("Тягач;Тара, кг;Прицеп;Тара прицепа, кг\n640TAR18;8200;12ABC18;6850", "Тягач"),
         ("车号,挂车号,皮重\n新G12345,新G1234挂,15920", "车号"),
         ("plate,tare\n640TAR18,15050,KZ/12ABC18", ""),
+        ("Номер тягача;Прицеп;Тара\n123ABC;12ABC18;15050", "Номер тягача"),
+        ("备注,挂车号,皮重\n牵引车新A12345,新G1234挂,15920", "备注"),
+        ("Ticket,Trailer,Tare\n640TAR18,12ABC18,15050", "Ticket"),
+        *(
+            (f"{heading},Trailer,Tare\n{plate},45ABC02,15050", heading)
+            for heading in ("Truck", "Note")
+            for plate in ("A123BCD", "AB 1234-7", "1234AB01", "123ABC02/45ABC02", "AB1234AG", "MAZ-5440 640TAR18")
+        ),
         *(
             (f"Unit;Trailer;Tare\n{plate};12ABC18;15050", "Unit")
             for plate in ("Volvo 640 TAR 18", "А 123 ВС 22", "01 123 ABC", "新G·12345", "BKT-0003", "CSQU3054383")
@@ -99,6 +107,23 @@ def test_the_other_columns_of_a_fleets_list_are_no_plates():
     headings = "No;Plate;Tare;Model;VIN;Owner;Weighed;Checked;Phone"
     row = "1;640TAR18;8200;MAZ-5440;YV2RT40A8FB712345;新疆运输1队;12.05.2026;12-May-26;+7 701 123 45 67"
     (listed,) = read_tare_list(f"{headings}\n{row}".encode())
+    assert listed.particulars == {"tare_g": 8_200_000}
+
+
+@pytest.mark.parametrize(
+    ("heading", "text"),
+    [
+        ("Наименование", "KAMAZ-5490"),
+        ("Vehicle", "MAZ-5440"),
+        ("Note", "Euro-5"),
+        ("Техпаспорт", "AB 123456"),
+        ("Ticket", "WB-1042"),
+        ("Truck model", "Volvo FH 460"),
+        ("Weighed", "12/05/2026 10:30"),
+    ],
+)
+def test_a_model_or_a_document_is_no_second_vehicle(heading, text):
+    (listed,) = read_tare_list(f"{heading},Plate,Tare\n{text},640TAR18,8200".encode())
     assert listed.particulars == {"tare_g": 8_200_000}
 
 
