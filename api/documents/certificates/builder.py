@@ -14,7 +14,7 @@ from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from comity._api.documents.certificates.names import may_be_included, with_name_keys
+from comity._api.documents.certificates.names import needed_states, with_name_keys
 from comity._contracts.audit.state_from_archive import ArchivedState
 from comity._contracts.declaration.record import declaration_key
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
@@ -193,7 +193,7 @@ def _proven_records(state: ArchivedState, mrn: str, related: bool) -> _Records:
     if raw is None or (movement := decode_movement(raw)).timeline is None:
         return None, None
     keys = related_keys(movement, state) if related else []
-    return (raw, proof), states_that_fit(filter(may_be_included, map(state.prove, with_name_keys(keys, movement))))
+    return (raw, proof), states_that_fit(needed_states(map(state.prove, with_name_keys(keys, movement)), movement))
 
 
 def _read(path: Path, max_bytes: int) -> bytes:

@@ -6,8 +6,11 @@ a whole. So one that may name a person, or has anything but a name, roles and ke
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
+
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
+from comity._contracts.escort.summary.witnesses import NOT_SHOWN, observations_of, unwitnessed_remarks
 from comity._contracts.kernel.machine import CARRIER, DECLARANT, OFFICER, TERMINAL
 from comity._contracts.proofs.certificate import MAX_CERTIFICATE_STATES, Certificate, ProvenState
 from comity._contracts.registry.record import Participant, decode_participant, participant_key
@@ -33,6 +36,18 @@ def may_be_included(state: ProvenState) -> bool:
     if record.notes or record.flagged or any(key.state == "suspended" for key in record.keys):
         return False
     return _FIRMS.issuperset(record.roles) if record.description else record.roles == (OFFICER,)
+
+
+def needed_states(states: Iterable[ProvenState], movement: Movement) -> Iterator[ProvenState]:
+    """Yield those that may be included, but an officer's record only if a source would be unknown without it."""
+    unknown = {seen.reading.by for seen in observations_of(movement) if seen.source == NOT_SHOWN}
+    if any(remark.value == "trade_only" for remark in unwitnessed_remarks(movement)):
+        unknown.clear()  # the boxes may not contradict that remark, and so use no officer's record
+    for state in filter(may_be_included, states):
+        key, raw, _ = state
+        is_officer = raw and key.startswith(_PREFIX) and OFFICER in decode_participant(raw).roles
+        if not is_officer or key.removeprefix(_PREFIX) in unknown:
+            yield state
 
 
 def proven_names(certificate: Certificate) -> dict[str, str]:

@@ -22,7 +22,7 @@ from comity._api.documents.certificates.builder import (
     states_that_fit,
     without_lists_of_others,
 )
-from comity._api.documents.certificates.names import may_be_included, with_name_keys
+from comity._api.documents.certificates.names import needed_states, with_name_keys
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.queries import fetch_corridor
@@ -173,7 +173,7 @@ async def _certificate_of_record(gateway: Gateway, caller: Principal, mrn: str, 
     movement, proof, size = final.record, final.proof, final.proof.checkpoint.size
     # `keys` were chosen from a later state, in which the movement may have further declarations.
     later = {key for key in keys if key.startswith("declaration/")} - set(map(declaration_key, movement.came_with()))
-    related = [each for each in final.states if each[0] not in later and may_be_included(each)]
+    related = [each for each in needed_states(final.states, movement) if each[0] not in later]
     states = states_that_fit(related if caller.sees_all else without_lists_of_others(mrn, related))
     genesis = await gateway.pool.entries(0, 1)
     if not genesis.entries:

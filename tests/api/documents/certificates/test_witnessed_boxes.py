@@ -6,6 +6,7 @@ from functools import cache
 import pytest
 
 from comity._api.documents.certificates.boxes import Form
+from comity._api.documents.certificates.names import proven_officers
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.proofs.assessment.certificate import assess_certificate
 from comity._contracts.proofs.certificate_check import check_certificate
@@ -114,6 +115,13 @@ def test_an_officers_name_is_not_revealed_to_prove_the_role():
     post = WitnessedPost()
     post.describe(CN, "An officer's name")
     assert b"An officer's name" not in post.certificate(post.crossing(unloader=CN))
+
+
+@pytest.mark.parametrize(
+    ("name", "officers"), [("officer unloads", {CN}), ("officer", set()), ("only officer weighs", set())]
+)
+def test_an_officers_record_is_included_only_to_show_a_source(name, officers):
+    assert proven_officers(check_certificate(POLICY, certificate(name)).certificate) == officers
 
 
 def test_a_later_trailer_does_not_replace_the_one_that_crossed():
