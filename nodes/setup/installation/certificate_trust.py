@@ -10,9 +10,11 @@ from typing import Any
 
 from cryptography import x509
 from cryptography.exceptions import InvalidSignature
+from cryptography.hazmat.primitives.hashes import SHA256
 
 from comity._api.gateway.expiry import expiring_soon, file_expiries
 from comity._api.runtime.credentials import CredentialError, read_certificates
+from comity._ledger.tlog.entry import Genesis, parse_entry
 from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import Installation, Program
 from comity._nodes.setup.installation.changes import Changes
@@ -41,9 +43,42 @@ def ca_copy(site: Installation, node: Program, changes: Changes) -> dict[str, by
         if max(ca.not_valid_before_utc for ca in present) > max(ca.not_valid_before_utc for ca in trusted):
             raise ConfigError(f"{copy} has a newer CA than {source}: append it there, or delete this copy")
         reminder = f"{source} has changed: send it to the other side, and to whoever else trusts your gateways by it"
-        if reminder not in changes.warnings:
-            changes.warnings.append(reminder)
+        removals = sorted(_removal_warning(site, ca) for ca in present.difference(trusted))
+        changes.warnings += [warning for warning in (reminder, *removals) if warning not in changes.warnings]
     return {name: source.read_bytes()}
+
+
+def _removal_warning(site: Installation, ca: x509.Certificate) -> str:
+    """An adopted node may have its certificate only on its machine, where a plan cannot check it."""
+    warning = f"your nodes will no longer trust the CA with SHA-256 {ca.fingerprint(SHA256()).hex()}"
+    nodes = (*site.of_kind("validators"), *site.of_kind("gateways"))
+    unchecked = [node.name for node in nodes if not (site.folder / node.folder / "certificate.pem").exists()]
+    if not unchecked:
+        return warning
+    return (
+        f"{warning}. The certificates of {', '.join(unchecked)} are not here, and were not checked: "
+        f"if one is from that CA, put the CA back into {site.keys / 'ca.pem'} before you roll out"
+    )
+
+
+def check_named_cas(
+    site: Installation, node: Program, settings: Mapping[str, Any], files: Mapping[str, bytes]
+) -> Iterator[str]:
+    """Warn of a validator that would not start, because it has neither the founding CA nor one that it names."""
+    genesis = parse_entry((site.folder / "genesis.cbor").read_bytes())
+    if node.kind != "validators" or not isinstance(genesis, Genesis):
+        return
+    founding = {authority.name: authority.ca_sha256.hex() for authority in genesis.authorities}
+    for entry in settings.get("authorities", ()):
+        # A file outside the folder, or a damaged one, is left to the check on the machine.
+        with suppress(KeyError, ValueError):
+            cas = x509.load_pem_x509_certificates(files[entry["ca_certificate"]])
+            known = (founding[entry["name"]], entry.get("ca_sha256", "").lower())
+            if all(ca.fingerprint(SHA256()).hex() not in known for ca in cas):
+                yield (
+                    f"{node.name} will not start without the former CA of {entry['name']}: set that authority's "
+                    f"`ca_sha256` in {site.folder / node.folder / 'validator.toml'} to the approved CA's SHA-256"
+                )
 
 
 def check_certificates(site: Installation, node: Program, settings: Mapping[str, Any]) -> Iterator[str]:

@@ -273,6 +273,7 @@ class Planner:
         if config in files or not (is_adopted or program.kind in ("validators", "gateways")):
             files[config] = merged_file(files.get(config, b""), with_defaults(source, initial), {}, home / config)
             check_files(config, files, f"{site.path}: {program.kind}.{program.name}")
+            self._changes.warnings += certificate_trust.check_named_cas(site, program, source, files)
             self._peers.update(peer["name"] for peer in source.get("peers", ()))
         if signer:
             steps = list(settings.get("signs", ())) if program.kind == "lanes" else []

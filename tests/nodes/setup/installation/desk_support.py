@@ -7,6 +7,7 @@ from pathlib import Path
 
 from comity._nodes.setup.installation import machine
 from comity._nodes.setup.installation.changes import files_in
+from comity._nodes.validator.transport.certificates import certificate_sha256
 from tests.commands import run_command
 from tests.once import prepared
 from tests.releases import ROOT
@@ -73,3 +74,10 @@ def apply(old="", new="", status=0):
 
 def install(name="post", *options, status=0):
     return run_command("install", "machine", MACHINES / name, *options, status=status).output
+
+
+def name_ca(folder, ca):
+    """Set `ca_sha256` of Russia for each validator in an authority's folder."""
+    line = 'ca_certificate = "ca/ru-fts.pem"\n'
+    for config in folder.glob("validators/*/validator.toml"):
+        config.write_text(config.read_text().replace(line, f'{line}ca_sha256 = "{certificate_sha256(ca).hex()}"\n'))

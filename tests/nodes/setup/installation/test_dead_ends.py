@@ -13,7 +13,7 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._nodes.config.installation import load_installation
 from comity._nodes.setup.installation.enrolments import LedgerView
 from comity._nodes.setup.installation.plan import Planner
-from comity._nodes.validator.transport.certificates import create_authority
+from comity._nodes.validator.transport.certificates import certificate_sha256, create_authority
 from tests.commands import run_command
 from tests.nodes.setup.installation.desk_support import (
     FILE,
@@ -22,6 +22,7 @@ from tests.nodes.setup.installation.desk_support import (
     contents,
     founded_desk,
     install,
+    name_ca,
 )
 
 KEYS = Path("ru-fts/authorities/ru-fts")
@@ -72,7 +73,9 @@ def test_a_ca_is_replaced_under_https_by_changing_one_file(new_ca):
     assert " CA " not in apply("[lanes.yard]", '[gateways.second]\nmachine = "region"\n[lanes.yard]')
     assert Path("ru-fts/gateways/second/ca.pem").read_bytes() == CA.read_bytes()
     CA.write_bytes(new_ca)
-    apply()
+    assert apply().count("will not start without the former CA of ru-fts") == 3
+    name_ca(Path("ru-fts"), new_ca)
+    assert "will not start" not in apply()
     assert installed_cas() == [new_ca] * 5
 
 
@@ -89,6 +92,22 @@ def test_a_certificate_that_the_post_would_refuse_changes_nothing(new_ca, node):
 def test_the_old_ca_cannot_be_removed_before_its_certificates(new_ca):
     CA.write_bytes(new_ca)
     assert "is from no CA" in apply(status=2)
+
+
+@pytest.mark.parametrize("has_adopted_node", [False, True])
+def test_a_removed_ca_is_named_with_the_nodes_that_may_still_use_it(new_ca, has_adopted_node):
+    old_ca = CA.read_bytes()
+    CA.write_bytes(old_ca + new_ca)
+    assert "no longer trust" not in apply()
+    if has_adopted_node:
+        shutil.rmtree("ru-fts/validators/ru-fts-3")
+        shutil.rmtree("ru-fts/machines/capital")
+    for node in (GATEWAY, *Path("ru-fts/validators").iterdir()):
+        renew(node, ".")
+    CA.write_bytes(new_ca)
+    printed = apply()
+    assert printed.count(certificate_sha256(old_ca).hex()) == 1
+    assert ("of ru-fts-3 are not here" in printed) == has_adopted_node
 
 
 def test_a_new_ca_that_only_a_copy_has_is_not_lost(new_ca):
