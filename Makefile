@@ -65,9 +65,11 @@ picture: setup
 	$(BIN)/python -m tests.browser.picture
 	$(BIN)/python -m tests.browser.report_picture
 
-# make demo DEMO="--trucks 12 --out out"
+# make demo DEMO="--trucks 12 --out out". Without --out, the files replace those of the last run in build/demo.
+demo_folder = $(if $(filter --out --out=% --help,$(DEMO)),,build/demo)
 demo: $(call installed_for,$(DEMO))
-	$(BIN)/comity demo $(DEMO)
+	$(if $(demo_folder),rm -rf $(demo_folder))
+	$(BIN)/comity demo $(DEMO) $(demo_folder:%=--out %)
 
 # Two authorities that stay up, with a console each. make up UP="--keep demonstration"
 up: $(call installed_for,$(UP))

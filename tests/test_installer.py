@@ -239,6 +239,13 @@ def test_a_target_installs_only_what_it_needs(tmp_path, arguments, locks):
     assert planned_locks(tmp_path, *arguments) == locks
 
 
+@pytest.mark.parametrize(("options", "is_default"), [("--short", True), ("--out mine", False), ("--out=mine", False)])
+def test_make_demo_replaces_only_its_own_folder(options, is_default):
+    plan = subprocess.check_output(["make", "--dry-run", "demo", f"DEMO={options}"], cwd=ROOT, text=True)
+    assert plan.count("--out") == 1
+    assert plan.count("rm ") == plan.count("rm -rf build/demo\n") == plan.count("--out build/demo") == is_default
+
+
 @pytest.mark.parametrize(
     ("minor", "machine", "binding"),
     [

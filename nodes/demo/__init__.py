@@ -4,7 +4,7 @@ The demo runs the same programs as a real network, checks every result, and list
 
 ## What happens
 
-1. Two authorities found a network, and enrol their participants.
+1. Two authorities found a network, enrol their participants, and attest the trucks' tares.
 2. Each [national file](nodes/demo/scenarios/national) is lodged with sealed prices, released at home, and recognised by
    the partner, which also records its import. The files are model-written, and no national system is contacted.
 3. Trucks cross in both directions. One customs seal opens on the way, and one mass differs at the handover.
@@ -21,6 +21,7 @@ authority's column is its first cosignature, and *final after* is the time from 
 ## What `--out` keeps
 
 ```text
+report.html     the ministries' report
 report.json     every step, for programs
 shift.txt       the shift's log, if crossings have a title
 national/       national files, invoices, drafts, receipts

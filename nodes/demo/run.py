@@ -30,6 +30,7 @@ from comity._nodes.demo.authoring.scaling import with_crossings
 from comity._nodes.demo.authoring.scenario import SHIPPED, Scenario, ScenarioTiming, shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.authoring.script import write_script
+from comity._nodes.demo.authoring.tares import with_second_officers
 from comity._nodes.demo.authoring.toml_reader import ScenarioError
 from comity._nodes.demo.broker import mosquitto_program
 from comity._nodes.demo.checks.after_shutdown import run_offline
@@ -106,7 +107,7 @@ def run_demo(options: DemoOptions) -> int:
     # With --json, only the report goes to standard output; messages go to standard error.
     complaints = Console(file=unfiltered(sys.stderr), soft_wrap=True, highlight=False, markup=False)
     try:
-        scenario = _scenario(options)
+        scenario = with_second_officers(_scenario(options))
         root, temporary = _root(options)
     except (_InvalidOptions, ScenarioError) as error:
         complaints.print(f"error: {error}")

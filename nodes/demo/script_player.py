@@ -16,6 +16,7 @@ from comity._ledger.cbor import Value
 from comity._nodes.demo.authoring.scenario import Scenario
 from comity._nodes.demo.authoring.script import Script
 from comity._nodes.demo.authoring.story import ACCEPTED, SPEED_MM_S, ScriptStep, Story
+from comity._nodes.demo.authoring.tares import tare_stories
 from comity._nodes.demo.dashboard import Dashboard, TruckStatusRow
 from comity._nodes.demo.delivery import PermanentFailure, StatementDelivery
 from comity._nodes.demo.devices import DeliveryLog, Device
@@ -97,6 +98,9 @@ class ScriptPlayer:
             await registrar.until_final(delivery)
             self._refresh()
         return len(deliveries)
+
+    async def attest_tares(self) -> None:
+        await _all(self._play(story) for story in tare_stories(self.scenario))
 
     async def play_registrations(self) -> None:
         await _all(self._play(story) for story in self.script.registrations)

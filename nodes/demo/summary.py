@@ -44,6 +44,10 @@ def next_steps(report: Mapping[str, Any], out: Path | None, *, verbose: bool) ->
             ("see the shift's log" if report.get("shift") else "see each truck's timeline", "comity demo --verbose")
         )
     rows.append(("try an officer's console", "comity up"))
+    if out and (printed := report.get("papers", {}).get("printed")):
+        rows.append(("open a certificate", str(out / printed)))
+    if out and "page" in report:
+        rows.append(("open the ministries' report", str(out / report["page"])))
     width = max(len(purpose) for purpose, _ in rows)
     yield "Next:"
     yield from (f"  {purpose:<{width}}  {what}" for purpose, what in rows)
@@ -52,9 +56,7 @@ def next_steps(report: Mapping[str, Any], out: Path | None, *, verbose: bool) ->
 def _kept_files(report: Mapping[str, Any], out: Path) -> Iterator[tuple[str, str]]:
     for each in report.get("national", ()):
         yield f"read the draft for {each['partner']}", str(out / each["draft"])
-    if papers := report.get("papers"):
-        if papers["printed"]:
-            yield "read a certificate", str(out / papers["printed"])
+    if report.get("papers"):
         policy = shlex.quote(str((out / report["network"]["authorities"][0]["policy"]).with_suffix(".trust")))
         yield (
             "verify the certificates",

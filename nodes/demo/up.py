@@ -349,7 +349,6 @@ async def _enrol(scenario: Scenario, keys: dict[str, PrivateKey], traffic: Traff
     async def one(participant: Any) -> None:
         authority = scenario.authority(participant.authority)
         payload = {"key": keys[participant.id].public.cose_key, **scenario.enrolment_of(participant)}
-        payload |= {"description": participant.description} if participant.description else {}
         try:
             await traffic.say(authority.registrar, authority.name, "registry.enrol", participant.id, payload)
         except RejectedStatement as error:

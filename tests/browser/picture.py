@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
@@ -12,6 +13,7 @@ import pypdfium2
 from playwright.sync_api import Page, expect
 
 from comity._nodes.demo.authoring.story import positions_along
+from comity._nodes.demo.processes import comity_command
 from comity._nodes.demo.traffic import DIFFERS, Trip
 from tests.browser import scenes
 from tests.browser.console_support import Computers, browsing, go, settled
@@ -24,11 +26,6 @@ LANES_PICTURE = DOCS / "pictures/lanes.png"
 DECLARATION_PICTURE = DOCS / "pictures/tutorial-console.png"
 DECISION_PICTURE = DOCS / "pictures/console-decision.png"
 CERTIFICATE_PICTURE = DOCS / "pictures/certificate.png"
-DISCLOSE_PARTIES = """\
-comity proof practice/lodged/wheat-r055.cose --out wheat.tlog-proof -c kz-declarant
-comity disclosure new --field consignor --field consignee --statement practice/lodged/wheat-r055.cose \\
-  --openings practice/lodged/wheat-r055.openings --proof wheat.tlog-proof --out parties.disclosure
-"""
 HISTORY_DAYS = 14
 POINTS = 40
 # How far each truck has come, in points of its route, and what happens to it there.
@@ -109,8 +106,8 @@ def take_decision_picture(corridor: Corridor, computers: Computers) -> None:
     page.close()
 
 
-def take_tutorial_pictures(folder: Path, computers: Computers) -> None:
-    """Follow the tutorial. Show its declaration just before the release, and its certificate's first page."""
+def take_tutorial_picture(folder: Path, computers: Computers) -> None:
+    """Follow the tutorial, and show its declaration just before the release."""
     with terminals(folder) as reader:
         for step in steps():
             if step.commands.startswith("comity declaration release"):
@@ -122,11 +119,13 @@ def take_tutorial_pictures(folder: Path, computers: Computers) -> None:
                 page.mouse.move(0, 0)
                 page.screenshot(path=DECLARATION_PICTURE)
                 page.close()
-                reader.run(DISCLOSE_PARTIES)
+                return
             reader.run(step.commands)
-        options = "--language en --language zh --disclosure parties.disclosure"
-        reader.run(f"comity crossing pdf practice/wheat.crossing {options} --out certificate.pdf\n")
-    first_page = pypdfium2.PdfDocument(folder / "certificate.pdf")[0]
+
+
+def take_certificate_picture(demo_folder: Path) -> None:
+    (certificate,) = demo_folder.glob("papers/*.pdf")
+    first_page = pypdfium2.PdfDocument(certificate)[0]
     first_page.render(scale=1.4, crop=(20, 0, 20, 20)).to_pil().save(CERTIFICATE_PICTURE)
 
 
@@ -138,7 +137,10 @@ def main() -> int:
             with busy_lanes(corridor, Computers(browser)) as page:
                 page.screenshot(path=LANES_PICTURE)
         with tempfile.TemporaryDirectory(prefix="comity-picture-") as folder:
-            take_tutorial_pictures(Path(folder), Computers(browser))
+            take_tutorial_picture(Path(folder), Computers(browser))
+    with tempfile.TemporaryDirectory(prefix="comity-picture-") as folder:
+        subprocess.run(comity_command("demo", "--out", folder), check=True)
+        take_certificate_picture(Path(folder))
     sys.stdout.write(f"written to {PICTURE.parent}\n")
     return 0
 

@@ -354,6 +354,12 @@ def custom_declaration_story(
     return Story(declaration.ucr, tuple(teller.steps), declaration.ends, recognition=declaration.recognition)
 
 
+def containers_tare_g(scenario: Scenario, crossing: Crossing) -> int:
+    """Return what the load weighs beyond its declarations, or 0 if that is too much for its containers."""
+    tare_g = crossing.mass_g - sum(scenario.declarations[ucr].gross_mass_g for ucr in crossing.declarations)
+    return tare_g if 0 < tare_g <= _HEAVIEST_CONTAINER_G * len(crossing.containers) else 0
+
+
 class _CrossingStoryBuilder(_CustomStoryBuilder):
     """Builds the script steps of a crossing from its custom steps."""
 
@@ -463,11 +469,8 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
         return payloads.get(event, reason)
 
     def _tare(self) -> dict[str, int]:
-        """Return the containers' tare: what the load weighs beyond its declarations, unless that is too much."""
-        crossing = self._crossing
-        tare_g = crossing.mass_g - sum(self.scenario.declarations[ucr].gross_mass_g for ucr in crossing.declarations)
-        is_plausible = 0 < tare_g <= _HEAVIEST_CONTAINER_G * len(crossing.containers)
-        return {"tare_g": tare_g} if is_plausible and self.scenario.records_findings else {}
+        tare_g = containers_tare_g(self.scenario, self._crossing)
+        return {"tare_g": tare_g} if tare_g and self.scenario.records_findings else {}
 
     def _plan(self) -> dict[str, Any]:
         crossing, truck = self._crossing, self.scenario.trucks[self._crossing.truck]

@@ -29,6 +29,10 @@ class Authority:
         return f"{self.name}/officer"
 
     @property
+    def second_officer(self) -> str:
+        return f"{self.name}/second-officer"
+
+    @property
     def system(self) -> str:
         return f"{self.name}/system"
 
@@ -79,6 +83,7 @@ class Truck:
     link: str
     trailer: str = ""
     manned: bool = False
+    tare_g: int = 0  # without one, the scales report the load alone
 
     @property
     def driverless(self) -> bool:
@@ -294,12 +299,19 @@ class Scenario:
         return next(authority for authority in self.authorities if authority.name != name)
 
     def enrolment_of(self, participant: Participant) -> dict[str, Any]:
-        """Return its roles and, if the registry in use takes them, a terminal's steps. All are customs' own devices."""
+        """Return its roles, name and, if the registry takes them, a terminal's steps. All are customs' own devices."""
         fields: dict[str, Any] = {"roles": list(participant.roles)}
+        if participant.description:
+            fields["description"] = participant.description
         terminal = self.terminals.get(participant.id)
         if terminal is not None and all(f"registry:{version}" not in self.contracts for version in range(1, 5)):
             fields["steps"] = ["control"] if terminal.instrument == "scanner" else [*LANE_STEPS]
         return fields
+
+    def attested_tare_g(self, crossing: Crossing) -> int:
+        """Return the truck's tare, or 0. Only a standard crossing under the newest `escort` uses it."""
+        has_chosen_version = any(contract.startswith("escort:") for contract in self.contracts)
+        return 0 if crossing.steps or has_chosen_version else self.trucks[crossing.truck].tare_g
 
     def terminal(self, post: str, instrument: str) -> Terminal:
         return next(item for item in self.terminals.values() if (item.post, item.instrument) == (post, instrument))

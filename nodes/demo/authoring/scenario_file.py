@@ -333,6 +333,7 @@ class _Reader:
             self._in_role(table, "carrier", "carrier"),
             vehicle,
             table.choice("link", LINKS, "http"),
+            tare_g=table.number("tare_g", 1_000_000, 40_000_000, 0),
         )
         self._participants[identity] = Participant(
             identity, authority, ("truck",), table.choice("algorithm", ALGORITHMS, "ES256")

@@ -75,10 +75,13 @@ def audit_archive(run: DemoRun, network: Network) -> None:
         size = archive_size(run.places.archive)
         # Below this a second process costs more than it saves.
         jobs = "1" if size < TWO_JOBS_FROM_ENTRIES else "2"
-        ended = run_comity("audit", str(run.places.archive), "--policy", policy, "--jobs", jobs, "--json")
+        page = run.places.root / "report.html"
+        options = ("--policy", policy, "--jobs", jobs, "--html", str(page), "--json")
+        ended = run_comity("audit", str(run.places.archive), *options)
         require(ended.status == 0, f"comity audit exited with status {ended.status}: {ended.said()}")
         found = ended.report()
         run.report["audit"] = found
+        run.report["page"] = page.name
         run.report["archive"] = {"directory": "archive", "size": size}
         step.detail = f"all {size} entries are valid"
         step.summary = f"Audit: all {size} entries of the archive are valid"

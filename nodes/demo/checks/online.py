@@ -16,6 +16,7 @@ from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.keys.loader import private_key
 from comity._nodes.demo.authoring.story import ACCEPTED, ScriptStep, Story
+from comity._nodes.demo.authoring.tares import tare_stories
 from comity._nodes.demo.authority_outage import end_outage, start_outage, wait_for_outage_start
 from comity._nodes.demo.checks.archive import run_comity
 from comity._nodes.demo.checks.attachments import mirror_and_check
@@ -185,6 +186,10 @@ async def _enrol(run: DemoRun, network: Network, running: RunningNetwork, stage:
         step.detail = f"{count} participants, keys of {' and '.join(algorithms)}"
         step.summary = f"Started {len(running.processes.processes)} servers and enrolled {count} participants"
         run.report["participants"] = count
+    if tares := list(tare_stories(run.scenario)):
+        with run.steps.step("tares", "Two officers attest each truck's tare") as step:
+            await stage.attest_tares()
+            step.detail = format_count(len(tares), "tare")
 
 
 async def _declare(run: DemoRun, running: RunningNetwork, stage: ScriptPlayer) -> None:

@@ -14,11 +14,14 @@ from comity._contracts.declaration.record import decode_declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import decode_movement
 from comity._contracts.escort.special_cases import GENERAL_FORMS
+from comity._contracts.escort.summary.movement import summarise
+from comity._contracts.escort.summary.witnesses import BOTH, witnessed_facts
 from comity._contracts.escort.telemetry import check_batch
 from comity._nodes.demo.authoring.scaling import with_crossings
 from comity._nodes.demo.authoring.scenario import MassDifference, Scenario, ScenarioTiming, shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.authoring.script import Script, write_script
+from comity._nodes.demo.authoring.tares import with_second_officers
 from comity._nodes.demo.steps import CheckFailed
 from tests.nodes.demo.stage_support import AT_ONCE
 from tests.nodes.memory_ledger import MemoryLedger, make_stage
@@ -31,8 +34,9 @@ def shipped() -> Scenario:
 
 
 async def _play_all(scenario: Scenario, outboxes: Path) -> tuple[Script, MemoryLedger]:
-    stage, ledger, keys = make_stage(scenario, outboxes)
+    stage, ledger, keys = make_stage(with_second_officers(scenario), outboxes)
     await stage.enrol(keys)
+    await stage.attest_tares()
     await stage.play_declarations()
     await stage.play_refusals()
     await stage.play_crossings()
@@ -79,6 +83,17 @@ async def test_every_truck_signs_its_whole_track_and_leaves_it_at_a_gateway(ship
     assert len(signed) == sum(story.keeps_track for story in script.crossings) == len(ledger.attachments)
     for batch in signed:
         assert check_batch(ledger.attachments[batch["sha256"]], batch).fixes > 1
+
+
+async def test_ordinary_crossings_have_no_remark_and_both_sides_saw_everything(shipped, tmp_path):
+    _, ledger = await _play_all(shipped, tmp_path)
+    ordinary = [crossing for crossing in shipped.crossings if not (crossing.seal_broken or crossing.mass_difference)]
+    assert len(ordinary) == 8
+    for crossing in ordinary:
+        movement = decode_movement(ledger.state[f"escort/{crossing.mrn}"])
+        declarations = [decode_declaration(ledger.state[f"declaration/{ucr}"]) for ucr in crossing.declarations]
+        assert not summarise(movement, declarations).remarks
+        assert {fact.witness for fact in witnessed_facts(movement)} == {BOTH}
 
 
 async def test_the_special_cases_appear_in_the_records(shipped: Scenario, tmp_path: Path) -> None:

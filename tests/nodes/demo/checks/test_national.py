@@ -76,6 +76,9 @@ def test_the_short_demo_fits_a_screen_and_keeps_drafts_and_certificates(tmp_path
     )
     assert done.returncode == 0, done.stdout + done.stderr
     assert len(done.stdout.splitlines()) <= 24
+    certificate, page = (tmp_path / line.split()[-1] for line in done.stdout.splitlines()[-2:])
+    assert certificate.read_bytes().startswith(b"%PDF-")
+    assert "Report on border crossings" in page.read_text(encoding="utf-8")
     national = json.loads((tmp_path / "out/report.json").read_bytes())["national"]
     assert [(each["format"], each["draft_format"]) for each in national] == [
         ("eaeu-r055", "cn-decmessage"),
