@@ -9,6 +9,7 @@ import httpx
 import pytest
 
 from tests.docs.operator_guides_support import DOCS, Operator, section
+from tests.nodes.setup.installation.desk_support import name_ca
 from tests.nodes.setup.installation.namespaces_support import Machine, run_isolated, shell
 from tests.nodes.setup.installation.post_support import bundle as bundle
 from tests.nodes.setup.installation.post_support import found_post, restore_listed_files
@@ -118,6 +119,45 @@ def turn_on_https_at_two_gateways(post):
     post.russia.comity("install apply ru-fts.toml")
 
 
+def roll_out_the_ca_file(post):
+    """China replaces its copies of Russia's CA, and both sides roll out."""
+    folder = post.china.site.folder
+    for copy in (*folder.glob("validators/*/ca/ru-fts.pem"), folder / "gateways/cn-gacc-gateway-1/ru-ca.pem"):
+        shutil.copy(post.russia.site.keys / "ca.pem", copy)
+    post.roll_out()
+    post.roll_out(post.china)
+
+
+def introduce_a_new_ca(post):
+    post.follow("comity certificate ca new-ca --authority ru-fts --country RU")
+    post.follow(f"cat new-ca/ca.pem >> {post.russia.site.keys}/ca.pem")
+    assert "send it to the other side" in post.plan().output
+    roll_out_the_ca_file(post)
+    post.follow("comity governance propose ru-fts/ca --title 'a new CA' --ca ru-fts=new-ca/ca.pem --overlap 2592000")
+    post.other_desk.run("comity governance approve ru-fts/ca")
+
+
+def renew_certificates_from_the_new_ca(post):
+    site = post.russia.site
+    post.follow(f"mv new-ca/ca.key {site.keys}")
+    for node in (*site.of_kind("validators"), *site.of_kind("gateways")):
+        host = node.address.host
+        post.russia.comity(f"certificate node renewed --name {node.name} --ca {site.keys} --address {host}")
+        post.follow(f"mv renewed/* {site.folder / node.folder}")
+    post.roll_out()
+
+
+def remove_the_old_ca(post):
+    new_ca = (post.russia.desk / "new-ca/ca.pem").read_bytes()
+    for side in (post.russia, post.china):
+        name_ca(side.site.folder, new_ca)
+    post.follow(f"cp new-ca/ca.pem {post.russia.site.keys}")
+    roll_out_the_ca_file(post)
+    installed = post.russia.machines["post"].disk / "var/lib/comity"
+    copies = [*installed.glob("*/*/*ca.pem"), *installed.glob("validators/*/ca/ru-fts.pem")]
+    assert {copy.read_bytes() for copy in copies} == {new_ca}
+
+
 def move_a_machine(post):
     old = post.russia.machines["capital"]
     old.run("systemctl disable --now comity-validator@ru-fts-3.service")
@@ -195,6 +235,9 @@ CHANGES = (
     rotate_its_key,
     renew_certificates,
     turn_on_https_at_two_gateways,
+    introduce_a_new_ca,
+    renew_certificates_from_the_new_ca,
+    remove_the_old_ca,
     move_a_machine,
     lose_the_first_gateway_and_the_desk,
     replace_a_validator,
