@@ -1,7 +1,7 @@
 // Judges a truck by the imports of its export (contracts/escort/summary/imports.py and
 // contracts/declaration/import_coverage.py). Tests compare the two.
 
-import { sum } from "./legs.js";
+import { share, sum } from "./legs.js";
 import { declaredTotals, KILOGRAM } from "./quantities.js";
 import { classified, isFarBeyond, notShown } from "./remarks.js";
 import { HEADING_DIGITS, MAX_IMPORTS, MAX_IMPORTS_KEPT, RELEASED_STATES } from "./tables.js";
@@ -56,15 +56,23 @@ export function* ofImports(record, mrn) {
 }
 
 // Return the trucks that a cancelled import names, without those released under its number since.
-function stillRefused({ imports, trucks, shipped_g }, { number, movements }) {
-  const latest = imports.findLast((each) => each.number === number);
+function stillRefused(record, { number, movements }) {
+  const namesakes = record.imports.filter((each) => each.number === number);
+  const latest = namesakes.at(-1);
   if (!latest.follows_refusal || !isReleased(latest)) return movements;
-  if (latest.movements !== null) return movements.filter((mrn) => !latest.movements.includes(mrn));
-  // An unassigned release may free only a part of what was refused.
-  const named = new Set(imports.filter((each) => each.number === number).flatMap((each) => each.movements ?? []));
-  const twice_g = 2 * massOf(latest) * trucks;
-  const isUnderHalfALoad = twice_g > 0 && twice_g < shipped_g;
-  return isUnderHalfALoad || named.size > 1 ? movements : [];
+  const released = latest.movements ?? [...new Set(namesakes.flatMap((each) => each.movements ?? []))];
+  const isUnclear = latest.movements === null && released.length > 1;
+  if (isUnclear || isPartOfLoad(record, latest, released)) return movements;
+  return movements.filter((mrn) => !released.includes(mrn));
+}
+
+// Return whether an import states far less than the net mass on some trucks.
+function isPartOfLoad(record, declared, mrns) {
+  const average_g = Math.floor(record.shipped_g / Math.max(1, record.trucks));
+  const gross_g = sum(mrns.map((mrn) => record.loads_g.get(mrn) || average_g));
+  const exported_g = exportedMasses(record);
+  const load_g = exported_g ? share(gross_g, sum(exported_g.values()), record.content.gross_mass_g) : gross_g;
+  return massOf(declared) > 0 && isFarBeyond(load_g, massOf(declared));
 }
 
 function ofState(record, declared, mrn, isCovered) {

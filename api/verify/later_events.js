@@ -66,10 +66,11 @@ function readDeclaration(value) {
 function shipmentsOf({ exits, movements_open }, consignment, { gross_mass_g }) {
   if (consignment === null) {
     const trucks = exits + movements_open;
-    return { trucks, shipped_g: trucks ? gross_mass_g : 0 };
+    return { trucks, shipped_g: trucks ? gross_mass_g : 0, loads_g: new Map() };
   }
   const [underWay, gone, ...totals] = consignment;
   return {
+    loads_g: new Map([...underWay, ...gone]),
     trucks: underWay.length + gone.length + sum(totals.map(([count]) => count)),
     shipped_g: sum([...underWay, ...gone, ...totals].map(([, mass_g]) => mass_g)),
   };

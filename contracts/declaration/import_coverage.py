@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterable
 from functools import lru_cache
 from typing import Any, NamedTuple, cast
 
@@ -17,6 +18,7 @@ from comity._contracts.declaration.additions import (
     ImportDeclaration,
 )
 from comity._contracts.declaration.comparison import declared_totals, six_digit_codes
+from comity._contracts.declaration.consignment import counted_g
 from comity._contracts.declaration.quantities import KILOGRAM, item_quantities
 from comity._contracts.declaration.record import Declaration
 from comity._ledger.cbor import decode
@@ -94,7 +96,7 @@ def still_refused(record: Declaration, refusal: ImportDeclaration) -> set[str]:
     if not latest.follows_refusal or latest.state not in RELEASED_STATES:
         return trucks
     if latest.movements is not None:
-        return trucks - set(latest.movements)
+        return trucks if _is_part_of_load(record, latest, latest.movements) else trucks - set(latest.movements)
     return trucks if _is_unclear_release(record, latest) else set()
 
 
@@ -103,9 +105,18 @@ def _is_unclear_release(record: Declaration, declared: ImportDeclaration) -> boo
     if not declared.follows_refusal or declared.state not in RELEASED_STATES:
         return False
     namesakes = (each for each in record.all_imports if each.number == declared.number)
-    mass_g = sum(item.mass_g for item in imported_items(declared.figures))
-    is_under_half_a_load = 0 < 2 * mass_g * truck_count(record) < shipped_g(record)
-    return is_under_half_a_load or len({mrn for each in namesakes for mrn in each.movements or ()}) > 1
+    trucks = {mrn for each in namesakes for mrn in each.movements or ()}
+    return len(trucks) > 1 or _is_part_of_load(record, declared, trucks)
+
+
+def _is_part_of_load(record: Declaration, declared: ImportDeclaration, trucks: Iterable[str]) -> bool:
+    """Return whether an import states far less than the net mass on some trucks. A cancellation keeps no figures."""
+    average_g = shipped_g(record) // max(1, truck_count(record))
+    load_g = sum(counted_g(record, mrn) or average_g for mrn in trucks)
+    if exported_g := _exported_g(record):
+        load_g = load_g * exported_g.total() // record.content.gross_mass_g
+    stated_g = sum(item.mass_g for item in imported_items(declared.figures))
+    return stated_g > 0 and is_far_beyond(load_g, stated_g)
 
 
 def _leaves_out_a_truck(record: Declaration) -> bool:

@@ -7,6 +7,7 @@ import pytest
 from comity._api.bridge.lane.core.events import OfficersOrder, SideHolds
 from comity._api.bridge.lane.core.readings import weighing
 from comity._api.bridge.lane.core.state import Hold
+from comity._api.bridge.lane.devices.parsing import ReaderConfig, read_all
 from tests.border_day.post import EXIT, Gate, Ledger
 from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, TRAILER, after, drives_in, empty, opens, trip
 from tests.contracts.escort.v4.post_support import KZ, grams
@@ -150,3 +151,10 @@ async def test_a_held_tractor_does_not_pass_under_the_movement_of_its_new_traile
     await drives_in(lane, mrn, plate=[BEHIND])
     lane.ledger.do("read", KZ, mrn, {"lane": lane.who})
     assert not await opens(lane)
+
+
+@pytest.mark.parametrize(("word", "answer"), [("radiation", "no"), ("ALARM ", "alarm")])
+def test_an_unknown_answer_counts_against_its_truck(word, answer):
+    portal = ReaderConfig("portal", "message", reads=("answer", "plate"))
+    (reading,), _ = read_all(portal, json.dumps({"device": "portal", "plate": PLATE, "answer": word}).encode())
+    assert (reading.answer, reading.seen.vehicle) == (answer, PLATE)

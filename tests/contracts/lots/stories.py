@@ -2,7 +2,7 @@
 
 from comity._contracts.declaration.additions import MAX_IMPORTS
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import AGRO, CN, DAY, KZ
+from tests.contracts.escort.v4.post_support import AGRO, CN, DAY, KZ, MACHINES, T
 from tests.contracts.escort.v5.border_support import BEEF, PLANTS
 from tests.contracts.lots.lot_support import Lot
 
@@ -217,3 +217,8 @@ def releases_of_a_sample_or_of_another_truck_free_no_refused_load(post):
     lot.declare(1, "release", tonnes=0.1)
     assert lot.partners_tasks() == ["assign_import"]
     yield lot.trucks, "yes no"
+    lot.assign(1, 1)
+    for tonnes, verdicts in ((17, "yes no"), (29, "yes yes")):
+        lot.do("amend", 2, figures={"goods": [{"hs": MACHINES, "mass_g": tonnes * T}]})
+        lot.do("amend", 1, figures={"goods": [{"hs": MACHINES, "mass_g": tonnes * T}]})
+        yield lot.trucks, verdicts

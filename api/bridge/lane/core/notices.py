@@ -8,7 +8,7 @@ reader has `required = true`, the lane signs no step and opens no barrier before
 - An answer with a `plate` is for that vehicle, and may come up to 30 minutes before it. One without is for the vehicle
   in the lane, so a system that stands further up the queue must send the plate.
 - Of `yes` and `no`, the latest counts, but a `no` with a plate yields only to a `yes` with that truck's plate. A `no`
-  without a plate takes back every earlier `yes` of its system.
+  without a plate takes back every earlier `yes` of its system. An unknown answer counts as `no`.
 - A `yes` opens the barrier once, and must fit this truck alone. Without a plate, it ends at any [gap](#a-visit). It is
   discarded if its reader has `yes_needs_plate`, or if the last truck has not been gone for ten seconds and the next has
   not stopped on the scale.

@@ -17,7 +17,7 @@ from typing import Annotated, Any, Final
 from comity._api.bridge.drivers.cameras import CAMERAS
 from comity._api.bridge.drivers.cameras.capture import MAX_POST_BYTES, Capture
 from comity._api.bridge.lane.core.plates import has_province
-from comity._api.bridge.lane.core.readings import INTACT, YES, LaneReadings, merge_readings, weighing, worst_states
+from comity._api.bridge.lane.core.readings import INTACT, NO, YES, LaneReadings, merge_readings, weighing, worst_states
 from comity._api.bridge.lane.core.readings import DeviceReading as DeviceReading
 from comity._api.bridge.lane.devices import message
 from comity._api.bridge.lane.devices.mapping import ReaderMap
@@ -174,6 +174,8 @@ def read_message(reading: ReaderConfig, document: dict[str, Any]) -> DeviceReadi
             faults[name] = f"{name[:40]!r}: {error}"
     if found.unclear_seals or _BAD_SEAL in found.remark:
         faults["seals"] = found.remark
+    if "answer" in reading.reads and "answer" in faults:  # it may be an alarm, so no earlier yes may stand
+        found = replace(found, answer=NO)
     if "answer" in reading.reads and not found.answer:  # its plate does not show a vehicle in this lane
         found = replace(found, seen=LaneReadings())
     if not faults:
@@ -236,9 +238,9 @@ def _flag(value: Any) -> bool:
 
 
 def _choice(value: Any, choices: Sequence[str]) -> str:
-    if not isinstance(value, str) or value.lower() not in choices:
+    if not isinstance(value, str) or value.strip().lower() not in choices:
         raise Unreadable(f"expected one of {', '.join(choices)}, got {str(value)[:40]!r}")
-    return value.lower()
+    return value.strip().lower()
 
 
 def _tag(text: str) -> str:
