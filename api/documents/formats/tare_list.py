@@ -8,7 +8,7 @@ also be Russian, Kazakh or Chinese.
 | column | content |
 | --- | --- |
 | `plate` | [the plate](#plates), or a container's number |
-| `tare` | 1 to 40 t; in kilograms, unless the heading or the cell names another unit |
+| `tare` | 1 to 40 t; in kilograms, unless the heading, the cell or a column `unit` names another unit |
 | `country`, `tag` | optional: the plate's country, and the vehicle's radio tag |
 | `type` | required for a container, such as `45G1` |
 
@@ -90,6 +90,7 @@ _MODEL_OR_EMISSION_CLASS = re.compile(
     r"\b(kamaz|maz|kraz|gaz|zil|ural|камаз|маз|краз|газ|зил|урал|daf|man|faw|howo|volvo|scania|actros|euro|евро)-\d+\b",
     re.IGNORECASE,
 )
+_UNIT_HEADING = re.compile("unit|uom|едизм|единиц|бірлі|单位")
 _TYPES = {described.name: described.type for described in SCHEMAS["equipment.register"].fields}
 # The ledger takes more, but among hundreds of rows nobody sees that a zero is missing or doubled.
 _USUAL_TARES_G = range(1_000_000, 40_000_001)
@@ -190,7 +191,8 @@ def _read_particulars(listed: ListedTare, row: ListRow, texts: dict[str, str]) -
     if _is_tare_split(row):
         return Message("tare_list.split_number")
     heading = row.headings[row.columns["tare_g"]].text
-    tare_g = _tare_g(texts.get("tare_g", ""), heading)
+    stated_units = mass_units_in(heading.replace("_", " ")) | set(_units_in_other_cells(row))
+    tare_g = _tare_g(texts.get("tare_g", ""), stated_units)
     if tare_g is None:
         return Message("tare_list.bad_tare_g", got=f"{texts.get('tare_g', '')!r:.40} ({heading:.40})")
     if tare_g not in _USUAL_TARES_G:
@@ -219,10 +221,20 @@ def _is_tare_split(row: ListRow) -> bool:
     return following is not None and following.text[:1].isdigit() and is_shifted
 
 
-def _tare_g(text: str, heading: str) -> int | None:
+def _units_in_other_cells(row: ListRow) -> Iterator[str]:
+    """Yield each unit of mass that has a cell of its own, directly after the tare or in a column of units."""
+    for cell in row.unread:
+        heading = row.headings.get(cell.column)
+        is_unit_column = heading is not None and _UNIT_HEADING.search(bare_text(heading.text))
+        follows_tare = cell.column == row.columns["tare_g"] + 1
+        if (is_unit_column or follows_tare) and (unit := as_mass_unit(cell.text)):
+            yield unit
+
+
+def _tare_g(text: str, stated_units: set[str]) -> int | None:
     """Of the two meanings of `8,200`, only one can be a tare."""
     digits, unit = split_number(text) or ("", "")
-    units = {as_mass_unit(unit)} if unit else mass_units_in(heading.replace("_", " ")) or {as_mass_unit("kg")}
+    units = {as_mass_unit(unit)} if unit else stated_units or {as_mass_unit("kg")}
     masses_g = (round(number * KILOGRAMS.get(code, 0) * 1000) for number in possible_numbers(digits) for code in units)
     possible_g = set(filter(_TYPES["tare_g"].fits, masses_g))
     return possible_g.pop() if len(possible_g) == 1 else None

@@ -57,6 +57,21 @@ def test_a_wrong_row_is_named(rows, code):
     assert {tare.problem.code.split(".")[1] for tare in read_tare_list(f"plate,tare,tag\n{rows}\n".encode())} == {code}
 
 
+@pytest.mark.parametrize(
+    ("text", "tare_g"),
+    [
+        ("plate,tare,unit\n640TAR18,20000,lb", 9_071_847),
+        ("Ед. изм.;Госномер;Тара\nт;640TAR18;8,2", 8_200_000),
+        ("单位,车牌号,皮重\n塔城运输公司,新G12345,8200", 8_200_000),
+        ("class,plate,tare\nT,640TAR18,8200", 8_200_000),
+        ("plate,tare (kg),unit\n640TAR18,20000,lb", None),
+    ],
+)
+def test_a_unit_may_have_its_own_column(text, tare_g):
+    (listed,) = read_tare_list(text.encode())
+    assert listed.particulars.get("tare_g") == tare_g
+
+
 def test_a_tare_in_tonnes_is_not_cut_at_its_comma():
     rows = 'plate,tare (t)\n新G70240,8,4\n新G70241,"8,4",repainted\n新G70242,8400\n'
     split, quoted, in_kilograms = read_tare_list(rows.encode())
