@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import ast
 import importlib
+import inspect
 from pathlib import Path
 
 RELEASED = Path(__file__).parent / "released"
@@ -80,8 +81,14 @@ def shadowed_names():
     return {
         f"{module.__name__}:{name}"
         for module, name, home in released_imports()
-        if find(home, name) and getattr(module, name) != getattr(importlib.import_module(f"comity.{home}"), name)
+        if find(home, name) and unadapted(module, name) != unadapted(importlib.import_module(f"comity.{home}"), name)
     }
+
+
+def unadapted(module, name):
+    """An adapter for a released signature wraps its function, before or after another module has imported it."""
+    value = getattr(module, name)
+    return inspect.unwrap(value) if inspect.isfunction(value) else value
 
 
 def render():

@@ -32,7 +32,7 @@ def run(line, status=0):
 
 
 def data(line):
-    return json.loads(run(f"{line} --json"))
+    return json.loads(run_command(*shlex.split(line), "--json").stdout)
 
 
 def completed(line, typed):
