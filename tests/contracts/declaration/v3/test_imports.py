@@ -141,6 +141,7 @@ def test_an_import_does_not_publish_a_price_that_the_exporter_sealed():
 
 def test_imports_are_bounded_and_a_cancelled_one_makes_room():
     ledger = lodged(wheat(), "recognise")
+    ledger.under("declaration", 4)  # later versions drop no import
     many = {"goods": [{"hs": f"1001990{n:03}", "mass_g": 1_000_000} for n in range(800)]}
     outcomes = [
         ledger.says(PARTNER, "declare_import", {"number": c.make_cn_number(n), "figures": many}) for n in range(14)
