@@ -64,7 +64,8 @@ _HEADINGS = {
     "type": ("type", "containertype", "тип", "типконтейнера", "түрі", "类型", "箱型"),
 }
 _TRACTOR_HEADINGS = ("tractor", "тягач", "тартқыш", "车号", "牵引车", "主车")
-# Under such a heading, any number is a tractor's, whatever its form.
+_TOWED_HEADING = re.compile("trailer|container|прицеп|контейнер|тіркеме|挂车|箱号")
+# Beside a column of trailers, any number under such a heading is a tractor's, whatever its form.
 _TRACTOR_NUMBER_HEADING = re.compile(
     "((гос|рег)?номер|грнз)?(truck|lorry|tractor|тягача?|грузовика?|тартқыш|牵引车|主车|车头)"
     "(plate|reg|registration|车?牌)?(no|number|нөмірі|号[码牌]?)?"
@@ -130,6 +131,7 @@ def read_tare_list(data: bytes) -> list[ListedTare]:
 def _refuse_second_vehicle(row: ListRow) -> None:
     """The tare of such a row could be that of either vehicle, or of both together."""
     own_plate = row.cells["plate"].text if "plate" in row.cells else ""
+    is_towed = _TOWED_HEADING.search(bare_text(row.headings[row.columns["plate"]].text))
     for cell in row.unread:
         heading = row.headings.get(cell.column)
         if heading is not None and _READER.column_of(heading.text):
@@ -137,7 +139,8 @@ def _refuse_second_vehicle(row: ListRow) -> None:
         title = heading.text if heading else ""
         names_vehicle = _without_unit(title) in _TRACTOR_HEADINGS and not is_placeholder(cell.text)
         text = _MODEL_OR_EMISSION_CLASS.sub("", cell.text[:80])
-        has_tractor_number = _TRACTOR_NUMBER_HEADING.fullmatch(bare_text(title)) and re.search("[0-9]", text)
+        is_tractor_column = is_towed and _TRACTOR_NUMBER_HEADING.fullmatch(bare_text(title))
+        has_tractor_number = is_tractor_column and re.search("[0-9]", cell.text)
         has_plate = _has_plate(text, expects_other_code=bool(_MODEL_OR_DOCUMENT_HEADING.search(title)))
         if (names_vehicle or has_tractor_number or has_plate) and bare_text(cell.text) != bare_text(own_plate):
             problem = Message("tare_list.second_plate", column=repr(title[:40]), got=repr(cell.text[:40]))
@@ -191,10 +194,11 @@ def _read_particulars(listed: ListedTare, row: ListRow, texts: dict[str, str]) -
     if _is_tare_split(row):
         return Message("tare_list.split_number")
     heading = row.headings[row.columns["tare_g"]].text
-    stated_units = mass_units_in(heading.replace("_", " ")) | set(_units_in_other_cells(row))
-    tare_g = _tare_g(texts.get("tare_g", ""), stated_units)
+    other_cells = _units_in_other_cells(row)
+    tare_g = _tare_g(texts.get("tare_g", ""), _possible_units(row, other_cells))
     if tare_g is None:
-        return Message("tare_list.bad_tare_g", got=f"{texts.get('tare_g', '')!r:.40} ({heading:.40})")
+        context = ", ".join([f"{heading:.40}", *(f"{text!r:.20}" for text in other_cells.values())])
+        return Message("tare_list.bad_tare_g", got=f"{texts.get('tare_g', '')!r:.40} ({context})")
     if tare_g not in _USUAL_TARES_G:
         return Message("tare_list.unusual_tare", got=tare_g // 1000)
     values: dict[str, Any] = {"tare_g": tare_g}
@@ -221,20 +225,27 @@ def _is_tare_split(row: ListRow) -> bool:
     return following is not None and following.text[:1].isdigit() and is_shifted
 
 
-def _units_in_other_cells(row: ListRow) -> Iterator[str]:
-    """Yield each unit of mass that has a cell of its own, directly after the tare or in a column of units."""
-    for cell in row.unread:
-        heading = row.headings.get(cell.column)
-        is_unit_column = heading is not None and _UNIT_HEADING.search(bare_text(heading.text))
-        follows_tare = cell.column == row.columns["tare_g"] + 1
-        if (is_unit_column or follows_tare) and (unit := as_mass_unit(cell.text)):
-            yield unit
+def _units_in_other_cells(row: ListRow) -> dict[int, str]:
+    """Return the row's text in each column of units."""
+    texts = {cell.column: cell.text for cell in row.unread}
+    headed = [column for column, cell in row.headings.items() if _UNIT_HEADING.search(bare_text(cell.text))]
+    unheaded = [column for column, text in texts.items() if column not in row.headings and as_mass_unit(text)]
+    return {column: texts.get(column, "") for column in headed + unheaded}
 
 
-def _tare_g(text: str, stated_units: set[str]) -> int | None:
+def _possible_units(row: ListRow, other_cells: dict[int, str]) -> set[str]:
+    """A unit belongs to the tare if it follows it. Elsewhere it may be that of another mass, so it is only possible."""
+    column = row.columns["tare_g"]
+    in_heading = mass_units_in(row.headings[column].text.replace("_", " "))
+    if column + 1 in other_cells:
+        return in_heading | {as_mass_unit(other_cells[column + 1])}
+    return in_heading or {as_mass_unit(text) for text in ("kg", *other_cells.values())}
+
+
+def _tare_g(text: str, possible_units: set[str]) -> int | None:
     """Of the two meanings of `8,200`, only one can be a tare."""
     digits, unit = split_number(text) or ("", "")
-    units = {as_mass_unit(unit)} if unit else stated_units or {as_mass_unit("kg")}
+    units = {as_mass_unit(unit)} if unit else possible_units
     masses_g = (round(number * KILOGRAMS.get(code, 0) * 1000) for number in possible_numbers(digits) for code in units)
     possible_g = set(filter(_TYPES["tare_g"].fits, masses_g))
     return possible_g.pop() if len(possible_g) == 1 else None

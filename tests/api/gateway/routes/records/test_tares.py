@@ -23,6 +23,7 @@ from tests.contracts.escort.v8.customs_support import attest, colleague
         ("车队清单\n\n车牌号,皮重（吨）\n新G·1234挂,8.200\n", "gbk", "CN/新G1234挂"),
         ("Госномер;Тара, кг;Тип\r\n640 тас 18;8 200;тягач\r\n", "cp1251", "KZ/640TAC18"),
         ("PLATE\tTare\tCountry\n01 123 abc\t8,200\tUzbekistan\n", "utf-16", "UZ/01123ABC"),
+        ("Truck,Plate,Tare\nVolvo FH 460,640TAC18,8200\n", "ascii", "KZ/640TAC18"),
         ("plate;tare_kg;tag\nBKT-0003;8,2 t;-\n", "utf-8-sig", "fleet/BKT-0003"),
     ],
 )
@@ -65,6 +66,11 @@ def test_a_wrong_row_is_named(rows, code):
         ("单位,车牌号,皮重\n塔城运输公司,新G12345,8200", 8_200_000),
         ("class,plate,tare\nT,640TAR18,8200", 8_200_000),
         ("plate,tare (kg),unit\n640TAR18,20000,lb", None),
+        ("plate,tare,payload,payload unit\n640TAR18,8200,40000,lb", None),
+        ("plate,tare,payload,unit\n640TAR18,8200,20,t", 8_200_000),
+        ("plate,tare,unit\n640TAR18,20000,stones", None),
+        ("plate,tare,unit\n640TAR18,20000,", None),
+        ("plate,tare,class\n640TAR18,8200,T", 8_200_000),
     ],
 )
 def test_a_unit_may_have_its_own_column(text, tare_g):
@@ -101,6 +107,7 @@ def test_a_tractor_and_its_trailer_cannot_share_a_row():
         ("plate,tare\n640TAR18,15050,KZ/12ABC18", ""),
         ("Номер тягача;Прицеп;Тара\n123ABC;12ABC18;15050", "Номер тягача"),
         ("备注,挂车号,皮重\n牵引车新A12345,新G1234挂,15920", "备注"),
+        ("Truck,Trailer,Tare\nMAN-012,12ABC18,15050", "Truck"),
         ("Ticket,Trailer,Tare\n640TAR18,12ABC18,15050", "Ticket"),
         *(
             (f"{heading},Trailer,Tare\n{plate},45ABC02,15050", heading)
