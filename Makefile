@@ -66,7 +66,7 @@ picture: setup
 	$(BIN)/python -m tests.browser.report_picture
 
 # make demo DEMO="--trucks 12 --out out". Without --out, the files replace those of the last run in build/demo.
-demo_folder = $(if $(filter --out --out=% --help,$(DEMO)),,build/demo)
+demo_folder = $(if $(filter --out --out=% --help -h,$(DEMO)),,build/demo)
 demo: $(call installed_for,$(DEMO))
 	$(if $(demo_folder),rm -rf $(demo_folder))
 	$(BIN)/comity demo $(DEMO) $(demo_folder:%=--out %)

@@ -26,7 +26,7 @@ class AuthorityEntry:
     country: str
     #: The PEM file of its CA. It contains both certificates while one CA replaces another.
     ca_certificate: Path
-    #: The current CA, if neither the genesis record nor the local copy of the ledger names it yet.
+    #: The current CA, if the local ledger does not name it yet, or the PEM file no longer has the founding CA.
     ca_sha256: bytes | None = None
 
 
