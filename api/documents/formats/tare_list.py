@@ -91,7 +91,8 @@ _MODEL_OR_EMISSION_CLASS = re.compile(
     r"\b(kamaz|maz|kraz|gaz|zil|ural|камаз|маз|краз|газ|зил|урал|daf|man|faw|howo|volvo|scania|actros|euro|евро)-\d+\b",
     re.IGNORECASE,
 )
-_UNIT_HEADING = re.compile("unit|uom|едизм|единиц|бірлі|单位")
+# 单位 alone also means a firm.
+_UNIT_HEADINGS = ("unit", "units", "uom", "едизм", "единицаизмерения", "өлшембірлігі", "计量单位", "重量单位")
 _TYPES = {described.name: described.type for described in SCHEMAS["equipment.register"].fields}
 # The ledger takes more, but among hundreds of rows nobody sees that a zero is missing or doubled.
 _USUAL_TARES_G = range(1_000_000, 40_000_001)
@@ -194,10 +195,10 @@ def _read_particulars(listed: ListedTare, row: ListRow, texts: dict[str, str]) -
     if _is_tare_split(row):
         return Message("tare_list.split_number")
     heading = row.headings[row.columns["tare_g"]].text
-    other_cells = _units_in_other_cells(row)
-    tare_g = _tare_g(texts.get("tare_g", ""), _possible_units(row, other_cells))
+    units, unit_texts = _possible_units(row)
+    tare_g = _tare_g(texts.get("tare_g", ""), units)
     if tare_g is None:
-        context = ", ".join([f"{heading:.40}", *(f"{text!r:.20}" for text in other_cells.values())])
+        context = ", ".join([f"{heading:.40}", *(f"{text!r:.20}" for text in unit_texts)])
         return Message("tare_list.bad_tare_g", got=f"{texts.get('tare_g', '')!r:.40} ({context})")
     if tare_g not in _USUAL_TARES_G:
         return Message("tare_list.unusual_tare", got=tare_g // 1000)
@@ -225,21 +226,20 @@ def _is_tare_split(row: ListRow) -> bool:
     return following is not None and following.text[:1].isdigit() and is_shifted
 
 
-def _units_in_other_cells(row: ListRow) -> dict[int, str]:
-    """Return the row's text in each column of units."""
-    texts = {cell.column: cell.text for cell in row.unread}
-    headed = [column for column, cell in row.headings.items() if _UNIT_HEADING.search(bare_text(cell.text))]
-    unheaded = [column for column, text in texts.items() if column not in row.headings and as_mass_unit(text)]
-    return {column: texts.get(column, "") for column in headed + unheaded}
+def _possible_units(row: ListRow) -> tuple[set[str], list[str]]:
+    """Return the units that a bare tare could have, and the text of the other cells that name one.
 
-
-def _possible_units(row: ListRow, other_cells: dict[int, str]) -> set[str]:
-    """A unit belongs to the tare if it follows it. Elsewhere it may be that of another mass, so it is only possible."""
+    A column of units belongs to the tare if it follows it. A unit elsewhere may be that of another mass.
+    """
     column = row.columns["tare_g"]
-    in_heading = mass_units_in(row.headings[column].text.replace("_", " "))
-    if column + 1 in other_cells:
-        return in_heading | {as_mass_unit(other_cells[column + 1])}
-    return in_heading or {as_mass_unit(text) for text in ("kg", *other_cells.values())}
+    units = mass_units_in(row.headings[column].text.replace("_", " "))
+    following = row.headings.get(column + 1)
+    if following is not None and bare_text(following.text) in _UNIT_HEADINGS:
+        texts = [cell.text for cell in row.unread if cell.column == following.column] or [""]
+    else:
+        texts = [cell.text for cell in row.unread if as_mass_unit(cell.text)]
+        units = units or {as_mass_unit("kg")}
+    return units | {as_mass_unit(text) for text in texts}, texts
 
 
 def _tare_g(text: str, possible_units: set[str]) -> int | None:

@@ -70,6 +70,11 @@ def test_a_wrong_row_is_named(rows, code):
         ("plate,tare,payload,unit\n640TAR18,8200,20,t", 8_200_000),
         ("plate,tare,unit\n640TAR18,20000,stones", None),
         ("plate,tare,unit\n640TAR18,20000,", None),
+        ("plate,tare,payload unit,payload\n640TAR18,8200,lb,40000", None),
+        ("plate,tare,measure\n640TAR18,18000,lb", None),
+        ("plate,unit,tare (kg)\n640TAR18,lb,18000", None),
+        ("车牌号,皮重,单位\n新G12345,8200,塔城运输公司", 8_200_000),
+        ("车牌号,皮重,单位\n新G12345,8.2,吨", 8_200_000),
         ("plate,tare,class\n640TAR18,8200,T", 8_200_000),
     ],
 )
