@@ -123,7 +123,7 @@ async def test_a_gateway_gives_what_the_archive_gives_and_only_what_the_caller_m
             assert await get(getattr(day, name), "certificate") == certificate(archive, name)
         for_gate = check_certificate(POLICY, await get(day.waived, "certificate", GATE))
         assert for_gate.holds
-        assert [key for key, _, _ in for_gate.certificate.states] == ["registry/cn-gacc/officer"]
+        assert for_gate.certificate.states == ()
         assert any("supporting documents" in line for line in for_gate.not_checked)
         served = json.loads(await get(day.listed, "events"))["epcisBody"]["eventList"]
         assert [each["eventID"] for each in served] == [each["eventID"] for each in events(archive, day.listed)]
