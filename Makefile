@@ -8,7 +8,7 @@ SOURCES := comity docker/bundle requirements/install.py
 # benchmark compiles everything again, and takes twice as long to start.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup web-tools web-check web-format vendor typescript auditor demo up picture test test-all costs coverage check docs bench soak chaos model-checker model fuzz bundle image generate lock release clean
+.PHONY: setup web-tools web-check web-format vendor typescript auditor demo up picture test test-all costs coverage check docs bench soak mutate chaos model-checker model fuzz bundle image generate lock release clean
 
 # $(call installed,NAMES) are the prerequisites that install requirements/NAME.txt. All locks pin the same versions, so
 # they can be added to one environment in any order.
@@ -143,6 +143,10 @@ soak: setup
 	try $(BIN)/python -m tests.border_day.faults $(if $(FIRST),--first $(FIRST)); \
 	try env COMITY_HYPOTHESIS_PROFILE=soak $(BIN)/pytest -q -n 2 -o faulthandler_timeout=0 -m hypothesis tests/ledger tests/consensus tests/contracts; \
 	exit $$failed
+
+# Remove each condition of the safety code, and look for a test that fails. make mutate MUTATE="consensus --resume"
+mutate: setup
+	$(BIN)/python -m tests.mutation $(MUTATE)
 
 # make chaos MINUTES=30 SEED=7 CHAOS="--only kill,loss"; a report in build/chaos
 MINUTES ?= 5

@@ -8,7 +8,7 @@ import os
 
 import pytest
 import structlog
-from hypothesis import HealthCheck, settings
+from hypothesis import HealthCheck, Phase, settings
 
 from tests import once
 from tests.ports import own_block
@@ -28,6 +28,8 @@ settings.register_profile(
     "default", max_examples=30, deadline=None, suppress_health_check=[HealthCheck.too_slow], derandomize=True
 )
 settings.register_profile("soak", parent=settings.get_profile("default"), max_examples=2000, derandomize=False)
+# The mutation search needs to know that a test fails, and not its smallest example.
+settings.register_profile("mutation", parent=settings.get_profile("default"), phases=[Phase.explicit, Phase.generate])
 settings.load_profile(os.environ.get("COMITY_HYPOTHESIS_PROFILE", "default"))
 
 

@@ -1,6 +1,6 @@
 """A general table may grow without changing what a released version accepts."""
 
-from tests.contracts.replay.mutants import Change, in_changed_process
+from tests.contracts.replay.planted_changes import Change, in_changed_process
 
 EXTENSIONS = [
     # Any text becomes a number.
@@ -27,7 +27,7 @@ from comity._ledger import algorithms
 from tests.contracts import corridor as c
 
 assert "UZ" in identifiers.NATIONAL_NUMBERS and "broker" in machine.ROLES and "weather" in reasons.REASON_CODES
-print(mutants.frozen_difference() or "frozen")
+print(planted.frozen_difference() or "frozen")
 key = algorithms.PrivateKey.generate(-47).public.cose_key
 for version in (1, 2, 3):
     ledger = c.to_declaration(c.Ledger.of_corridor().under("declaration", version), "register")

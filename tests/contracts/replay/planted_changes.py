@@ -1,18 +1,15 @@
-"""Shows that changes to released rules are noticed: `python -m tests.contracts.replay.mutants [--random N --seed S]`.
+"""Shows that changes to released rules are noticed: `python -m tests.contracts.replay.planted_changes`.
 
 Each change is made in memory, in a process of its own, which then replays the corpus and compares the frozen records.
-The command fails if one of `CHANGES` goes unnoticed. Random changes only measure: some alter no behaviour at all.
+The command fails if one of `CHANGES` goes unnoticed.
 """
 
 from __future__ import annotations
 
 import argparse
-import ast
 import json
-import random
 import subprocess
 import sys
-from collections.abc import Iterator
 from importlib.machinery import SourceFileLoader
 from pathlib import Path
 from typing import NamedTuple
@@ -22,12 +19,11 @@ CONTRACTS = ROOT / "contracts"
 
 
 class Change(NamedTuple):
-    """Replace the first `old` at or after `offset` in a file, whose path is relative to `contracts`."""
+    """Replace the first `old` in a file, whose path is relative to `contracts`."""
 
     path: str
     old: str
     new: str
-    offset: int = 0
 
 
 CHANGES = {
@@ -58,29 +54,17 @@ CHANGES = {
     "a dry container weighs more": Change("kernel/container_types.py", "(2_400_000, 4_0", "(2_500_000, 4_1"),
     "pounds become a unit of mass": Change("declaration/quantities.py", '"GRM": 10**3', '"GRM": 10**3, "LBR": 453_592'),
 }
-_SWAPS = {
-    ast.Lt: ast.LtE,
-    ast.LtE: ast.Lt,
-    ast.Gt: ast.GtE,
-    ast.GtE: ast.Gt,
-    ast.Eq: ast.NotEq,
-    ast.NotEq: ast.Eq,
-    ast.And: ast.Or,
-    ast.Or: ast.And,
-    ast.Add: ast.Sub,
-    ast.Sub: ast.Add,
-}
 
 
 def install(changes: list[Change]) -> None:
     """Make later imports see the changes. Raise LookupError if one no longer fits its file."""
     sources: dict[Path, str] = {}
-    for path, old, new, offset in changes:
+    for path, old, new in changes:
         file = (CONTRACTS / path).resolve()
         source = sources.get(file) or file.read_text(encoding="utf-8")
-        if old not in source[offset:]:
+        if old not in source:
             raise LookupError(f"{path} no longer contains {old!r}")
-        sources[file] = source[:offset] + source[offset:].replace(old, new, 1)
+        sources[file] = source.replace(old, new, 1)
     get_code = SourceFileLoader.get_code
 
     def changed_code(loader, name):
@@ -119,65 +103,30 @@ def any_difference() -> str:
 
 
 def in_changed_process(changes: list[Change], code: str) -> str:
-    """Run `code`, which sees this module as `mutants`, in a process with the changes. Return its output."""
-    start = "import json, sys; from tests.contracts.replay import mutants; mutants.install(json.loads(sys.argv[1]))\n"
+    """Run `code`, which sees this module as `planted`, in a process with the changes. Return its output."""
+    start = (
+        "import json, sys\n"
+        "from tests.contracts.replay import planted_changes as planted\n"
+        "planted.install(json.loads(sys.argv[1]))\n"
+    )
     command = [sys.executable, "-c", start + code, json.dumps(changes)]
     return subprocess.check_output(command, cwd=ROOT, text=True).strip()
 
 
 def noticed(change: Change) -> str:
     """Return the first difference that the change causes, or an empty text."""
-    return in_changed_process([change], "print(mutants.any_difference())")
-
-
-def _variants(node: ast.AST) -> Iterator[tuple[ast.expr, str]]:
-    if isinstance(node, ast.If | ast.IfExp):
-        yield node.test, "False"
-    elif isinstance(node, ast.Compare) and (swap := _SWAPS.get(type(node.ops[0]))):
-        yield node, ast.unparse(ast.Compare(node.left, [swap(), *node.ops[1:]], node.comparators))
-    elif isinstance(node, ast.BoolOp):
-        yield node, ast.unparse(ast.BoolOp(_SWAPS[type(node.op)](), node.values))
-    elif isinstance(node, ast.BinOp) and (swap := _SWAPS.get(type(node.op))):
-        yield node, ast.unparse(ast.BinOp(node.left, swap(), node.right))
-    elif isinstance(node, ast.Constant) and type(node.value) is int:
-        yield node, str(node.value + 1)
-
-
-def random_changes(count: int, seed: int) -> dict[str, Change]:
-    """Choose among all small changes to the functions of `contracts` that the replay calls."""
-    called = set()
-    from tests.contracts.replay import corpus  # noqa: F401 (what runs only on import is no rule)
-
-    sys.settrace(lambda frame, *_: called.add(frame.f_code))
-    replay_difference()
-    sys.settrace(None)
-    functions = {(Path(code.co_filename).resolve(), code.co_name) for code in called}
-    found = {}
-    for file in sorted({file for file, _ in functions if file.is_relative_to(CONTRACTS)}):
-        source, path = file.read_text(encoding="utf-8"), file.relative_to(CONTRACTS).as_posix()
-        lines = source.splitlines(keepends=True)
-        for function in ast.walk(ast.parse(source)):
-            if isinstance(function, ast.FunctionDef) and (file, function.name) in functions:
-                for node, new in (each for inner in ast.walk(function) for each in _variants(inner)):
-                    before = lines[node.lineno - 1].encode()[: node.col_offset].decode()
-                    offset = sum(map(len, lines[: node.lineno - 1])) + len(before)
-                    old = ast.get_source_segment("".join(lines[: node.end_lineno]), node)
-                    found[f"{path}:{node.lineno}: {ast.unparse(node)} -> {new}"] = Change(path, old, f"({new})", offset)
-    return dict(random.Random(seed).sample(sorted(found.items()), count))
+    return in_changed_process([change], "print(planted.any_difference())")
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--random", type=int, metavar="N", help="try N random changes, and not the listed ones")
-    parser.add_argument("--seed", type=int, default=1)
-    options = parser.parse_args()
-    changes, count = random_changes(options.random, options.seed) if options.random else CHANGES, 0
-    for name, change in changes.items():
+    argparse.ArgumentParser(description=__doc__).parse_args()
+    count = 0
+    for name, change in CHANGES.items():
         difference = noticed(change)
         count += bool(difference)
         print(f"{name}\n    {difference[:200] or 'NOT NOTICED'}", flush=True)  # noqa: T201
-    print(f"noticed {count} of {len(changes)}")  # noqa: T201
-    sys.exit(0 if options.random or count == len(changes) else 1)
+    print(f"noticed {count} of {len(CHANGES)}")  # noqa: T201
+    sys.exit(0 if count == len(CHANGES) else 1)
 
 
 if __name__ == "__main__":

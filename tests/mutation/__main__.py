@@ -1,0 +1,104 @@
+"""Removes each condition of the safety code in turn, and looks for a test of `.ci/run` that then fails.
+
+The exit status is 0 if every mutant is killed or listed in tests/mutation/harmless, and 1 if one is left, or if a test
+kills one that is listed.
+"""
+
+import argparse
+import os
+import sys
+from collections import Counter, defaultdict
+from functools import cache
+from pathlib import Path
+
+import pytest
+
+from tests.mutation.areas import AREAS, chosen_files, read_harmless
+from tests.mutation.journal import Journal
+from tests.mutation.search import Search
+from tests.mutation.switches import Switches
+from tests.selection.costs import read_costs
+from tests.selection.runs import ROOT, RUNS
+
+COSTS = read_costs()
+PYTEST_OPTIONS = ("-qq", "--run=ci", "--tb=native", "--assert=plain", "--disable-warnings", "-p", "no:cacheprovider")
+
+
+@cache
+def is_quick(test):
+    return RUNS["quick"].includes(test, COSTS)
+
+
+def outcome_of(name, journal, harmless):
+    if journal.killers[name]:
+        return "quick" if any(map(is_quick, journal.killers[name])) else "costly"
+    if name in harmless:
+        return "harmless"
+    # Such a condition builds a table before any test runs. The frozen records and the generated pages guard the tables.
+    if name in journal.reached_on_import and not journal.survivals[name]:
+        return "on import"
+    return "survived"
+
+
+def problems(mutants, journal, harmless):
+    for mutant in mutants:
+        killers = journal.killers[mutant.name]
+        described = mutant.name.replace(" ", f":{mutant.node.lineno} ", 1)
+        if killers and mutant.name in harmless:
+            yield f"listed as harmless, but killed by {killers[0]}: {described}"
+        elif outcome_of(mutant.name, journal, harmless) == "survived":
+            yield f"{'survived' if journal.survivals[mutant.name] else 'unreached'} {described}"
+
+
+def table(counts_by_area):
+    yield "| area | conditions | only on import | harmless | caught by `make test` | caught by `.ci/run` | not caught |"
+    yield "| --- | --: | --: | --: | --: | --: | --: |"
+    for area, counts in (counts_by_area | {"all": sum(counts_by_area.values(), Counter())}).items():
+        relevant = max(counts["quick"] + counts["costly"] + counts["survived"], 1)
+        caught = (counts["quick"], counts["quick"] + counts["costly"])
+        shares = " | ".join(f"{count:,} ({100 * count / relevant:.1f} %)" for count in caught)
+        left_out = f"{counts['on import']:,} | {counts['harmless']:,}"
+        yield f"| {area} | {counts.total():,} | {left_out} | {shares} | {counts['survived']:,} |"
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="python -m tests.mutation", description=__doc__)
+    parser.add_argument("targets", nargs="*", help=f"folders, files or areas; the default is {', '.join(AREAS)}")
+    parser.add_argument("--resume", action="store_true", help="keep the journal's results, and skip its tests")
+    parser.add_argument("--tests", nargs="+", metavar="PATH", help="try only these tests, even if the journal has them")
+    parser.add_argument("--report", action="store_true", help="show the journal's results, and run nothing")
+    parser.add_argument("--journal", type=Path, default="build/mutation.jsonl", help="default: %(default)s")
+    options = parser.parse_args()
+    os.chdir(ROOT)
+    try:
+        areas = chosen_files(options.targets or AREAS)
+    except LookupError as error:
+        parser.error(str(error))
+    if not options.resume and not options.report:
+        options.journal.unlink(missing_ok=True)
+    elif not options.journal.exists():
+        parser.error(f"{options.journal} does not exist; start a search without --resume and --report")
+
+    journal = Journal(options.journal)
+    switches = Switches(areas)
+    if not options.report:
+        folders = options.tests or list(dict.fromkeys(path for area in areas.values() for path in AREAS[area]["tests"]))
+        finished = () if options.tests else journal.finished_tests([mutant.name for mutant in switches.mutants])
+        os.environ["COMITY_HYPOTHESIS_PROFILE"] = "mutation"
+        switches.install()
+        if pytest.main([*folders, *PYTEST_OPTIONS], [Search(switches, journal, folders, is_quick, finished)]):
+            return 2
+
+    harmless = read_harmless()
+    counts = defaultdict(Counter)
+    for mutant in switches.mutants:
+        counts[areas[Path(mutant.path)]][outcome_of(mutant.name, journal, harmless)] += 1
+    left = list(problems(switches.mutants, journal, harmless))
+    print(*left, *table(counts), sep="\n")  # noqa: T201
+    if journal.unusable:
+        print(f"{len(journal.unusable)} tests cannot be repeated; {options.journal} lists them as unusable.")  # noqa: T201
+    return 1 if left else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

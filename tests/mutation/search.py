@@ -1,0 +1,155 @@
+"""Runs each test as it is, and then again with the living mutants that it reaches.
+
+A mutant is killed only if the test fails with that mutant alone, and passes again without it. Mutants that have often
+survived are switched on together, and separated only if the test fails. So a survivor costs little, however many tests
+reach it. The tests run in a child process, which is replaced if a mutant has damaged what they share.
+"""
+
+import multiprocessing
+import os
+import signal
+import sys
+import time
+import uuid
+
+import pytest
+from _pytest.runner import runtestprotocol
+
+from tests.selection.runs import enclosing_names
+
+SURVIVALS_BEFORE_GROUPING = 2
+# A test has failed if it takes this much longer with a mutant, which then loops or waits for ever.
+TIMEOUT_FACTOR = 6
+TIMEOUT_MARGIN_S = 2
+UNMUTATED_TIMEOUT_S = 600
+PROGRESS_EVERY_TESTS = 500
+
+
+class UnmutatedFailure(Exception):
+    """A test has failed although no mutant was active."""
+
+
+class Timeout(SystemExit, pytest.fail.Exception):
+    """Neither asyncio swallows this, nor does it leave one of pytest's fixtures half set up."""
+
+    msg = "the test has timed out"
+    pytrace = False
+
+
+class Search:
+    """A pytest plugin that takes the place of the test loop."""
+
+    def __init__(self, switches, journal, folders, is_quick, finished=()):
+        self.switches = switches
+        self.journal = journal
+        self.folders = folders
+        self.is_quick = is_quick
+        self.finished = finished
+        self.id = uuid.uuid4().hex
+        self.has_timed_out = False
+
+    def _interrupt(self, *_):
+        if self.has_timed_out:  # the first interruption did not end the test
+            os._exit(1)
+        self.has_timed_out = True
+        self.switches.active = frozenset()
+        raise Timeout
+
+    def _passes(self, item, names, timeout_s):
+        self.switches.activate(names)
+        self.has_timed_out = False
+        signal.setitimer(signal.ITIMER_REAL, timeout_s, timeout_s)
+        # With its parent as the next item, a test's shared fixtures stay set up.
+        reports = runtestprotocol(item, log=False, nextitem=item.parent)
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        self.switches.active = frozenset()
+        item._report_sections.clear()
+        return not self.has_timed_out and not any(report.failed for report in reports)
+
+    def _run_unmutated(self, item, timeout_s):
+        if not self._passes(item, (), timeout_s):
+            raise UnmutatedFailure
+
+    def _killed(self, item, names, timeout_s):
+        if not names or self._passes(item, names, timeout_s):
+            return []
+        if len(names) > 1:
+            half = len(names) // 2
+            return self._killed(item, names[:half], timeout_s) + self._killed(item, names[half:], timeout_s)
+        # A stall of the machine must not count as a kill.
+        if self.has_timed_out and self._passes(item, names, timeout_s):
+            return []
+        return names
+
+    def _is_wanted(self, name, test):
+        """A quick test also meets the mutants that only a costly test has killed."""
+        killers = self.journal.killers[name]
+        return not any(map(self.is_quick, killers)) if self.is_quick(test) else not killers
+
+    def _reached(self, item):
+        """Run a test as it is. Return the mutants to try singly, those to try together, and the time limit."""
+        began_s = time.monotonic()
+        self._run_unmutated(item, UNMUTATED_TIMEOUT_S)
+        timeout_s = TIMEOUT_FACTOR * (time.monotonic() - began_s) + TIMEOUT_MARGIN_S
+        names = {name for name in list(self.switches.reached) if self._is_wanted(name, item.nodeid)}
+        grouped = {name for name in names if self.journal.survivals[name] >= SURVIVALS_BEFORE_GROUPING}
+        return sorted(names - grouped), sorted(grouped), timeout_s
+
+    def _try_test(self, item):
+        item.session._setupstate.teardown_exact(item)
+        single, grouped, timeout_s = self._reached(item)
+        if single:  # the first run may have reached them only while it built a shared fixture
+            single, grouped, timeout_s = self._reached(item)
+        killed = self._killed(item, grouped, timeout_s)
+        for name in single:
+            killed += self._killed(item, [name], timeout_s)
+        if killed:
+            self._run_unmutated(item, timeout_s)
+        for name in killed:
+            self.journal.add("killed", mutant=name, test=item.nodeid)
+        # Only the first survivals are stored, because the journal would otherwise have millions.
+        survivors = [name for name in single if name not in killed]
+        self.journal.add("finished", search=self.id, test=item.nodeid, survivors=survivors)
+
+    def _work(self, items, position):
+        signal.signal(signal.SIGALRM, self._interrupt)
+        try:
+            for item in items[position.value :]:
+                if position.value % PROGRESS_EVERY_TESTS == 0:
+                    print(f"{position.value} of {len(items)} tests are done", file=sys.stderr, flush=True)  # noqa: T201
+                self._try_test(item)
+                position.value += 1
+        except UnmutatedFailure:
+            pass  # the parent reads the position
+        signal.alarm(TIMEOUT_MARGIN_S * TIMEOUT_FACTOR)
+        items[0].session._setupstate.teardown_exact(None)
+        os._exit(0)  # a failed test may have left threads behind
+
+    def _order(self, item):
+        names = enclosing_names(item.nodeid)
+        folder = next((number for number, folder in enumerate(self.folders) if folder in names), 0)
+        return not self.is_quick(item.nodeid), folder
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtestloop(self, session):
+        if session.testsfailed:
+            raise session.Interrupted("a file of tests could not be collected")
+        # The switches do not reach other processes.
+        items = [item for item in session.items if not item.get_closest_marker("processes")]
+        items = sorted((item for item in items if item.nodeid not in self.finished), key=self._order)
+        if catalogue := sys.modules.get("comity._contracts.catalogue"):
+            catalogue._load_all_contracts()  # otherwise some test would build their tables
+        names = [mutant.name for mutant in self.switches.mutants]
+        self.journal.add("started", search=self.id, mutants=names, reached_on_import=sorted(self.switches.reached))
+        context = multiprocessing.get_context("fork")
+        position = context.RawValue("i", 0)
+        while position.value < len(items):
+            first = position.value
+            worker = context.Process(target=self._work, args=(items, position))
+            worker.start()
+            worker.join()
+            self.journal.refresh()
+            if position.value == first:
+                self.journal.add("unusable", test=items[first].nodeid)
+                position.value += 1
+        return True

@@ -1,0 +1,110 @@
+"""The search finds the conditions, reports only true kills, and has lists that fit the source."""
+
+import ast
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.mutation.areas import AREAS, chosen_files, read_harmless
+from tests.mutation.conditions import mutants_of
+from tests.mutation.journal import Journal
+from tests.selection.runs import ROOT
+from tests.waiting import PATIENCE_S
+
+
+@pytest.mark.parametrize(
+    ("statement", "expected"),
+    [
+        ("if a: raise Error", ["a -> False"]),
+        ("if a and (b or c): raise Error", ["a -> True", "b -> False", "c -> False"]),
+        ("if not (a and b): raise Error", ["a -> True", "b -> True"]),
+        ("return None if a else refusal", ["a -> True"]),
+        ("return refusal if a else None", ["a -> False"]),
+        ("return a or b", ["a -> False", "b -> False"]),
+        ("kept = [a for a in b if a]", ["a -> True"]),
+        ("mass = a or 0", []),
+    ],
+)
+def test_each_term_gets_the_constant_that_removes_it(statement, expected):
+    mutants = mutants_of("rule.py", ast.parse(f"def check() -> bool:\n    {statement}"))
+    assert [mutant.name for mutant in mutants] == [f"rule.py check: {each}" for each in expected]
+
+
+def test_a_target_is_an_area_a_folder_or_a_file():
+    assert chosen_files(["access"]) == chosen_files(["api/gateway"])
+    assert chosen_files(["consensus/raft.py"]) == {Path("consensus/raft.py"): "consensus"}
+    with pytest.raises(LookupError, match="docs has no safety code"):
+        chosen_files(["docs"])
+
+
+@pytest.mark.parametrize("area", AREAS)
+def test_every_path_of_an_area_exists(area):
+    patterns = [*AREAS[area]["sources"], *AREAS[area]["tests"]]
+    assert [pattern for pattern in patterns if not any(ROOT.glob(pattern))] == []
+
+
+def test_every_condition_that_is_listed_as_harmless_exists():
+    listed = set(read_harmless())
+    for path in {name.partition(" ")[0] for name in listed}:
+        listed -= {mutant.name for mutant in mutants_of(path, ast.parse((ROOT / path).read_bytes()))}
+    assert listed == set()
+
+
+RULE = """
+from functools import cache
+
+@cache
+def admits(mass):
+    if mass < 0 or mass > 40 or mass == 13:
+        return False
+    if mass > 100:
+        return False
+    return True
+"""
+TESTS = """
+import pytest
+from rule import admits
+
+calls = []
+
+def test_passes_only_once():
+    calls.append(admits(13))
+    assert len(calls) == 1
+
+@pytest.mark.parametrize("number", range(4))
+def test_notices_nothing(number):
+    admits(-1), admits(41), admits(13)
+
+def test_limit():
+    admits(-1), admits(13)
+    assert not admits(41)
+"""
+SEARCH = """
+from pathlib import Path
+import pytest
+from tests.mutation.journal import Journal
+from tests.mutation.search import Search
+from tests.mutation.switches import Switches
+
+switches = Switches([Path("rule.py")])
+switches.install()
+pytest.main(["test_rule.py"], [Search(switches, Journal(Path("journal")), [], lambda test: True)])
+"""
+
+
+def test_only_the_mutant_that_fails_a_test_by_itself_is_killed(tmp_path):
+    (tmp_path / "rule.py").write_text(RULE, encoding="utf-8")
+    (tmp_path / "test_rule.py").write_text(TESTS, encoding="utf-8")
+    environment = os.environ | {"PYTHONPATH": str(ROOT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+    subprocess.run([sys.executable, "-c", SEARCH], cwd=tmp_path, env=environment, check=True, timeout=PATIENCE_S)
+
+    journal = Journal(tmp_path / "journal")
+    assert journal.killers == {"rule.py admits: mass > 40 -> False": ["test_rule.py::test_limit"]}
+    assert journal.unusable == {"test_rule.py::test_passes_only_once"}
+    assert journal.survivals["rule.py admits: mass < 0 -> False"] > 0
+    assert journal.survivals["rule.py admits: mass > 100 -> False"] == 0
+    assert len(journal.finished_tests(["rule.py admits: mass < 0 -> False"])) == 5
+    assert journal.finished_tests(["a condition that was added later"]) == set()
