@@ -21,7 +21,15 @@ from tests.selection.costs import read_costs
 from tests.selection.runs import ROOT, RUNS
 
 COSTS = read_costs()
-PYTEST_OPTIONS = ("-qq", "--run=ci", "--tb=native", "--assert=plain", "--disable-warnings", "-p", "no:cacheprovider")
+PYTEST_OPTIONS = (
+    "-qq",
+    f"--max-cost={RUNS['ci'].max_cost_s}",  # the long journeys are too costly to repeat
+    "--tb=native",
+    "--assert=plain",
+    "--disable-warnings",
+    "-p",
+    "no:cacheprovider",
+)
 
 
 @cache
