@@ -13,11 +13,11 @@ from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.governance.changes import fields_of
 from comity._contracts.governance.record import CONTRACT_LIST, OPEN_LIST, SCHEDULE, load_proposal
 from comity._contracts.kernel.working_set import StateView, WorkingSet
-from comity._ledger.errors import Misuse
+from comity._ledger.errors import Misuse, UnsupportedRules
 from comity._ledger.tlog.entry import Genesis
 
 
-class ReleaseNeeded(Exception):
+class ReleaseNeeded(UnsupportedRules):
     """The ledger uses a contract version that this program does not support. Install the release that is named."""
 
 

@@ -74,3 +74,12 @@ class WriteFailed(UnknownDurableState):
     """A write failed partway. The stored data may be intact; reopen the store to learn whether the write took
     effect.
     """
+
+
+class UnsupportedRules(Exception):
+    """Executing the log needs rules that only a later release has. This says nothing against the log."""
+
+
+def code_of(error: object) -> str | None:
+    """Return the code of a `Malformed` or an `Untrue`, and None for anything else."""
+    return error.code if isinstance(error, _CodedError) else None

@@ -44,7 +44,7 @@ from comity._contracts.proofs.crossing_history import (
 )
 from comity._contracts.proofs.record_shapes import has_unknown_field
 from comity._contracts.proofs.recorded_history import RecordedHistory
-from comity._ledger.errors import LedgerError, Malformed, Untrue
+from comity._ledger.errors import LedgerError, Malformed, Untrue, code_of
 from comity._ledger.state.stateproof import verify_state_proof
 from comity._ledger.statement import Statement
 from comity._ledger.time_format import time_text
@@ -201,8 +201,8 @@ class CertificateReport:
             said = f"ABRIDGED, {self._omitted_count} statements omitted: {said}"
         return said
 
-    def add(self, number: int, name: str, verdict: Verdict, detail: str) -> None:
-        self.checks.append(Check(number, name, verdict, detail))
+    def add(self, number: int, name: str, verdict: Verdict, detail: str, code: str | None = None) -> None:
+        self.checks.append(Check(number, name, verdict, detail, code))
 
 
 def _goods_text(record: Movement) -> str:
@@ -232,7 +232,7 @@ def _policy(report: CertificateReport, data: bytes) -> Policy | None:
     try:
         policy = parse_policy(data)
     except Malformed as error:
-        report.add(1, "policy", Verdict.FAILS, str(error))
+        report.add(1, "policy", Verdict.FAILS, str(error), error.code)
         return None
     report.add(1, "policy", Verdict.HOLDS, policy.told)
     return policy
@@ -242,7 +242,7 @@ def _certificate(report: CertificateReport, raw: bytes) -> Certificate | None:
     try:
         certificate = parse_certificate(raw)
     except Malformed as error:
-        report.add(2, "certificate", Verdict.FAILS, str(error))
+        report.add(2, "certificate", Verdict.FAILS, str(error), error.code)
         return None
     report.certificate = certificate
     detail = f"of movement {certificate.mrn}, {len(certificate.statements)} statements"
@@ -261,15 +261,19 @@ def _check_signatures(report: CertificateReport, policy: Policy | None, certific
             for _, block in certificate.block_records:
                 result.pin.check_time(f"block {block.height}", block.time_ms // 1000)
     except (Malformed, Untrue) as error:
-        report.add(3, "log", Verdict.FAILS, str(error))
+        report.add(3, "log", Verdict.FAILS, str(error), error.code)
         report.add(4, "quorum", Verdict.NOT_REACHED, "needs a checkpoint with valid signatures")
         return
     report.quorum, report.checkpoint = result, result.checkpoint
     if result.log is None:
-        report.add(3, "log", Verdict.FAILS, f"no log of the policy signed a checkpoint of {result.checkpoint.origin}")
+        detail = f"no log of the policy signed a checkpoint of {result.checkpoint.origin}"
+        report.add(3, "log", Verdict.FAILS, detail, "log_signature_missing")
     else:
         report.add(3, "log", Verdict.HOLDS, f"{result.checkpoint.origin}, {result.checkpoint.size} entries")
-    report.add(4, "quorum", Verdict.HOLDS if result.quorum_met else Verdict.FAILS, result.told)
+    if result.quorum_met:
+        report.add(4, "quorum", Verdict.HOLDS, result.told)
+    else:
+        report.add(4, "quorum", Verdict.FAILS, result.told, "quorum_not_met")
 
 
 def _inclusion(report: CertificateReport, certificate: Certificate | None) -> None:
@@ -280,7 +284,7 @@ def _inclusion(report: CertificateReport, certificate: Certificate | None) -> No
     try:
         verify_multiproof(certificate.leaves(), checkpoint.size, certificate.hashes, checkpoint.root)
     except (Malformed, Untrue) as error:
-        report.add(5, "inclusion", Verdict.FAILS, str(error))
+        report.add(5, "inclusion", Verdict.FAILS, str(error), error.code)
         return
     detail = f"{len(certificate.entries)} entries, of {checkpoint.size}"
     report.add(5, "inclusion", Verdict.HOLDS, detail)
@@ -315,7 +319,7 @@ def _blocks(report: CertificateReport, certificate: Certificate | None) -> dict[
     try:
         times = dict(_block_times(certificate, report.checkpoint))
     except Untrue as error:
-        report.add(7, "blocks", Verdict.FAILS, str(error))
+        report.add(7, "blocks", Verdict.FAILS, str(error), error.code)
         return None
     records = certificate.block_records
     detail = f"{len(records)} block records"
@@ -382,7 +386,7 @@ def _story(report: CertificateReport, certificate: Certificate | None, times: di
             if not belongs_in_certificate(statement, certificate.mrn, story.plan["declarations"]):
                 raise Untrue("story_breaks", f"entry {index}: {statement.kind} about {statement.sub} does not belong")
     except LedgerError as error:
-        report.add(8, "story", Verdict.FAILS, str(error))
+        report.add(8, "story", Verdict.FAILS, str(error), code_of(error))
         return
     report.story = story
     last = next(told for told in reversed(story.told) if told.state)
@@ -405,7 +409,7 @@ def _record(report: CertificateReport, certificate: Certificate | None) -> None:
         record = _decoded(_proven_value(certificate, checkpoint))
         _compare(story, record, certificate.abridgement)
     except LedgerError as error:
-        report.add(9, "record", Verdict.FAILS, str(error))
+        report.add(9, "record", Verdict.FAILS, str(error), code_of(error))
         return
     _accept_record(report, record, checkpoint)
 
@@ -438,7 +442,7 @@ def _story_of_record(report: CertificateReport, certificate: Certificate, times:
             raise Untrue("record_differs", "the record has no history")
     except LedgerError as error:
         report.add(8, "story", Verdict.NOT_REACHED, "needs the movement's record")
-        report.add(9, "record", Verdict.FAILS, str(error))
+        report.add(9, "record", Verdict.FAILS, str(error), code_of(error))
         return
     events = (
         HistoryEvent(index, times[index], statement, authority_of(certificate.genesis, statement.iss))
@@ -457,7 +461,7 @@ def _story_of_record(report: CertificateReport, certificate: Certificate, times:
                 "story_breaks", f"statement {missing[0].hex()}, which the record names, is not in the certificate"
             )
     except (LedgerError, UnreadableRecord) as error:
-        report.add(8, "story", Verdict.FAILS, str(error))
+        report.add(8, "story", Verdict.FAILS, str(error), code_of(error))
     else:
         report.story = story
         detail = f"{record.state.replace('_', ' ')} since {time_text_ms(record.since_ms)}, custody "

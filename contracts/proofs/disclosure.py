@@ -34,7 +34,7 @@ from comity._contracts.declaration.goods_list import unfold
 from comity._contracts.declaration.private_fields import parse_sealed_field
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._ledger.cbor import decode, encode
-from comity._ledger.errors import LedgerError, Malformed, Misuse, Untrue
+from comity._ledger.errors import LedgerError, Malformed, Misuse, Untrue, code_of
 from comity._ledger.statement import Statement, parse_statement
 from comity._ledger.tlog import proof_check
 from comity._ledger.tlog.proof_check import Check, ProofReport, Verdict, check_proof
@@ -158,7 +158,7 @@ def check_disclosure(policy: bytes, raw: bytes) -> DisclosureReport:
     try:
         disclosure = parse_disclosure(raw)
     except LedgerError as error:
-        report.checks.append(Check(0, "disclosure", Verdict.FAILS, str(error)))
+        report.checks.append(Check(0, "disclosure", Verdict.FAILS, str(error), code_of(error)))
         return report
     report.proof = check_proof(policy, disclosure.proof, disclosure.statement)
     report.checks += report.proof.checks
@@ -176,7 +176,7 @@ def _content(report: DisclosureReport, disclosure: Disclosure) -> None:
     try:
         commitments = commitments_in(statement, disclosure.goods_list)
     except Untrue as error:
-        report.checks.append(Check(7, "content", Verdict.FAILS, str(error)))
+        report.checks.append(Check(7, "content", Verdict.FAILS, str(error), error.code))
         report.checks.append(Check(8, "fields", Verdict.NOT_REACHED, "needs commitments"))
         return
     detail = f"{statement.kind} about {statement.sub} commits to {', '.join(sorted(commitments))}"
@@ -185,7 +185,7 @@ def _content(report: DisclosureReport, disclosure: Disclosure) -> None:
         try:
             check_opening(opening, commitments)
         except Untrue as error:
-            report.checks.append(Check(8, "fields", Verdict.FAILS, str(error)))
+            report.checks.append(Check(8, "fields", Verdict.FAILS, str(error), error.code))
             return
     shown = ", ".join(opening.name for opening in disclosure.openings)
     hidden = len(commitments) - len(disclosure.openings)

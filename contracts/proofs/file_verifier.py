@@ -26,6 +26,8 @@ You can fetch proofs of whatever you may see. Only customs and auditors get proo
 which records exist. If your trust file requires [national signatures](docs/reference/keys.md#national-signatures),
 fetch with `--further`.
 
+With `--json`, a check's `code`, such as `quorum_not_met`, is stable, or null; its `detail` may change.
+
 A file that claims a later format is checked as far as this release can. Any failure gives exit status 1. Otherwise the
 answer is "Not verified: it claims a later format", the exit status is 3, and only the checks are shown. This applies to
 every kind but `.cose` and `.receipt`, and also to evidence and disclosures. Evidence of an unknown claim fails.

@@ -29,7 +29,7 @@ from comity._contracts.proofs.journey.check import check_journey
 from comity._contracts.proofs.journey.file import parse_journey
 from comity._contracts.proofs.pdf_attachments import read_attachments
 from comity._contracts.proofs.verifier_types import Context, Verification
-from comity._ledger.errors import LedgerError, Malformed
+from comity._ledger.errors import LedgerError, Malformed, code_of
 from comity._ledger.tlog.proof_check import Check, Verdict
 
 _PAGE = "the visible pages of the PDF, which anybody can edit: only the proven boxes count"
@@ -40,7 +40,7 @@ def pdf_verification(data: bytes, context: Context, verify: Callable[[bytes], Ve
     try:
         proof, disclosures = read_attachments(data)
     except Malformed as error:
-        return _refused("unreadable", "size" if error.code == "too_large" else "attachment", str(error))
+        return _refused("unreadable", "size" if error.code == "too_large" else "attachment", str(error), error.code)
     if proof is None:
         return _refused("no_proof", "attachment", "no .crossing or .journey file is attached")
     found = verify(proof)
@@ -55,7 +55,7 @@ def pdf_verification(data: bytes, context: Context, verify: Callable[[bytes], Ve
         shares = disclosures_by_certificate([leg.certificate for leg in reports if leg.certificate], disclosures)
         legs = [(report, disclosed_fields(report, own)) for report, own in zip(reports, shares, strict=True)]
     except LedgerError as error:
-        return _refused("attached", "disclosure", str(error))
+        return _refused("attached", "disclosure", str(error), code_of(error))
     found._printed = tuple(legs[position] for position in counted)
     found.facts["disclosed"] = [
         {"ucr": ucr, "name": opening.name, "value": _json_view(opening.value), "in_force": is_in_force}
@@ -74,6 +74,6 @@ def _certificates(kind: str, proof: bytes, context: Context) -> tuple[list[Certi
     return [check_certificate(leg.policy, raw) for leg, raw in zip(journey.legs, raws, strict=True)], journey.counted
 
 
-def _refused(state: str, check: str, detail: str) -> Verification:
-    failed = Check(1, check, Verdict.FAILS, detail)
+def _refused(state: str, check: str, detail: str, code: str | None = None) -> Verification:
+    failed = Check(1, check, Verdict.FAILS, detail, code)
     return Verification("pdf", [failed], (_PAGE,), assessment=replace(NOT_AUTHENTIC, pdf=state))

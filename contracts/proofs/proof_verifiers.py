@@ -104,7 +104,7 @@ def check_transparent(data: bytes, context: Context) -> Verification:
         checks.holds("statement", _describe_statement(transparent.statement))
     except Malformed as error:
         without = " (a statement by itself proves nothing: fetch its receipts or its proof)" if _is_bare(data) else ""
-        checks.fails("statement", f"{error}{without}")
+        checks.fails("statement", f"{error}{without}", error.code)
     return _check_receipts("transparent-statement", checks, transparent, policy)
 
 
@@ -477,7 +477,8 @@ def _check_pass_facts(checks: CheckList, crossing: CrossingPass, context: Contex
         check_time(facts, context.at_s)
         checks.holds("time", f"valid from {time_text(facts.as_of_s)} until {time_text(facts.until_s)}")
     except Untrue as error:
-        checks.fails("time", f"{error}; it is valid from {time_text(facts.as_of_s)} until {time_text(facts.until_s)}")
+        detail = f"{error}; it is valid from {time_text(facts.as_of_s)} until {time_text(facts.until_s)}"
+        checks.fails("time", detail, error.code)
     refused = objections(facts)
     of_goods = goods_objections(facts)
     of_movement = [why for why in refused if why not in of_goods]

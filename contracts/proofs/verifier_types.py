@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Protocol
 
 from comity._contracts.proofs.assessment.result import NOT_AUTHENTIC, Assessment
+from comity._ledger.errors import code_of
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import Pin
 from comity._ledger.tlog.proof_check import Check, Verdict
@@ -122,11 +123,12 @@ class CheckList:
     def holds(self, name: str, detail: str) -> None:
         self._add(name, Verdict.HOLDS, detail)
 
-    def fails(self, name: str, detail: object) -> None:
-        self._add(name, Verdict.FAILS, str(detail))
+    def fails(self, name: str, detail: object, code: str | None = None) -> None:
+        """Add a failed check. If `detail` is an error, its code is the default."""
+        self._add(name, Verdict.FAILS, str(detail), code or code_of(detail))
 
     def not_reached(self, name: str, needs: str) -> None:
         self._add(name, Verdict.NOT_REACHED, f"needs {needs}")
 
-    def _add(self, name: str, verdict: Verdict, detail: str) -> None:
-        self.made.append(Check(len(self.made) + 1, name, verdict, detail))
+    def _add(self, name: str, verdict: Verdict, detail: str, code: str | None = None) -> None:
+        self.made.append(Check(len(self.made) + 1, name, verdict, detail, code))

@@ -6,6 +6,9 @@ import os
 import stat
 from pathlib import Path
 
+# What `read_file` returns for a file that does not exist.
+FILE_MISSING = "is missing"
+
 
 def read_file(root: str, path: str, max_bytes: int) -> bytes | str:
     """Return the bytes of a regular file, or an error message as text. Never follows a link or waits on a pipe."""
@@ -18,6 +21,6 @@ def read_file(root: str, path: str, max_bytes: int) -> bytes | str:
             return f"is too large: expected at most {max_bytes} bytes, got {found.st_size}"
         return Path(full_path).read_bytes()
     except FileNotFoundError:
-        return "is missing"
+        return FILE_MISSING
     except OSError as error:
         return f"cannot be read: {error.strerror}"

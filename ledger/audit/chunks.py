@@ -16,12 +16,12 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 
 from comity._ledger.algorithms import PublicKey
-from comity._ledger.archive.files import read_file
-from comity._ledger.audit.report import AuditCheck, Fault
-from comity._ledger.errors import LedgerError, Malformed, Misuse, Untrue
+from comity._ledger.archive.files import FILE_MISSING, read_file
+from comity._ledger.audit.report import AuditCheck, Fault, FaultCode
+from comity._ledger.errors import LedgerError, Malformed, Misuse, Untrue, code_of
 from comity._ledger.merkle import HASH_BYTES, MAX_TREE_SIZE, TILE_WIDTH, Frontier, leaf_hash, perfect_root
 from comity._ledger.statement import Statement, verify_statement
-from comity._ledger.tlog.entry import BlockRecord, Genesis, parse_entry
+from comity._ledger.tlog.entry import BlockRecord, Genesis, LaterBlockRecord, parse_entry
 from comity._ledger.tlog.tiles import ENTRIES, tile_path
 
 MAX_BUNDLE_BYTES = TILE_WIDTH * (2 + 0xFFFF)
@@ -35,7 +35,6 @@ KEY_MARKERS = (b"comity.registry.", b"comity.governance.")
 SIGNATURE_VALID = 1
 SIGNATURE_BAD = 2
 KEY_UNKNOWN = 3
-_UNKNOWN_KEY = "no key with thumbprint"
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,16 +110,21 @@ def pack_chunk(chunk: CheckedBundle) -> bytes:
             )
         else:
             entries.append(None if entry is None else entry.encode())
-    faults = [(int(fault.check), fault.message, fault.entry, fault.file) for fault in chunk.faults]
+    faults = [_pack_fault(fault) for fault in chunk.faults]
     numbers = (chunk.ctis, chunk.differing, chunk.unreadable)
     return marshal.dumps((chunk.index, chunk.width, chunk.leaves, chunk.root, chunk.tile, numbers, faults, entries), 2)
+
+
+def _pack_fault(fault: Fault) -> tuple[object, ...]:
+    code = None if fault.code is None else str(fault.code)  # `marshal` refuses members of enumerations
+    return int(fault.check), fault.message, fault.entry, fault.file, fault.other, code, fault.unsupported
 
 
 def unpack_chunk(packed: bytes) -> CheckedBundle:
     """Deserialise a chunk that `pack_chunk` serialised."""
     index, width, leaves, root, tile, (ctis, differing, unreadable), faults, entries = marshal.loads(packed)
     chunk = CheckedBundle(index, width, [], leaves, root, tile, ctis, differing, unreadable)
-    chunk.faults = [Fault(AuditCheck(check), message, entry, file) for check, message, entry, file in faults]
+    chunk.faults = [Fault(AuditCheck(check), *fields) for check, *fields in faults]
     for entry in entries:
         if type(entry) is tuple:
             claims, rest, signature = entry
@@ -190,7 +194,7 @@ def _read_tile(task: BundleTask, chunk: CheckedBundle) -> bytes | None:
     if isinstance(data, bytes) and len(data) != task.width * HASH_BYTES:
         data = f"has wrong length: expected {task.width * HASH_BYTES} bytes, got {len(data)}"
     if isinstance(data, str):
-        if data != "is missing":  # the file check reports missing files
+        if data != FILE_MISSING:  # the file check reports missing files
             chunk.faults.append(Fault(AuditCheck.FILES, data, file=path))
         return None
     return data
@@ -200,7 +204,7 @@ def _read_entries(task: BundleTask, chunk: CheckedBundle) -> list[bytes | None]:
     path = tile_path(ENTRIES, task.index, task.width)
     data = read_file(task.directory, path, MAX_BUNDLE_BYTES) if task.contents is None else task.contents[1]
     if isinstance(data, str):
-        if data != "is missing":
+        if data != FILE_MISSING:
             chunk.faults.append(Fault(AuditCheck.FILES, data, entry=task.first, file=path))
         return [None] * task.width
     entries = split_bundle(data, task.width)
@@ -274,23 +278,32 @@ def _find_length(data: bytes, stated: int, expected: bytes | None) -> int | None
     return None
 
 
+def _unreadable_entry(index: int, error: LedgerError) -> Fault:
+    message = f"entry cannot be read: {error}"
+    if isinstance(error, LaterBlockRecord):
+        return Fault(AuditCheck.ENTRIES, message, index, code=FaultCode.LATER_BLOCK_RECORD, unsupported=error.kind)
+    return Fault(AuditCheck.ENTRIES, message, index, code=code_of(error))
+
+
 def _parse(chunk: CheckedBundle, index: int, raw: bytes, keys: KnownKeys) -> ParsedEntry:
     try:
         entry = parse_entry(raw)
     except LedgerError as error:
-        chunk.faults.append(Fault(AuditCheck.ENTRIES, f"entry cannot be read: {error}", entry=index))
+        chunk.faults.append(_unreadable_entry(index, error))
         return None
     if not isinstance(entry, Statement):
         return entry
     key = keys.get(entry.kid)
     if key is None:
-        message = f"{_UNKNOWN_KEY} {entry.kid.hex()} was ever enrolled"
-        chunk.faults.append(Fault(AuditCheck.SIGNATURES, message, entry=index))
+        message = f"no key with thumbprint {entry.kid.hex()} was ever enrolled"
+        chunk.faults.append(Fault(AuditCheck.SIGNATURES, message, entry=index, code=FaultCode.KEY_UNKNOWN))
         return entry, KEY_UNKNOWN
     try:
         verify_statement(entry, key)
     except (Untrue, Malformed) as error:
-        chunk.faults.append(Fault(AuditCheck.SIGNATURES, f"statement of {entry.iss}: {error}", entry=index))
+        chunk.faults.append(
+            Fault(AuditCheck.SIGNATURES, f"statement of {entry.iss}: {error}", entry=index, code=error.code)
+        )
         return entry, SIGNATURE_BAD
     return entry, SIGNATURE_VALID
 

@@ -15,7 +15,7 @@ from comity._ledger.archive.export import CHECKPOINT, MEMBERSHIP, POLICY, TRUST,
 from comity._ledger.archive.files import read_file
 from comity._ledger.archive.proofs import ArchiveFolder, tile_file_limit
 from comity._ledger.audit.chunks import BundleTask, read_first_entry
-from comity._ledger.audit.report import MAX_FAULTS_PER_CHECK, AuditCheck, FaultList
+from comity._ledger.audit.report import MAX_FAULTS_PER_CHECK, AuditCheck, FaultCode, FaultList
 from comity._ledger.errors import LedgerError, Malformed
 from comity._ledger.merkle import HASH_BYTES, MAX_TREE_SIZE, TILE_WIDTH
 from comity._ledger.store.interface import StoreUnavailable
@@ -149,7 +149,7 @@ class FileCheck:
         if last > first:
             message = f"is missing, and all up to {tile_path(level, last, tile_width(level, last, size))}"
         entry = first * TILE_WIDTH if level == ENTRIES else None
-        self._faults.add(AuditCheck.FILES, message, entry=entry, file=path)
+        self._faults.add(AuditCheck.FILES, message, entry=entry, file=path, code=FaultCode.FILE_MISSING)
 
 
 class _PeriodFiles(FileCheck):

@@ -26,9 +26,9 @@ from comity._ledger.audit.chunks import (
     cti_number,
     split_bundle,
 )
-from comity._ledger.audit.report import AuditCheck, FaultList
+from comity._ledger.audit.report import AuditCheck, Fault, FaultCode, FaultList
 from comity._ledger.audit.state import SpillingIntList
-from comity._ledger.errors import LedgerError, Untrue
+from comity._ledger.errors import LedgerError, UnsupportedRules, Untrue
 from comity._ledger.merkle import HASH_BYTES, TILE_WIDTH, leaf_hash
 from comity._ledger.statement import Statement, verify_statement
 from comity._ledger.store.interface import StoreUnavailable
@@ -93,6 +93,13 @@ class Replay(Protocol):
 
     def decided_changes(self, state: StateReader) -> Sequence[str]:
         """Return the texts of the membership changes that were approved on the log."""
+
+
+def _execution_fault(index: int, error: Exception) -> Fault:
+    message = f"execution failed: {type(error).__name__}: {error}"
+    if isinstance(error, UnsupportedRules):
+        return Fault(AuditCheck.OUTCOMES, message, index, code=FaultCode.LATER_CONTRACT, unsupported=str(error))
+    return Fault(AuditCheck.OUTCOMES, message, index)
 
 
 class ReplayCheck:
@@ -179,6 +186,7 @@ class ReplayCheck:
                 AuditCheck.BLOCKS,
                 f"the log does not end in a block record: {self._pending_count} statements follow the last one",
                 entry=self._next - self._pending_count,
+                code=FaultCode.BLOCK_RECORD_MISSING,
             )
         if self.genesis is None and not self._lost and self._next and self.not_comparable_from != 0:
             self._faults.add(AuditCheck.GENESIS, "entry 0 is not a genesis record", entry=0)
@@ -332,7 +340,7 @@ class ReplayCheck:
         except MACHINE_ERRORS:
             raise
         except Exception as error:
-            self._faults.add(AuditCheck.OUTCOMES, f"execution failed: {type(error).__name__}: {error}", entry=at)
+            self._faults.append(_execution_fault(at, error))
             self._stop(at, "execution failed")
             return
         if self._state.root != record.state_root:

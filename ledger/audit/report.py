@@ -6,14 +6,14 @@ can make the report fill the memory.
 ## The checks
 
 Each fault is reported once, with its check's number and its entry or file, up to 1,000 for each check. A check that
-could not run to its end is `not reached`.
+could not run to its end is `not reached`. In JSON, a fault's `code` is stable, or null; its `message` may change.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
-from enum import IntEnum
+from enum import IntEnum, StrEnum
 
 from comity._ledger.audit.attention import Attention
 from comity._ledger.audit.review import Review
@@ -78,6 +78,16 @@ _SENTENCES = {
 }
 
 
+class FaultCode(StrEnum):
+    """The audit's own codes. A fault may also have the code of the error that caused it."""
+
+    FILE_MISSING = "file_missing"
+    KEY_UNKNOWN = "key_unknown"
+    BLOCK_RECORD_MISSING = "block_record_missing"
+    LATER_BLOCK_RECORD = "later_block_record"
+    LATER_CONTRACT = "later_contract"
+
+
 @dataclass(frozen=True, slots=True)
 class Fault:
     """One failure that an audit found: the check, a message, and the entry or file."""
@@ -88,6 +98,10 @@ class Fault:
     file: str | None = None
     # The entry that this one repeats.
     other: int | None = None
+    # A stable name of the cause. Decide by this or by `check`, because the wording of `message` may change.
+    code: str | None = field(default=None, compare=False)
+    # What this program lacks, if the fault is a later block record or contract.
+    unsupported: str | None = field(default=None, compare=False)
 
     def __str__(self) -> str:
         where = f" entry {self.entry}:" if self.entry is not None else ""
@@ -224,6 +238,7 @@ class AuditReport:
                     "name": fault.check.name.lower(),
                     "entry": fault.entry,
                     "file": fault.file,
+                    "code": None if fault.code is None else str(fault.code),
                     "message": fault.message,
                 }
                 for fault in self.faults
@@ -249,7 +264,7 @@ class FaultList:
         return any(self._counts.get(check) for check in checks)
 
     def _lacks_entries(self) -> bool:
-        return any(each.entry is not None and each.message.startswith("is missing") for each in self.faults)
+        return any(each.entry is not None and each.code == FaultCode.FILE_MISSING for each in self.faults)
 
     def add(
         self,
@@ -259,13 +274,19 @@ class FaultList:
         entry: int | None = None,
         file: str | None = None,
         other: int | None = None,
+        code: str | None = None,
     ) -> None:
+        self.append(Fault(check, message, entry, file, other, code))
+
+    def append(self, fault: Fault) -> None:
+        """List a fault, or only count it if its check has reached the limit."""
+        check = fault.check
         count = self._counts.get(check, 0)
         if count >= MAX_FAULTS_PER_CHECK:
             self.uncounted[check] = self.uncounted.get(check, 0) + 1
             return
         self._counts[check] = count + 1
-        self.faults.append(Fault(check, message, entry, file, other))
+        self.faults.append(fault)
 
     def sorted(self) -> tuple[Fault, ...]:
         return tuple(sorted(self.faults, key=lambda fault: (fault.check, -1 if fault.entry is None else fault.entry)))

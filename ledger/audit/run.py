@@ -43,13 +43,13 @@ from comity._ledger.archive.export import CHECKPOINT
 from comity._ledger.archive.files import read_file
 from comity._ledger.audit.archive_tree import ArchiveTree
 from comity._ledger.audit.attention import Attention
-from comity._ledger.audit.chunks import _UNKNOWN_KEY, BundleTask, CheckedBundle, collect_keys
+from comity._ledger.audit.chunks import BundleTask, CheckedBundle, collect_keys
 from comity._ledger.audit.files import FileCheck, PartialTiles, read_edge
 from comity._ledger.audit.merge import SegmentMerger, SegmentMismatch
 from comity._ledger.audit.partial_state import RecordingState
 from comity._ledger.audit.processes import ProcessRunner
 from comity._ledger.audit.replay import BlockReplay, DuplicateCheck, Replay, ReplayCheck, StateReader
-from comity._ledger.audit.report import AuditCheck, AuditReport, Fault, FaultList
+from comity._ledger.audit.report import AuditCheck, AuditReport, Fault, FaultCode, FaultList
 from comity._ledger.audit.review import Review
 from comity._ledger.audit.saved_audit import (
     SavedAudit,
@@ -297,10 +297,10 @@ class _Audit:
         lacks_bundles = self.faults._lacks_entries()
         for whole in self.spread(tasks, keys):
             for fault in whole.faults:
-                if lacks_bundles and fault.message.startswith(_UNKNOWN_KEY):
+                if lacks_bundles and fault.code == FaultCode.KEY_UNKNOWN:
                     continue  # the key may be enrolled in a missing bundle
                 if fault.entry is None or fault.check is AuditCheck.FILES or first <= fault.entry < end:
-                    self.faults.add(fault.check, fault.message, entry=fault.entry, file=fault.file)
+                    self.faults.append(fault)
             altered = checks.tree.add(whole)
             chunk = replace(_truncate(whole, end - whole.first), unreadable=whole.unreadable)
             skip = max(0, first - chunk.first)

@@ -7,7 +7,7 @@ above.
 
 from __future__ import annotations
 
-from comity._ledger.archive.files import read_file
+from comity._ledger.archive.files import FILE_MISSING, read_file
 from comity._ledger.audit.chunks import UNKNOWN_LEAF, CheckedBundle, subtree_root
 from comity._ledger.audit.files import PartialTiles
 from comity._ledger.audit.report import AuditCheck, FaultList
@@ -165,7 +165,7 @@ class TreeCheck:
         expected_bytes = self._width(level, tile) * HASH_BYTES
         data = self._edge[path] if path in self._edge else read_file(self._directory, path, TILE_WIDTH * HASH_BYTES)
         if isinstance(data, str):
-            if data != "is missing":
+            if data != FILE_MISSING:
                 self._faults.add(AuditCheck.FILES, data, file=path)
             return None
         if len(data) != expected_bytes:

@@ -21,7 +21,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from comity._ledger.algorithms import PublicKey
-from comity._ledger.errors import LedgerError, Malformed, Untrue
+from comity._ledger.errors import LedgerError, Malformed, Untrue, code_of
 from comity._ledger.evidence.bundle import CONFLICTS, Claim, Evidence, ProvenEntry, SignedHead, decode_evidence
 from comity._ledger.merkle import leaf_hash, verify_consistency, verify_inclusion
 from comity._ledger.statement import Statement, verify_statement
@@ -73,8 +73,8 @@ class EvidenceReport:
             return "this proves nothing against anybody"
         return _conclusion(self.evidence, self.signers, self.accused)
 
-    def add(self, verdict: Verdict, detail: str) -> None:
-        self.checks.append(Check(len(self.checks) + 1, CHECKS[len(self.checks)], verdict, detail))
+    def add(self, verdict: Verdict, detail: str, code: str | None = None) -> None:
+        self.checks.append(Check(len(self.checks) + 1, CHECKS[len(self.checks)], verdict, detail, code))
 
 
 def check_evidence(policies: Sequence[bytes], bundle: bytes) -> EvidenceReport:
@@ -95,7 +95,7 @@ def _check_policies(report: EvidenceReport, policies: Sequence[bytes]) -> list[P
         try:
             parsed.append(parse_policy(data))
         except Malformed as error:
-            report.add(Verdict.FAILS, f"policy {number}: {error}")
+            report.add(Verdict.FAILS, f"policy {number}: {error}", error.code)
             return []
     if not parsed:
         report.add(Verdict.FAILS, "no policy was given: without one, no signer can be identified")
@@ -110,7 +110,7 @@ def _check_bundle(report: EvidenceReport, bundle: bytes) -> None:
     try:
         report.evidence = decode_evidence(bundle)
     except Malformed as error:
-        report.add(Verdict.FAILS, str(error))
+        report.add(Verdict.FAILS, str(error), error.code)
         return
     report.add(Verdict.HOLDS, f"{report.evidence.claim.value}: {report.evidence.claim.sentence}")
 
@@ -123,7 +123,7 @@ def _check_signers(report: EvidenceReport, policies: Sequence[Policy]) -> None:
         try:
             signers = _signers_of(head, policies, report.evidence.claim)
         except (Malformed, Untrue) as error:
-            report.add(Verdict.FAILS, f"head of size {head.checkpoint.size}: {error}")
+            report.add(Verdict.FAILS, f"head of size {head.checkpoint.size}: {error}", error.code)
             return
         if not signers.names:
             # Find the signers that would count if the claim were about two conflicting heads.
@@ -199,7 +199,7 @@ def _check_shown(report: EvidenceReport) -> None:
             smaller, larger = (head.checkpoint for head in evidence.heads)
             verify_consistency(smaller.size, evidence.prefix_root, larger.size, larger.root, evidence.path)
     except (Untrue, Malformed) as error:
-        report.add(Verdict.FAILS, str(error))
+        report.add(Verdict.FAILS, str(error), error.code)
         return
     count = sum(len(head.entries) for head in evidence.heads)
     report.add(Verdict.HOLDS, f"{count} entries lead to the roots of their heads" if count else "roots only")
@@ -213,7 +213,7 @@ def _check_claim(report: EvidenceReport) -> None:
     try:
         detail = _CLAIMS[evidence.claim](evidence)
     except LedgerError as error:
-        report.add(Verdict.FAILS, f"cannot be decided by this release: {error}")
+        report.add(Verdict.FAILS, f"cannot be decided by this release: {error}", code_of(error))
         return
     if detail is None:
         report.add(Verdict.FAILS, f"the bundle shows no violation: it does not prove that {evidence.claim.sentence}")

@@ -64,6 +64,10 @@ def _check_limits(text: str) -> None:
             raise UnparsableInput(fault, text.count("\n", 0, match.start()) + 1)
 
 
+class TomlSyntaxError(UnparsableInput):
+    """The file is readable text, but not TOML."""
+
+
 class TomlText:
     """A parsed TOML document: its `values`, and the line number of each field. Raises UnparsableInput."""
 
@@ -83,7 +87,7 @@ class TomlText:
         is_invisible = not found.isprintable() and not found.isspace()
         advice = f": remove the invisible character U+{ord(found):04X}" if is_invisible else ""
         what = look_alike_error(found) or _PLACE.sub("", message) + advice
-        return UnparsableInput(f"is not TOML: {what}", line, column)
+        return TomlSyntaxError(f"is not TOML: {what}", line, column)
 
     def line_of(self, field: str) -> int:
         """Return the line of a field, such as `peers[0].name`, or of the nearest enclosing table."""

@@ -38,6 +38,7 @@ MAX_NAME_CHARS = 64
 MAX_PARAMETER_CHARS = 16_384
 
 _STATEMENT_START = 0xD2
+_LATER_BLOCK_TYPE = re.compile(r"comity\.block\.v(?:[2-9]|[1-9][0-9]{1,8})")
 _match_name = re.compile(r"[a-z0-9][a-z0-9._-]{0,63}", re.ASCII).fullmatch
 _match_country = re.compile(r"[A-Z]{2}", re.ASCII).fullmatch
 
@@ -328,6 +329,17 @@ def check_new_genesis(genesis: Genesis) -> None:
             )
 
 
+class LaterBlockRecord(Malformed):
+    """An entry claims to be a block record of a later format, which `kind` names."""
+
+    def __init__(self, kind: str, message: str) -> None:
+        super().__init__("unknown_entry", message)
+        self.kind = kind
+
+    def __reduce__(self) -> tuple[type[LaterBlockRecord], tuple[str, str]]:
+        return type(self), (self.kind, self.args[0])
+
+
 def parse_entry(raw: bytes) -> Genesis | Statement | BlockRecord:
     """Parse a log entry. Raises Malformed unless it is a canonical genesis record, statement or block record."""
     if raw[:1] == bytes((_STATEMENT_START,)):
@@ -341,7 +353,10 @@ def parse_entry(raw: bytes) -> Genesis | Statement | BlockRecord:
         return BlockRecord.decode(raw)
     if kind == GENESIS_TYPE:
         return Genesis.decode(raw)
-    raise Malformed("unknown_entry", f"entry has an unknown kind: got type {kind!r:.80}")
+    message = f"entry has an unknown kind: got type {kind!r:.80}"
+    if isinstance(kind, str) and _LATER_BLOCK_TYPE.fullmatch(kind):
+        raise LaterBlockRecord(kind, message)
+    raise Malformed("unknown_entry", message)
 
 
 def _misuse_if_malformed(check: Callable[[_T], object], value: _T) -> None:

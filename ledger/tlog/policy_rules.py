@@ -46,6 +46,7 @@ MAX_LOGS = 64
 MAX_WITNESSES = 256
 MAX_GROUPS = 256
 NONE = "none"
+OTHER_LEDGER_ADVICE = "this trust file is for another ledger"
 LOG_KEYS = (ED25519, SUBTREE_V1)
 WITNESS_KEYS = (COSIGNATURE_V1, *SUBTREE_KEYS)
 
@@ -266,7 +267,7 @@ class Policy:
 
     def _advice_for(self, origin: str) -> str:
         if self.advice and self.logs and all(log.key.name != origin for log in self.logs):
-            return f"this trust file is for another ledger, {self.logs[0].key.name}"
+            return f"{OTHER_LEDGER_ADVICE}, {self.logs[0].key.name}"
         return self.advice
 
     def quorum_met_by(self, witnesses: Iterable[str]) -> bool:

@@ -59,12 +59,23 @@ class Check:
         name: A stable name for programs, such as `quorum`.
         verdict: Whether the check passed, failed or could not run.
         detail: What was found, for people. Its wording may change between releases.
+        code: A stable name for the cause of a failure, such as `quorum_not_met`, or None.
     """
 
     number: int
     name: str
     verdict: Verdict
     detail: str
+    code: str | None = field(default=None, compare=False)
+
+    def _as_dict(self) -> dict[str, object]:
+        return {
+            "number": self.number,
+            "name": self.name,
+            "verdict": self.verdict.value,
+            "code": self.code,
+            "detail": self.detail,
+        }
 
 
 @dataclass(slots=True)
@@ -84,8 +95,8 @@ class ProofReport:
         """True if all six checks passed."""
         return len(self.checks) == 6 and all(check.verdict is Verdict.HOLDS for check in self.checks)
 
-    def _add(self, number: int, name: str, verdict: Verdict, detail: str) -> None:
-        self.checks.append(Check(number, name, verdict, detail))
+    def _add(self, number: int, name: str, verdict: Verdict, detail: str, code: str | None = None) -> None:
+        self.checks.append(Check(number, name, verdict, detail, code))
 
 
 def check_proof(policy_bytes: bytes, proof_bytes: bytes, statement_bytes: bytes) -> ProofReport:
@@ -106,7 +117,7 @@ def _policy(report: ProofReport, data: bytes) -> Policy | None:
     try:
         policy = parse_policy(data)
     except Malformed as error:
-        report._add(1, "policy", Verdict.FAILS, str(error))
+        report._add(1, "policy", Verdict.FAILS, str(error), error.code)
         return None
     report._add(1, "policy", Verdict.HOLDS, policy.told)
     return policy
@@ -117,7 +128,7 @@ def _proof(report: ProofReport, data: bytes) -> Proof | None:
         proof = parse_proof(data)
         report.checkpoint = proof.checkpoint
     except Malformed as error:
-        report._add(2, "proof", Verdict.FAILS, str(error))
+        report._add(2, "proof", Verdict.FAILS, str(error), error.code)
         return None
     report.index = proof.index
     report._add(2, "proof", Verdict.HOLDS, f"entry {proof.index} of a tree of {report.checkpoint.size}")
@@ -128,7 +139,7 @@ def _statement(report: ProofReport, data: bytes) -> None:
     try:
         statement = parse_statement(data)
     except Malformed as error:
-        report._add(3, "statement", Verdict.FAILS, str(error))
+        report._add(3, "statement", Verdict.FAILS, str(error), error.code)
         return
     report.statement = statement
     dated = time_text(statement.iat_s)
@@ -149,9 +160,10 @@ def _log(report: ProofReport, result: QuorumResult | Untrue | Malformed | None) 
     if result is None:
         report._add(4, "log", Verdict.NOT_REACHED, "needs a policy and a proof")
     elif isinstance(result, Untrue | Malformed):
-        report._add(4, "log", Verdict.FAILS, str(result))
+        report._add(4, "log", Verdict.FAILS, str(result), result.code)
     elif result.log is None:
-        report._add(4, "log", Verdict.FAILS, f"no log of the policy signed a checkpoint of {result.checkpoint.origin}")
+        detail = f"no log of the policy signed a checkpoint of {result.checkpoint.origin}"
+        report._add(4, "log", Verdict.FAILS, detail, "log_signature_missing")
     else:
         report._add(4, "log", Verdict.HOLDS, f"{result.checkpoint.origin}, {result.checkpoint.size} entries")
 
@@ -166,9 +178,12 @@ def _quorum(report: ProofReport, result: QuorumResult | Untrue | Malformed | Non
         try:
             result.pin.check_statement(report.statement.iat_s)
         except Untrue as error:
-            report._add(5, "quorum", Verdict.FAILS, str(error))
+            report._add(5, "quorum", Verdict.FAILS, str(error), error.code)
             return
-    report._add(5, "quorum", Verdict.HOLDS if result.quorum_met else Verdict.FAILS, result.told)
+    if result.quorum_met:
+        report._add(5, "quorum", Verdict.HOLDS, result.told)
+    else:
+        report._add(5, "quorum", Verdict.FAILS, result.told, "quorum_not_met")
 
 
 def _inclusion(report: ProofReport, proof: Proof | None, statement_bytes: bytes) -> None:
@@ -179,6 +194,6 @@ def _inclusion(report: ProofReport, proof: Proof | None, statement_bytes: bytes)
     try:
         verify_inclusion(proof.index, checkpoint.size, leaf_hash(statement_bytes), proof.hashes, checkpoint.root)
     except (Untrue, Malformed) as error:
-        report._add(6, "inclusion", Verdict.FAILS, f"this statement is not entry {proof.index}: {error}")
+        report._add(6, "inclusion", Verdict.FAILS, f"this statement is not entry {proof.index}: {error}", error.code)
         return
     report._add(6, "inclusion", Verdict.HOLDS, f"entry {proof.index}, id {leaf_hash(statement_bytes).hex()}")

@@ -25,6 +25,8 @@ if TYPE_CHECKING:
 # Input files are untrusted, so at most this much is read of one that should be small.
 MAX_SMALL_FILE_BYTES = 4 * 1024 * 1024
 PROGRESS_S = 2.0
+# The failures that an outdated policy file can cause.
+_MISSING_SIGNER_CODES = ("quorum_not_met", "log_signature_missing")
 PLAIN_PROGRESS_S = 10.0
 STATEMENT_SUFFIX = ".cose"
 
@@ -195,7 +197,10 @@ def follow_membership(policy: bytes, note: bytes, genesis_path: Path | None, cha
 
 def _has_advice(message: str) -> bool:
     """Return whether a message about missing signatures says already what is wrong with the trust file."""
-    return "comity trust" in message or "is for another ledger" in message
+    from comity._ledger.tlog.policy_rules import OTHER_LEDGER_ADVICE
+
+    # All other advice names this command, however it is worded.
+    return "comity trust" in message or OTHER_LEDGER_ADVICE in message
 
 
 def stale_policy_hint(policy: Path | str) -> str:
@@ -271,7 +276,7 @@ def progress_count(what: str) -> Iterator[Callable[[int], None]]:
 
 def stop(message: str, status: int) -> NoReturn:
     """Print an error and exit with `status`. Add advice if the error suggests an outdated policy file."""
-    if any(code in message for code in ("quorum_not_met", "log_signature_missing")) and not _has_advice(message):
+    if any(code in message for code in _MISSING_SIGNER_CODES) and not _has_advice(message):
         message = f"{message}. {stale_policy_hint('the policy file')}"
     click.echo(f"error: {message}", err=True)
     raise SystemExit(status)

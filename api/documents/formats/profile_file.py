@@ -25,7 +25,7 @@ from comity._api.documents.formats.profiles.profile import (
 from comity._api.messages import Message, located, message_of
 from comity._ledger.parsing.text import UnparsableInput
 from comity._ledger.parsing.toml_table import read_limited
-from comity._ledger.parsing.toml_text import TomlText
+from comity._ledger.parsing.toml_text import TomlSyntaxError, TomlText
 
 MAX_PROFILE_BYTES = 2 * 1024 * 1024
 MAX_PROFILE_SECTIONS = 5_000
@@ -71,7 +71,7 @@ def parse_profile(data: bytes, name: str) -> Profile:
         text = TomlText(data)
     except UnparsableInput as error:
         message = message_of(error.message)
-        if error.message.startswith("is not TOML"):
+        if isinstance(error, TomlSyntaxError):
             message = Message("profile.not_toml", detail=message)
         where = Message("import.line", line=error.line) if error.line else ""
         raise FormatError("malformed", message, found=name, where=where) from error

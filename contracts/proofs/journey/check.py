@@ -158,7 +158,7 @@ def verification_of(report: JourneyReport) -> Verification:
         if each.verdict == HOLDS:
             checks.holds(name, f"{each.ledger}: {each.detail}")
         elif each.verdict == FAILS:
-            checks.fails(name, each.detail)
+            checks.fails(name, each.detail, each.code)
         else:
             checks.not_reached(name, each.detail.removeprefix("needs "))
     is_known = all(each.verdict == HOLDS for each in report.legs)

@@ -143,6 +143,7 @@ class CheckedLeg:
     verification: Verification | None = None  # of the certificate alone; set only if it holds
     policy: bytes = b""  # under which its certificate is valid
     needs_later_release: bool = False
+    code: str | None = None  # of the check that failed
 
 
 def declared_goods(record: Declaration) -> DeclaredGoods:
@@ -278,7 +279,7 @@ def check_leg(raw: bytes, trusted: TrustFiles, context: Context | None = None) -
     try:
         certificate = parse_certificate(raw)
     except Malformed as error:
-        return CheckedLeg(digest, FAILS, f"certificate: {error}")
+        return CheckedLeg(digest, FAILS, f"certificate: {error}", code=error.code)
     ledger, mrn = certificate.genesis.origin, certificate.mrn
     policies = trusted.get(ledger)
     if not policies:
@@ -288,17 +289,17 @@ def check_leg(raw: bytes, trusted: TrustFiles, context: Context | None = None) -
         if report.needs_later_release:
             return CheckedLeg(digest, NOT_CHECKED, "needs a later release", ledger, mrn, needs_later_release=True)
         if failure := _first_failure(report.checks):
-            return CheckedLeg(digest, FAILS, failure, ledger, mrn)
+            return CheckedLeg(digest, FAILS, f"{failure.name}: {failure.detail}", ledger, mrn, code=failure.code)
     if certificate.states is None or report.record is None or report.quorum is None:
         return CheckedLeg(digest, NOT_CHECKED, "needs a movement of escort 4 or later", ledger, mrn, policy=policy)
     found = Verification("crossing", report.checks, report.not_checked, tree=report.checkpoint, pin=report.quorum.pin)
     found.assessment = assess_certificate(report)
     found = compare_with_ledger(found, raw, replace(context or Context(policy, 0), policy=policy, other_policies=()))
     if failure := _first_failure(found.checks):
-        return CheckedLeg(digest, FAILS, failure, ledger, mrn)
+        return CheckedLeg(digest, FAILS, f"{failure.name}: {failure.detail}", ledger, mrn, code=failure.code)
     leg = leg_of(raw, certificate, report.record, found.assessment.remarks)
     return CheckedLeg(digest, HOLDS, report.summary, ledger, mrn, leg, found, policy)
 
 
-def _first_failure(checks: Sequence[Check]) -> str:
-    return next((f"{each.name}: {each.detail}" for each in checks if each.verdict is not Verdict.HOLDS), "")
+def _first_failure(checks: Sequence[Check]) -> Check | None:
+    return next((each for each in checks if each.verdict is not Verdict.HOLDS), None)

@@ -299,7 +299,7 @@ class _JoinedAudit(_AuditFromState):
         for index in range(bundles):
             chunk = check_bundle(self._task(index, TILE_WIDTH), no_keys, 0, 0)
             for fault in chunk.faults:
-                self.faults.add(fault.check, fault.message, entry=fault.entry, file=fault.file)
+                self.faults.append(fault)
             checks.tree.add(chunk)
             if self.progress is not None:
                 self.progress(chunk.first + TILE_WIDTH, tree.checkpoint.size)

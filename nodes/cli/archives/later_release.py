@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -11,15 +10,12 @@ from typing import NoReturn
 from comity._contracts.releases import ReleaseNeeded, check_genesis
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.archive.reader import VerifiedLog
-from comity._ledger.audit.report import AuditCheck, AuditReport
+from comity._ledger.audit.report import AuditCheck, AuditReport, FaultCode
 from comity._ledger.errors import LedgerError
 from comity._ledger.tlog.checkpoint import Checkpoint
-from comity._ledger.tlog.entry import Genesis
+from comity._ledger.tlog.entry import Genesis, LaterBlockRecord
 from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_UNAVAILABLE
-
-_LATER_CONTRACT = f"execution failed: {ReleaseNeeded.__name__}: "
-_LATER_RECORD = re.compile(r"(?:entry cannot be read: )?unknown_entry: [^']*'(comity\.block\.v(?:[2-9]|[1-9][0-9]+))'")
 
 
 def stop_as_not_verified(reason: str) -> NoReturn:
@@ -41,7 +37,7 @@ def _unsupported(error: Exception) -> str | None:
     for each in (error, error.__cause__):
         if isinstance(each, ReleaseNeeded):
             return str(each)
-    return later[1] if (later := _LATER_RECORD.fullmatch(str(error))) else None
+    return error.kind if isinstance(error, LaterBlockRecord) else None
 
 
 def later_release_needed(directory: Path, report: AuditReport) -> str | None:
@@ -49,12 +45,12 @@ def later_release_needed(directory: Path, report: AuditReport) -> str | None:
     faults = report.faults
     if not faults or report.origin is None or report.root is None:
         return None
-    if all(each.message.startswith(_LATER_CONTRACT) for each in faults):
-        return faults[0].message.removeprefix(_LATER_CONTRACT)
-    if later := _LATER_RECORD.fullmatch(faults[0].message):
-        # Statements seem to lack their block record if it cannot be read.
-        others = (each.message for each in faults if not _LATER_RECORD.fullmatch(each.message))
-        return later[1] if all(each.startswith("the log does not end in a block") for each in others) else None
+    codes = {each.code for each in faults}
+    if codes == {FaultCode.LATER_CONTRACT}:
+        return faults[0].unsupported
+    # Statements seem to lack their block record if it cannot be read.
+    if codes - {FaultCode.BLOCK_RECORD_MISSING} == {FaultCode.LATER_BLOCK_RECORD}:
+        return faults[0].unsupported
     if [(each.check, each.entry) for each in faults] != [(AuditCheck.OUTCOMES, 0)]:
         return None
     log = VerifiedLog(ArchiveFolder(directory), Checkpoint(report.origin, report.size, report.root))

@@ -23,7 +23,7 @@ from comity._api.tables.files import write_files
 from comity._ledger.archive.export import MEMBERSHIP, TileSource
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.archive.reader import VerifiedLog
-from comity._ledger.errors import LedgerError, Misuse
+from comity._ledger.errors import LedgerError, Misuse, code_of
 from comity._ledger.installation import install_command
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
@@ -125,7 +125,7 @@ def export_tables(
         stop(str(error), EXIT_USAGE)
     except LedgerError as error:
         advice = f". If the tables were built from another ledger, delete {request.database}"
-        stop(f"{archive}: {error}{advice if 'log_differs' in str(error) else ''}", EXIT_FAILED)
+        stop(f"{archive}: {error}{advice if code_of(error) == 'log_differs' else ''}", EXIT_FAILED)
     except OSError as error:
         stop(f"{error.filename or request.folder}: {error.strerror or error}", EXIT_UNAVAILABLE)
     with coverage.stated(as_json, request.allow_partial):

@@ -467,10 +467,7 @@ def disclosure_verify(file: Path, policy_path: Path, as_json: bool) -> None:
             "holds": report.holds,
             "subject": statement.sub if statement and report.holds else None,
             "fields": _fields_as_json(report.fields) if report.holds else {},
-            "checks": [
-                {"number": check.number, "name": check.name, "verdict": check.verdict.value, "detail": check.detail}
-                for check in report.checks
-            ],
+            "checks": [check._as_dict() for check in report.checks],
             "not_checked": NOT_CHECKED,
         }
         click.echo(json.dumps(shown, indent=2, ensure_ascii=False))

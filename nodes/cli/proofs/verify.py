@@ -21,6 +21,7 @@ from comity._contracts.proofs.sibling_statement import sibling_statement
 from comity._ledger.safe_text import escape_controls
 from comity._ledger.time_format import time_text
 from comity._nodes.cli.offline import (
+    _MISSING_SIGNER_CODES,
     MAX_SMALL_FILE_BYTES,
     _has_advice,
     read_policy,
@@ -35,7 +36,6 @@ from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EX
 if TYPE_CHECKING:
     from comity._contracts.proofs.file_verifier import FileKind
     from comity._contracts.proofs.verifier_types import Context, Source, Verification
-    from comity._ledger.tlog.proof_check import Check
 
 _START_BYTES = 64
 
@@ -208,7 +208,7 @@ def report(
             click.echo("\n  ".join(("not checked:", *lines)))
         else:
             click.echo("Add --verbose for every check, and for what such a file cannot prove.")
-        failed = [check for _, each in found for check in each.checks if _lacks_signers(check)]
+        failed = [check for _, each in found for check in each.checks if check.code in _MISSING_SIGNER_CODES]
         if failed and not any(_has_advice(check.detail) for check in failed):
             click.echo(stale_policy_hint("the policy file"), err=True)
     unmet = [
@@ -255,17 +255,6 @@ def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> 
     click.echo()
 
 
-def _lacks_signers(check: Check) -> bool:
-    if check.verdict.value != "fails" or "key_retired" in check.detail:
-        return False
-    unknown_keys = ("quorum_not_met", "log_signature_missing", "no log of the policy")
-    return (
-        check.name == "quorum"
-        or check.detail.startswith("quorum: ")
-        or any(text in check.detail for text in unknown_keys)
-    )
-
-
 def _statement(file: Path, kind: FileKind | None, named: Path | None) -> bytes | None:
     """Read the statement that belongs to a proof, or return None if this kind of proof needs no separate one."""
     if kind is None or not kind.needs_statement:
@@ -294,9 +283,6 @@ def _as_json(file: Path, found: Verification, language: str) -> dict[str, Any]:
         "summary": found.summary,
         "assessment": assessment_json(found.assessment),
         **facts,
-        "checks": [
-            {"number": check.number, "name": check.name, "verdict": check.verdict.value, "detail": check.detail}
-            for check in found.checks
-        ],
+        "checks": [check._as_dict() for check in found.checks],
         "not_checked": found.not_checked,
     }
