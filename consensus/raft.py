@@ -331,7 +331,7 @@ class Raft:
 
     # Messages.
 
-    def step(self, message: Message) -> None:
+    def step(self, message: Message) -> None:  # noqa: C901 (a dispatcher, with a branch for each type of message)
         """Process one message from a peer. Raises MessageRefused.
 
         The sender need not be a member (section 4.1): a new member does not yet know its leader, and a candidate may

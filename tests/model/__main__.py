@@ -262,13 +262,22 @@ def main(size: int | None, only: str | None, limit_s: float, write: Path | None)
             note(check_return(seed))
     if not rows:
         raise click.ClickException(f"no check is called {only!r}")
+    write_reports(write)
+    conclude(rows, time.monotonic() - started)
+
+
+def write_reports(page: Path | None) -> None:
     (BUILD / "report.md").write_text(table(remembered()))
-    if write is not None:
-        write_into(write, remembered())
+    if page is not None:
+        write_into(page, remembered())
+
+
+def conclude(rows: list[Row], elapsed_s: float) -> None:
+    """Print the totals, and exit with status 1 if any check failed."""
     bad = [row.name for row in rows if not row.good]
     cut = [row.name for row in rows if row.cut]
     click.echo(
-        f"{len(rows)} checks in {time.monotonic() - started:.0f} s: {len(rows) - len(bad)} as they have to be, "
+        f"{len(rows)} checks in {elapsed_s:.0f} s: {len(rows) - len(bad)} as they have to be, "
         f"of which {len([name for name in cut if name not in bad])} were cut at their limit; {len(bad)} not"
     )
     for what, names in (("cut", cut), ("not as they have to be", bad)):
