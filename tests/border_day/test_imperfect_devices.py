@@ -158,3 +158,71 @@ def test_an_unknown_answer_counts_against_its_truck(word, answer):
     portal = ReaderConfig("portal", "message", reads=("answer", "plate"))
     (reading,), _ = read_all(portal, json.dumps({"device": "portal", "plate": PLATE, "answer": word}).encode())
     assert (reading.answer, reading.seen.vehicle) == (answer, PLATE)
+
+
+@pytest.mark.parametrize("way_out", ["a named yes", "an officer"])
+@pytest.mark.parametrize("has_arrived", [True, False])
+@pytest.mark.parametrize("garbled", ["KZ/713A8C10", "KZ/778AB"])
+async def test_a_no_that_fits_no_movement_stops_the_truck_at_the_portal(lane, garbled, has_arrived, way_out):
+    mrn = empty(lane.ledger, PLATE)
+    if has_arrived:
+        await drives_in(lane, mrn, 15)
+    lane.hear("portal", answer="yes", plate=PLATE)
+    lane.hear("portal", answer="no", plate=garbled)
+    assert not (has_arrived and await opens(lane))
+    lane.start()
+    assert not await drives_in(lane, mrn, 15)
+    lane.hear("portal", answer="yes")
+    assert (await opens(lane), lane.why()) == (False, f"objection portal: no {garbled}")
+    assert lane.alert is not None
+    if way_out == "an officer":
+        lane.ledger.do("read", KZ, mrn, {"lane": lane.who, "stands_in_for": ["portal"]})
+    else:
+        lane.hear("portal", answer="yes", plate=PLATE)
+    assert await opens(lane)
+
+
+@pytest.mark.parametrize(("refused", "is_planned"), [(NEAR, True), ("KZ/713A8C10", False)])
+async def test_a_no_with_another_plate_does_not_stop_the_whole_queue(lane, refused, is_planned):
+    first, second, _ = (empty(lane.ledger, plate) for plate in (PLATE, BEHIND, NEAR))
+    for plate in (PLATE, BEHIND):
+        lane.hear("portal", answer="yes", plate=plate)
+    lane.hear("portal", answer="no", plate=refused)
+    assert await drives_in(lane, first, 15) == is_planned
+    assert await drives_in(lane, second, 15)
+
+
+@pytest.mark.parametrize("comes_again", [False, True])
+async def test_a_withdrawn_no_does_not_return_when_its_yes_ends(lane, comes_again):
+    mrn = empty(lane.ledger, PLATE)
+    lane.hear("loop", presence="occupied")
+    lane.enter(grams(15), plate=[PLATE])
+    await after(lane, 30)
+    for answer in ("no", "yes"):
+        lane.hear("portal", answer=answer)
+    lane.hear("loop", presence="none")
+    if comes_again:
+        lane.leave()
+    await after(lane, 3)
+    lane.hear("loop", presence="occupied")
+    if comes_again:
+        lane.enter(grams(15))
+    lane.see(plate=[PLATE])
+    assert (await opens(lane), lane.why()) == (False, "no_approval portal")
+    lane.ledger.do("read", KZ, mrn, {"lane": lane.who, "stands_in_for": ["portal"]})
+    assert await opens(lane)
+
+
+@pytest.mark.parametrize(("verdict", "is_open"), [("", [True]), ("confirmed", [False]), ("misread", [False, True])])
+async def test_naming_an_alarms_truck_renews_only_a_finding_that_was_dismissed(lane, verdict, is_open):
+    mrn = empty(lane.ledger, PLATE)
+    lane.hear("portal", answer="alarm", plate=PLATE)
+    for _ in range(3):
+        await after(lane, 10)
+    if verdict:
+        lane.ledger.answer(KZ, mrn, verdict)
+    await close_alarm(lane, mrn)
+    await after(lane, 10)
+    assert [finding["open"] for finding in lane.ledger.view(mrn)["finding_details"]] == is_open
+    lane.hear("portal", answer="yes", plate=PLATE)
+    assert await drives_in(lane, mrn, 15) != any(is_open)

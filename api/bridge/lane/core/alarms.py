@@ -4,8 +4,9 @@
 
 Every alarm is one task in the officers' queue, with the plate that came with it and the movements that have got its
 finding. Repeats within five minutes of one visit are counted in it. It stays, also after a restart, until an officer
-closes it. A movement that the officer names then gets the finding, unless it has had it. Closing answers no finding,
-and frees no truck. The queue shows the newest eight of each lane, and the others as these are closed.
+closes it. A movement that the officer names then gets the finding, unless that is open or confirmed there. Closing
+answers no finding, and frees no truck. The queue shows the newest eight of each lane, and the others as these are
+closed.
 """
 
 from __future__ import annotations

@@ -9,6 +9,8 @@ reader has `required = true`, the lane signs no step and opens no barrier before
   in the lane, so a system that stands further up the queue must send the plate.
 - Of `yes` and `no`, the latest counts, but a `no` with a plate yields only to a `yes` with that truck's plate. A `no`
   without a plate takes back every earlier `yes` of its system. An unknown answer counts as `no`.
+- A `no` whose plate fits no open movement stops the truck in the lane, or else the next one, until a `yes` names that
+  truck or an officer stands in.
 - A `yes` opens the barrier once, and must fit this truck alone. Without a plate, it ends at any [gap](#a-visit). It is
   discarded if its reader has `yes_needs_plate`, or if the last truck has not been gone for ten seconds and the next has
   not stopped on the scale.
@@ -39,6 +41,7 @@ from comity._api.bridge.lane.core.visit_table import State
 
 MAX_NOTICES: Final = 1000
 CALLED, BLOCKED = FOR_FIGURES = ("called", "blocked")
+_EMPTY_LANE: Final = "empty lane"
 _SHORT_LIFE_MS: Final = 30 * 60_000
 _LONG_LIFE_MS: Final = 3 * 86_400_000
 
@@ -52,7 +55,7 @@ def add(lane: LaneContext, notice: Notice) -> None:
     """Keep a notice. It replaces an earlier one that says the same, unless that is still on its way to a record."""
     notices = lane.state.notices
     notice.heard_ms = notice.heard_ms or lane.now_ms
-    key = attrgetter("kind", "subject", "what", "source", "blocked_s", "had_plate", "alarm_ms")
+    key = attrgetter("kind", "subject", "what", "source", "blocked_s", "had_plate", "alarm_ms", "was_reported")
     if earlier := next((other for other in notices if key(other) == key(notice)), None):
         if is_unrecorded(earlier):
             return
@@ -69,7 +72,8 @@ def expire(lane: LaneContext) -> None:
         is_old = lane.now_ms - notice.heard_ms > (_LONG_LIFE_MS if is_lasting else _SHORT_LIFE_MS)
         visit = lane.state.waiting
         awaits_link = is_unrecorded(notice) and not notice.looked_up_ms
-        if is_old and not awaits_link and not (visit is not None and lane.concerns(notice.subject, visit)):
+        is_in_use = is_old and visit and (lane.concerns(notice.subject, visit) or _is_no_during(notice, visit))
+        if is_old and not awaits_link and not is_in_use:
             lane.state.notices.remove(notice)
 
 
@@ -82,7 +86,7 @@ def take_answer(lane: LaneContext, read: DeviceReading, *, is_old: bool) -> None
     if read.answer == ALARM:
         _take_alarm(lane, notice, plate, is_old=is_old)
     elif read.answer == NO and (plate or is_current):
-        _take_no(lane, notice)
+        _take_no(lane, notice, is_current=is_current)
     elif is_current:
         (_take_named_yes if plate else _take_unnamed_yes)(lane, notice)
     if gone is not None:
@@ -101,12 +105,25 @@ def _take_unnamed_yes(lane: LaneContext, yes: Notice) -> None:
     if yes.source in lane.rules.yes_needs_plate:
         lane.log(f"{yes.source}: ignoring a yes without a plate")
     elif not lane.tracker.is_between_vehicles or lane.state.position is State.LEAVING:
-        _add_for(lane, yes, [visit for visit in _possible_subjects(lane, yes) if not visit.gap_ms])
+        visits = [visit for visit in _possible_subjects(lane, yes) if not visit.gap_ms]
+        _add_for(lane, yes, visits)
+        if (waiting := lane.state.waiting) and waiting in visits:
+            _withdraw_unnamed_no(lane, yes.source, waiting)
 
 
-def _take_no(lane: LaneContext, no: Notice) -> None:
+def _withdraw_unnamed_no(lane: LaneContext, system: str, visit: Visit) -> None:
+    """If the no were kept, it would be the latest answer again when the yes ends."""
+    for answer in _answers(lane, visit):
+        is_unnamed_no = (answer.source, answer.what) == (system, NO) and not answer.had_plate
+        if is_unnamed_no and lane.concerns(answer.subject, visit) is Relation.SAME:
+            lane.state.notices.remove(answer)
+
+
+def _take_no(lane: LaneContext, no: Notice, *, is_current: bool) -> None:
     state = lane.state
     if no.had_plate:
+        if is_current and no.source in lane.rules.required:
+            no.heard_during = state.waiting.name if state.waiting else _EMPTY_LANE
         add(lane, no)
     else:  # it may take back the yes of any vehicle in the queue
         state.notices = [other for other in state.notices if (other.source, other.what) != (no.source, YES)]
@@ -163,14 +180,15 @@ def close_alarm(lane: LaneContext, heard_ms: int, mrn: str) -> bool:
     if mrn:
         guesses = (("next", heard_ms), ("visit", heard_ms))
         state.notices = [notice for notice in state.notices if (notice.kind, notice.alarm_ms) not in guesses]
-        if mrn not in alarm.movements:
-            add(lane, Notice("mrn", mrn, ALARM, alarm.source))
+        is_on_its_way = any((notice.subject, notice.alarm_ms) == (mrn, heard_ms) for notice in state.notices)
+        if not is_on_its_way:
+            add(lane, Notice("mrn", mrn, ALARM, alarm.source, was_reported=mrn in alarm.movements))
     return True
 
 
-def plates_of_alarm(lane: LaneContext, alarm: Notice) -> list[str]:
-    """Return the plates of the open movements that an alarm names, or else those that it nearly names."""
-    text = alarm.subject.removeprefix(READING)
+def plates_named(lane: LaneContext, answer: Notice) -> list[str]:
+    """Return the plates of the open movements that an answer names, or else those that it nearly names."""
+    text = answer.subject.removeprefix(READING)
     in_use = lane.in_use.plates
     return sorted(fitting(text, in_use) or (plate for plate in in_use if may_be_misread(text, plate)))
 
@@ -195,6 +213,8 @@ def claim_for(lane: LaneContext, visit: Visit) -> None:
         if notice.kind == "next" and is_present:
             notice.kind = "visit"
             notice.subject = visit.name
+        if is_present and _is_no_during(notice, visit):
+            notice.heard_during = visit.movement  # so that backing out does not shake it off
         if notice.kind not in ("plate", "visit"):
             continue
         if notice.what == ALARM:
@@ -205,10 +225,10 @@ def claim_for(lane: LaneContext, visit: Visit) -> None:
 
 
 def _claim_if_concerned(lane: LaneContext, alarm: Notice, visit: Visit, *, is_present: bool) -> None:
-    is_named = alarm.kind == "plate" and visit.vehicle in plates_of_alarm(lane, alarm)
+    is_named = alarm.kind == "plate" and visit.vehicle in plates_named(lane, alarm)
     if is_named or lane.concerns(alarm.subject, visit):
         claim(lane, alarm, visit.movement)
-    elif is_present and alarm.heard_during == visit.name and not plates_of_alarm(lane, alarm):
+    elif is_present and alarm.heard_during == visit.name and not plates_named(lane, alarm):
         alarm.heard_during = ""
         _copy_to(lane, alarm, visit.movement)
 
@@ -241,18 +261,45 @@ def _answers(lane: LaneContext, visit: Visit) -> list[Notice]:
     return [answer for answer in answers if lane.concerns(answer.subject, visit) >= needed[answer.what]]
 
 
+def _is_no_during(notice: Notice, visit: Visit) -> bool:
+    names = (_EMPTY_LANE, visit.name, visit.movement or visit.name)
+    return notice.what == NO and notice.heard_during in names
+
+
+def _may_be_misread_for(lane: LaneContext, no: Notice, visit: Visit) -> bool:
+    """Without the plates in use, the lane cannot tell that a plate is no other truck's."""
+    if not lane.in_use.plates or lane.concerns(no.subject, visit):
+        return False
+    plates = plates_named(lane, no)
+    return not plates or visit.vehicle in plates
+
+
+def _unmatched_refusals(lane: LaneContext, visit: Visit) -> dict[str, str]:
+    """Return, by system, the plate of a no that fits no movement and still stops this truck."""
+    plates = {}
+    for notice in lane.state.notices:
+        if _is_no_during(notice, visit) and _may_be_misread_for(lane, notice, visit):
+            plates[notice.source] = notice.subject.removeprefix(READING)
+        elif notice.what == YES and notice.had_plate and lane.concerns(notice.subject, visit) is Relation.SAME:
+            plates.pop(notice.source, None)
+    return plates
+
+
 def systems_saying(lane: LaneContext, visit: Visit, what: str) -> list[str]:
     """Return the required systems whose answer for this truck is `what`."""
     answers = _answers(lane, visit)
     latest = {answer.source: answer.what for answer in answers}
     named = {answer.source: answer.what for answer in answers if answer.had_plate}
     latest |= {system: NO for system, answer in named.items() if answer == NO}
-    return [system for system in lane.rules.required if latest.get(system) == what]
+    in_doubt = _unmatched_refusals(lane, visit) if what == YES else {}
+    return [system for system in lane.rules.required if latest.get(system) == what and system not in in_doubt]
 
 
 def objection(lane: LaneContext, visit: Visit, stood_in_for: Collection[str] = ()) -> Halt | None:
     """Return why another system keeps this vehicle waiting."""
     against = [f"{system}: {NO}" for system in systems_saying(lane, visit, NO)]
+    unmatched = _unmatched_refusals(lane, visit)
+    against += [f"{system}: {NO} {plate}" for system, plate in unmatched.items() if system not in stood_in_for]
     for notice in lane.state.notices:
         # An alarm that the ledger does not take has no finding that an officer could answer.
         is_overruled = notice.is_signed and notice.unrecorded_ms and notice.source in stood_in_for

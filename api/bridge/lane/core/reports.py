@@ -56,9 +56,7 @@ def _is_due(lane: LaneContext, notice: Notice) -> bool:
 def report_due(lane: LaneContext) -> None:
     for notice in due(lane):
         if notice.kind == "plate":
-            plates = notices.plates_of_alarm(lane, notice) or plates_to_look_up(
-                lane, notice.subject.removeprefix(READING)
-            )
+            plates = notices.plates_named(lane, notice) or plates_to_look_up(lane, notice.subject.removeprefix(READING))
             lane.effects.append(LookUp("", tuple(("vehicle", plate) for plate in plates[:_LOOK_UPS_PER_ROUND]), notice))
         elif notice.kind == "seal":
             lane.effects.append(LookUp("", (("seal", notice.subject),), notice))
@@ -88,7 +86,8 @@ def take_records(lane: LaneContext, notice: Notice, found: Found) -> None:
 def _report_alarm(lane: LaneContext, alarm: Notice, views: Sequence[MovementView]) -> None:
     text = f"alarm of {alarm.source}"
     findings = [finding for view in views for finding in _own_findings(lane, view, text)]
-    if any(finding["open"] or alarm.is_signed for finding in findings):
+    is_dealt_with = alarm.was_reported and findings and findings[-1]["verdict"] != "misread"
+    if is_dealt_with or any(finding["open"] or alarm.is_signed for finding in findings):
         lane.state.notices.remove(alarm)
     else:
         _sign_or_alert(lane, alarm, alarm.subject, {"found": [text]})

@@ -26,9 +26,10 @@ class Notice:
     heard_ms: int = 0
     blocked_s: int = 0
     claimed_by: tuple[str, ...] = ()  # the movements that have got a copy of this alarm
-    heard_during: str = ""  # the visit that an alarm stops if its plate fits no open movement
+    heard_during: str = ""  # the visit or movement that an alarm or a no stops if its plate fits no open movement
     had_plate: bool | None = None  # whether an answer came with a plate; by default, its first `kind` decides
     alarm_ms: int = 0  # the `Alarm` under which the officers see it, if any
+    was_reported: bool = False  # whether the movement had got this alarm before an officer named it
     is_signed: bool = False
     looked_up_ms: int = 0
     unrecorded_ms: int = 0  # since when the officers are told that it is on no record
