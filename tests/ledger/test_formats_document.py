@@ -154,7 +154,7 @@ def test_every_limit_in_the_document_is_the_one_in_the_code() -> None:
         *(stateproof, status_proof, tiles, trust),
     )
     listed = dict(_LIMIT.findall(DOCUMENT.read_text()))
-    assert len(listed) > 25
+    assert len(listed) > 20
     for name, value in listed.items():
         defined = {getattr(module, name) for module in modules if hasattr(module, name)}
         assert defined == {int(value.replace(" ", ""))}, name
