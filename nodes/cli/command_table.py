@@ -102,7 +102,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "certificate": CommandEntry(
             "servers.certificates:certificate", "Create a CA, or a TLS certificate for a node."
         ),
-        "doctor": CommandEntry("servers.doctor:doctor", "Check a node, its machine and its line to the peers."),
+        "doctor": CommandEntry("servers.doctor:doctor", "Check a node, its machine and its link to the peers."),
         "gateway": CommandEntry("servers.operator:gateway", "Run a gateway, or set up another one."),
         "install": CommandEntry("servers.install:install", "Install a whole post from one file."),
         "network": CommandEntry("servers.network:network", "Set up a new network."),

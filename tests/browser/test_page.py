@@ -174,13 +174,13 @@ def test_valid_files_are_shown_as_valid_and_tampered_ones_are_not(shown: dict[st
             assert report["isGreen"] == (expected.kind == "pass" or expected.assessment.in_order == "yes"), case.name
             assert report["isFolded"]
             assert report["summary"], case.name
-            assert all(verdict.endswith(": holds. ") for verdict in report["checks"])
+            assert all(verdict.endswith(": passes. ") for verdict in report["checks"])
             assert report["notChecked"] > 0
         elif "trouble" not in report:
             assert (report["isGreen"], report["isFolded"]) == (False, False)
             assert report["summary"] == ""
             first = next(check.name for check in expected.checks if check.verdict is not Verdict.HOLDS)
-            assert any(": holds. " not in verdict for verdict in report["checks"]), first
+            assert any(": passes. " not in verdict for verdict in report["checks"]), first
     assert held >= len(good())
 
 

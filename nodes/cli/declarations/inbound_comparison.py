@@ -59,7 +59,7 @@ def compare(
 ) -> None:
     """Compare the export UCR with all its import declarations: six-digit codes, quantities and values.
 
-    Sealed values are compared if the gateway holds your authority's envelope key, or with --envelope-key. Different
+    Sealed values are compared if the gateway has your authority's envelope key, or with --envelope-key. Different
     currencies are shown, not converted.
 
     Exit status: 0 everything agrees, 1 there is a difference or the gateway refused, 2 usage error, 3 no difference was

@@ -45,9 +45,9 @@ def journey_make(files: tuple[Path, ...], policy_paths: tuple[Path, ...], out: P
     """Join crossing certificates and earlier journey files, given in any order, and verify the result.
 
     Give a certificate of every truck, fetched after its leg has ended. Of several certificates of one movement, the
-    latest counts. The file is written if every leg holds, even if the journey is not finished or has differences.
+    latest counts. The file is written if every leg is valid, even if the journey is not finished or has differences.
 
-    Exit status: 0 the journey holds, 1 it does not, 2 usage error, 3 a file is unavailable.
+    Exit status: 0 the journey is valid, 1 it is not, 2 usage error, 3 a file is unavailable.
     """
     trusted = by_ledger([read_policy(path) for path in policy_paths])
     try:
@@ -82,10 +82,10 @@ def journey_pdf(
 ) -> None:
     """Verify the journey in FILE and print it as one PDF: the three answers, then the certificate of each leg.
 
-    The PDF is written if every leg holds. Its first page says whether the journey is in order.
+    The PDF is written if every leg is valid. Its first page says whether the journey is in order.
     Needs the extra `certificate`.
 
-    Exit status: 0 the journey holds, 1 it does not, 2 usage error, 3 a file or the extra is unavailable, or the file
+    Exit status: 0 the journey is valid, 1 it is not, 2 usage error, 3 a file or the extra is unavailable, or the file
     needs a later release.
     """
     language, second = printing.first_and_second(languages)

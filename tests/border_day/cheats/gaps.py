@@ -96,7 +96,7 @@ GAPS = (
     ),
     Gap(
         "A heavier tractor or trailer, or an absent container, that the plan names and no customs lane reads. The "
-        "certificate says that the tare is not attested, and the audit lists it if the register had vouched for it.",
+        "certificate says that the tare is not attested, and the audit lists it if the register had attested it.",
         "what the named equipment weighs more: 4,200 kg for a container, or 6,000 kg for a low loader of 13 t",
         tare_kg=lambda trip: trip.invented_kg * _is_unread_admitted(trip),
         excuses=lambda trip, part: part == "unread equipment" and _is_unread_admitted(trip),

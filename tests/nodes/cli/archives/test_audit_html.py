@@ -72,7 +72,7 @@ def test_the_page_shows_the_checks_the_signers_and_the_verdict() -> None:
     assert "The archive is valid." in shape.text
     assert "1,234,567 entries" in shape.text
     assert all(name in shape.text for name in ("kz-kgd-1", "did not cosign", "no change since", "comity.example/a"))
-    assert shape.text.count("holds") >= len(AuditCheck)
+    assert shape.text.count("passes") >= len(AuditCheck)
     assert shape.tags.count("svg") == 2
 
 
