@@ -11,6 +11,8 @@ import signal
 import sys
 import time
 import uuid
+from bisect import bisect_left
+from collections import Counter, defaultdict
 
 import pytest
 from _pytest.runner import runtestprotocol
@@ -47,6 +49,7 @@ class Search:
         self.finished = finished
         self.id = uuid.uuid4().hex
         self.has_timed_out = False
+        self.group_of = Counter()
 
     def _interrupt(self, *_):
         if self.has_timed_out:  # the first interruption did not end the test
@@ -70,16 +73,22 @@ class Search:
         if not self._passes(item, (), timeout_s):
             raise UnmutatedFailure
 
-    def _killed(self, item, names, timeout_s):
-        if not names or self._passes(item, names, timeout_s):
-            return []
-        if len(names) > 1:
-            half = len(names) // 2
-            return self._killed(item, names[:half], timeout_s) + self._killed(item, names[half:], timeout_s)
+    def _is_killed(self, item, name, timeout_s):
+        if self._passes(item, [name], timeout_s):
+            return False
         # A stall of the machine must not count as a kill.
-        if self.has_timed_out and self._passes(item, names, timeout_s):
-            return []
-        return names
+        return not self.has_timed_out or not self._passes(item, [name], timeout_s)
+
+    def _killed_in_group(self, item, names, timeout_s):
+        def fails_up_to(index):
+            return not self._passes(item, names[: index + 1], timeout_s)
+
+        while names and fails_up_to(len(names) - 1):
+            suspect = names.pop(bisect_left(range(len(names) - 1), True, key=fails_up_to))
+            if self._is_killed(item, suspect, timeout_s):
+                yield suspect
+            else:  # it fails only together with others, so keep it apart from them
+                self.group_of[suspect] += 1
 
     def _is_wanted(self, name, test):
         """A quick test also meets the mutants that only a costly test has killed."""
@@ -100,9 +109,12 @@ class Search:
         single, grouped, timeout_s = self._reached(item)
         if single:  # the first run may have reached them only while it built a shared fixture
             single, grouped, timeout_s = self._reached(item)
-        killed = self._killed(item, grouped, timeout_s)
-        for name in single:
-            killed += self._killed(item, [name], timeout_s)
+        killed = [name for name in single if self._is_killed(item, name, timeout_s)]
+        groups = defaultdict(list)
+        for name in grouped:
+            groups[self.group_of[name]].append(name)
+        for names in groups.values():
+            killed += self._killed_in_group(item, names, timeout_s)
         if killed:
             self._run_unmutated(item, timeout_s)
         for name in killed:
