@@ -74,6 +74,7 @@ def main():
     parser.add_argument("targets", nargs="*", help=f"folders, files or areas; the default is {', '.join(AREAS)}")
     parser.add_argument("--resume", action="store_true", help="keep the journal's results, and skip its tests")
     parser.add_argument("--tests", nargs="+", metavar="PATH", help="try only these tests, even if the journal has them")
+    parser.add_argument("--singly", action="store_true", help="let no survivor hide another, which is slow")
     parser.add_argument("--report", action="store_true", help="show the journal's results, and run nothing")
     parser.add_argument("--journal", type=Path, default="build/mutation.jsonl", help="default: %(default)s")
     options = parser.parse_args()
@@ -94,7 +95,8 @@ def main():
         finished = () if options.tests else journal.finished_tests([mutant.name for mutant in switches.mutants])
         os.environ["COMITY_HYPOTHESIS_PROFILE"] = "mutation"
         switches.install()
-        if pytest.main([*folders, *PYTEST_OPTIONS], [Search(switches, journal, folders, is_quick, finished)]):
+        search = Search(switches, journal, folders, is_quick, finished, options.singly)
+        if pytest.main([*folders, *PYTEST_OPTIONS], [search]):
             return 2
 
     harmless = read_harmless()

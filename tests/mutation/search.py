@@ -2,9 +2,11 @@
 
 A mutant is killed only if the test fails with that mutant alone, and passes again without it. Mutants that have often
 survived are switched on together, and separated only if the test fails. So a survivor costs little, however many tests
-reach it. The tests run in a child process, which is replaced if a mutant has damaged what they share.
+reach it, but one may hide another. The tests run in a child process, which is replaced if a mutant has damaged what
+they share.
 """
 
+import math
 import multiprocessing
 import os
 import signal
@@ -41,12 +43,13 @@ class Timeout(SystemExit, pytest.fail.Exception):
 class Search:
     """A pytest plugin that takes the place of the test loop."""
 
-    def __init__(self, switches, journal, folders, is_quick, finished=()):
+    def __init__(self, switches, journal, folders, is_quick, finished=(), singly=False):
         self.switches = switches
         self.journal = journal
         self.folders = folders
         self.is_quick = is_quick
         self.finished = finished
+        self.group_after = math.inf if singly else SURVIVALS_BEFORE_GROUPING
         self.id = uuid.uuid4().hex
         self.has_timed_out = False
         self.group_of = Counter()
@@ -101,7 +104,7 @@ class Search:
         self._run_unmutated(item, UNMUTATED_TIMEOUT_S)
         timeout_s = TIMEOUT_FACTOR * (time.monotonic() - began_s) + TIMEOUT_MARGIN_S
         names = {name for name in list(self.switches.reached) if self._is_wanted(name, item.nodeid)}
-        grouped = {name for name in names if self.journal.survivals[name] >= SURVIVALS_BEFORE_GROUPING}
+        grouped = {name for name in names if self.journal.survivals[name] >= self.group_after}
         return sorted(names - grouped), sorted(grouped), timeout_s
 
     def _try_test(self, item):
