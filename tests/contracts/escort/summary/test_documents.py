@@ -1,0 +1,133 @@
+"""Which decisions on a document count against a truck that has used it."""
+
+from dataclasses import replace
+from types import SimpleNamespace
+
+import pytest
+
+from comity._contracts.escort.summary.documents import _CHANGES_KEPT, _of_use, of_documents, of_used_document
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.official_documents.record import load_document
+from tests.contracts.corridor import make_mrn
+from tests.contracts.escort.summary.records_support import (
+    ABROAD,
+    AFTER,
+    BEFORE,
+    HOME,
+    NOW,
+    finding,
+    movement,
+    names,
+    note,
+)
+from tests.contracts.escort.v4.post_support import KZ, MILL, T
+from tests.contracts.escort.v5.border_support import Border
+from tests.contracts.today import NEWEST_ESCORT
+
+
+@pytest.fixture(scope="module")
+def issued():
+    post = Border(NEWEST_ESCORT)
+    mrn = post.trip(post.declare(), "started")
+    documents = {
+        "certificate": post.certificate(30),
+        "approval": post.issue("producer", "KZ-77", KZ),
+        "inspection": post.inspect(mrn, "1", "scan", "inconclusive"),
+    }
+    records = {kind: load_document(WorkingSet(post.state), name) for kind, name in documents.items()}
+    return SimpleNamespace(states=post.state.records, **records)
+
+
+def cleared_by(authority, result="satisfactory"):
+    return {"valid_until_ms": BEFORE, "notes": (note(result, authority),)}
+
+
+@pytest.mark.parametrize(
+    ("changes", "expected"),
+    [
+        ({"state": "suspended"}, "document:suspended"),
+        ({"state": "suspended", **cleared_by(HOME)}, "(document:suspended)"),
+        ({"state": "suspended", **cleared_by(HOME, result="")}, "document:suspended"),
+        ({"state": "withdrawn", **cleared_by(HOME)}, "document:withdrawn"),
+        ({"recognition": "suspended", **cleared_by(HOME)}, "document:recognition_suspended"),
+        ({"recognition": "suspended", **cleared_by(ABROAD)}, "(document:recognition_suspended)"),
+        ({"notes": (note("findings"),)}, "note:findings"),
+        ({"notes": (note(""),) * MAX_NOTES_KEPT}, "not_shown:entries"),
+        ({"used": 31 * T}, ""),
+        ({"used": 60 * T}, "use:overdrawn"),
+        ({"used": 60 * T, "replaced_by": "another"}, ""),
+    ],
+)
+def test_a_certificate_for_the_goods_counts_as_it_stands_now(issued, changes, expected):
+    assert names(of_used_document(replace(issued.certificate, **changes), NOW)) == set(expected.split())
+
+
+def test_an_overdraft_states_grams_as_numbers_and_trips_as_text(issued):
+    (by_mass,) = of_used_document(replace(issued.certificate, used=60 * T))
+    (by_trips,) = of_used_document(replace(issued.certificate, unit="trips", quantity=1, used=2))
+    assert (by_mass.seen, by_trips.seen) == (60 * T, "2")
+
+
+GRANTED = (1, "in_force")
+STOPPED_LATER = (AFTER, "suspended")
+
+
+@pytest.mark.parametrize(
+    ("history", "crossed_ms", "expected"),
+    [
+        ((GRANTED, STOPPED_LATER), NOW, "later_approval:suspended"),
+        ((GRANTED, STOPPED_LATER), None, "document:suspended"),
+        ((GRANTED, (BEFORE, "suspended")), NOW, "document:suspended"),
+        ((STOPPED_LATER,), NOW, "later_approval:suspended"),
+        ((STOPPED_LATER,) * _CHANGES_KEPT, NOW, "not_shown:approval"),
+        ((GRANTED, *(STOPPED_LATER,) * (_CHANGES_KEPT - 1)), NOW, "later_approval:suspended"),
+    ],
+)
+def test_a_suspended_approval_counts_as_it_stood_at_the_crossing(issued, history, crossed_ms, expected):
+    approval = replace(issued.approval, state="suspended", history=history)
+    assert names(of_used_document(approval, crossed_ms)) == {expected}
+
+
+@pytest.mark.parametrize(
+    ("changes", "expected"),
+    [
+        ({"history": ((AFTER, "in_force"),) * _CHANGES_KEPT}, set()),
+        ({"state": "suspended", "history": (GRANTED, STOPPED_LATER), **cleared_by(HOME)}, set()),
+        ({"notes": (note("findings"),)}, {"approval_note:findings"}),
+    ],
+)
+def test_an_approval_that_stands_spoils_no_crossing(issued, changes, expected):
+    assert names(of_used_document(replace(issued.approval, **changes), NOW)) == expected
+
+
+@pytest.mark.parametrize(
+    ("changes", "stands"),
+    [
+        ({}, False),
+        ({"recognition": "none", "recognised_until_ms": NOW}, False),
+        ({"recognition": "none", "recognised_until_ms": 0}, True),
+        ({"mrn": make_mrn(999)}, True),
+        ({"holders": (MILL,)}, True),
+    ],
+)
+def test_only_a_recognised_replacement_for_this_truck_ends_a_withdrawal(issued, changes, stands):
+    chain = {"old": replace(issued.certificate, state="withdrawn"), "new": replace(issued.certificate, **changes)}
+    assert ("document:withdrawn" in names(_of_use(chain, movement(), NOW))) is stands
+
+
+def test_a_replacement_that_the_file_leaves_out_is_not_shown(issued):
+    assert names(_of_use({"old": issued.certificate, "new": None}, movement(), NOW)) == {"not_shown:document"}
+
+
+def test_an_inspection_counts_unless_it_is_withdrawn_or_a_finding_has_taken_it_up(issued):
+    inspection = issued.inspection
+
+    def remarks(record, stored):
+        states = issued.states | {f"document/{inspection.subject}": stored and stored.encode()}
+        return names(of_documents(record, states, NOW)) - {"not_shown:documents"}
+
+    assert remarks(movement(), inspection) == {"inspection:inconclusive"}
+    assert remarks(movement(), None) == {"not_shown:document"}
+    assert remarks(movement(), replace(inspection, state="withdrawn")) == set()
+    assert remarks(movement(findings=(finding("inspection", subject=inspection.subject),)), inspection) == set()

@@ -1,0 +1,147 @@
+"""The edges of how an export and its imports count against one truck. `tests/contracts/lots` plays whole stories."""
+
+from dataclasses import replace
+
+import pytest
+
+from comity._contracts.declaration import import_coverage as coverage
+from comity._contracts.declaration.additions import MAX_IMPORTS, MAX_IMPORTS_KEPT, ImportDeclaration
+from comity._contracts.declaration.consignment_record import Consignment
+from comity._contracts.declaration.record import ListedGoods, content_of
+from comity._contracts.escort.summary.later_events import of_declaration
+from comity._ledger.cbor import encode
+from tests.contracts.escort.summary.records_support import AFTER, BEFORE, NOW, STATEMENT, UCR, crossing, names, note
+from tests.contracts.escort.v4.post_support import CN, MACHINES, T, present
+
+TRUCK, OTHER_TRUCK = "first", "second"
+
+
+def export(*imports, trucks=1, net_t=30, version=1, **additions):
+    """Return an export of 30 t a truck, all of which has left. `net_t` is the net mass on each truck."""
+    post, _ = crossing()
+    item = present({"hs": MACHINES, "description": "goods", "mass_g": net_t and net_t * trucks * T})
+    content = content_of(post.content(30 * trucks, goods=[item]))
+    gone = tuple((mrn, 30 * T) for mrn in (TRUCK, OTHER_TRUCK)[:trucks])
+    record = post.declaration(UCR).amended(content=content, consignment=Consignment(gone=gone), version=version)
+    return record.with_additions(imports=imports, **additions)
+
+
+def imported(state, tonnes=None, number=None, hs=MACHINES, **more):
+    figures = encode({"goods": [present({"hs": hs, "mass_g": tonnes and tonnes * T})]})
+    return ImportDeclaration(number or state, state, NOW, STATEMENT, CN, figures=figures, **more)
+
+
+def remarks(record, mrn=TRUCK):
+    return names(of_declaration(record, mrn, NOW))
+
+
+CANCELLED = imported("cancelled")
+EXAMINED = imported("under_control")
+REFUSED = imported("cancelled", number="1", movements=(TRUCK,))
+
+
+@pytest.mark.parametrize(("trucks", "version"), [(2, 1), (1, 2)])
+def test_heavy_packaging_does_not_keep_releases_from_covering_an_export(trucks, version):
+    record = export(CANCELLED, imported("released", 10 * trucks), trucks=trucks, net_t=10, version=version)
+    assert remarks(record) == {"(import:cancelled)"}
+
+
+def test_releases_that_name_every_truck_cover_an_export():
+    assert remarks(export(CANCELLED, imported("released", 30, movements=(TRUCK,)))) == {"(import:cancelled)"}
+
+
+@pytest.mark.parametrize(("exported_t", "released_t"), [(None, 30), (30, None)])
+def test_without_both_masses_a_later_release_leaves_a_cancellation_open(exported_t, released_t):
+    record = export(CANCELLED, imported("released", released_t), net_t=exported_t)
+    assert remarks(record) == {"unassigned_import:cancelled"}
+
+
+def test_no_release_of_another_import_ends_an_examination():
+    assert remarks(export(EXAMINED, imported("released"))) == {"import:under_control"}
+    assert "import:under_control" in remarks(export(EXAMINED, CANCELLED, imported("released", 30)))
+
+
+def test_the_whole_export_answers_for_every_truck():
+    assert remarks(export(REFUSED, trucks=2), OTHER_TRUCK) == set()
+    assert remarks(export(REFUSED, trucks=2), None) == {"import:cancelled"}
+    assert remarks(export(CANCELLED, trucks=2), None) == {"import:cancelled"}
+
+
+def test_a_refused_truck_is_freed_by_a_release_of_its_net_mass():
+    release = imported("released", 10, number="1", follows_refusal=True)
+    unrelated = imported("declared", movements=(OTHER_TRUCK,))
+    assert remarks(export(REFUSED, release, unrelated, trucks=2, net_t=10)) == {"(import:cancelled)"}
+    assert remarks(export(REFUSED, release, unrelated, trucks=2)) == {"import:cancelled"}
+
+
+@pytest.mark.parametrize(
+    ("state", "follows_refusal", "is_asked"),
+    [("released", True, True), ("released", False, False), ("declared", True, False)],
+)
+def test_the_partner_is_asked_about_a_release_that_may_free_part_of_a_refusal(state, follows_refusal, is_asked):
+    sample = imported(state, 1, number="1", follows_refusal=follows_refusal)
+    assert bool(coverage.awaiting_assignment(export(REFUSED, sample))) is is_asked
+
+
+def test_the_partner_is_asked_about_an_examination_only_in_a_lot():
+    assert coverage.awaiting_assignment(export(EXAMINED)) == []
+    assert coverage.awaiting_assignment(export(EXAMINED, trucks=2)) == [EXAMINED]
+
+
+def test_a_list_that_may_lack_an_import_is_not_shown_until_releases_cover_the_export():
+    declared = replace(imported("declared"), figures=None)
+    many = (declared,) * MAX_IMPORTS
+    assert remarks(export(*many)) == {"not_shown:imports"}
+    assert remarks(export(*many, imported("released", 30))) == set()
+    assert remarks(export(*many, has_every_import=True)) == set()
+    assert remarks(export(*(declared,) * MAX_IMPORTS_KEPT, has_every_import=True)) == {"not_shown:imports"}
+
+
+def test_other_goods_and_a_far_greater_mass_each_contradict_the_export():
+    assert remarks(export(imported("declared", 30, hs="720449"))) == {"figures:goods"}
+    assert remarks(export(imported("declared", 60))) == {"figures:mass"}
+
+
+def test_the_goods_of_a_separate_list_contradict_no_import():
+    record = export(imported("declared", 30))
+    content = replace(record.content, goods=(), listed=ListedGoods(STATEMENT, 1, 30 * T, (MACHINES,)))
+    assert remarks(record.amended(content=content)) == set()
+
+
+def test_too_great_a_total_counts_only_against_trucks_with_a_release():
+    record = export(*(imported("released", 60, number, movements=(TRUCK,)) for number in "12"), trucks=2)
+    assert (remarks(record), remarks(record, OTHER_TRUCK)) == ({"import_total:mass"}, set())
+
+
+@pytest.mark.parametrize(("exits", "expected_g"), [(0, 0), (1, 30 * T)])
+def test_before_masses_were_tracked_a_truck_had_the_whole_export(exits, expected_g):
+    assert coverage.shipped_g(export().amended(consignment=None, exits=exits)) == expected_g
+
+
+@pytest.mark.parametrize(("since_ms", "topic"), [(BEFORE, "recognition"), (AFTER, "later_recognition")])
+def test_a_lots_suspension_spares_only_the_trucks_that_crossed_before_it(since_ms, topic):
+    record = export(trucks=2)
+    suspended = replace(record.recognition, state="suspended", since_ms=since_ms)
+    assert remarks(record.amended(recognition=suspended)) == {f"{topic}:suspended"}
+
+
+def test_a_requested_amendment_leaves_the_verdict_open():
+    assert remarks(export().amended(amendment=export().content)) == {"request:amendment"}
+
+
+EXCESS = "version 1 declares 5 g less than has left or is under way"
+
+
+@pytest.mark.parametrize(
+    ("noted", "version", "shipped_t", "expected"),
+    [
+        (note("findings", text=EXCESS), 1, 60, "note:findings"),
+        (note("findings", text=EXCESS), 1, 30, "(note:findings)"),
+        (note("findings", text=EXCESS), 2, 60, "(note:findings)"),
+        (note("findings", text="pests"), 2, 30, "note:findings"),
+        (note("", text=EXCESS, status="pending"), 2, 30, "note:pending"),
+    ],
+)
+def test_only_the_contracts_note_on_an_excess_ends_by_itself(noted, version, shipped_t, expected):
+    record = export(version=version, notes=(noted,)).amended(consignment=Consignment(gone=((TRUCK, shipped_t * T),)))
+    assert remarks(record) == {expected}
