@@ -1,0 +1,156 @@
+"""The edges of the rules on decisions: full lists, reused numbers, and clearances of unusual records."""
+
+from dataclasses import replace
+
+import pytest
+
+from comity._contracts.declaration.additions import MAX_IMPORTS
+from comity._contracts.declaration.consignment_record import Consignment
+from comity._contracts.declaration.record import declaration_key
+from comity._contracts.declaration.v3.contract import MAX_RECORD_ATTACHMENTS
+from comity._contracts.declaration.v3.crossings import MAX_UNRECOGNISED_PERIODS
+from tests.contracts import corridor as c
+from tests.contracts.escort.v4.post_support import AGRO, CN, KZ, KZ_SYSTEM, MACHINES, T
+from tests.contracts.escort.v5.border_support import Border
+from tests.contracts.lots.lot_support import Lot, number
+
+
+@pytest.fixture
+def lot():
+    return Lot(0, 60)
+
+
+def record_of(lot):
+    return lot.post.declaration(lot.ucr)
+
+
+def store(lot, record):
+    lot.post.state.records[declaration_key(lot.ucr)] = record.encode()
+
+
+def fill_imports(lot, count):
+    lot.declare(0)
+    record = record_of(lot)
+    imports = tuple(replace(record.imports[0], number=number(serial)) for serial in range(count))
+    store(lot, record.with_additions(imports=imports))
+
+
+def correct_number(lot, wrong, right):
+    return lot.post.say("declaration.correct_number", CN, lot.ucr, {"wrong": wrong, "number": right, "reason": "typo"})
+
+
+def test_a_customs_system_may_use_the_attachments_that_are_reserved(lot):
+    attachments = tuple(bytes([serial]) * 32 for serial in range(MAX_RECORD_ATTACHMENTS - 1))
+    store(lot, record_of(lot).with_additions(attachments=attachments))
+    payload = {"attachments": [b"\xff" * 32]}
+    assert lot.post.say("declaration.attach", AGRO, lot.ucr, payload) == "declaration_limit_reached"
+    assert lot.post.say("declaration.attach", KZ_SYSTEM, lot.ucr, payload) == "accepted"
+
+
+def test_no_other_proof_of_exit_clears_goods_that_crossed_in_breach(lot):
+    store(lot, record_of(lot).amended(consignment=Consignment(breached=(1, 30 * T))))
+    evidence = {"kind": "cmr", "number": "1", "sha256": bytes(32)}
+    assert lot.post.clear(lot.ucr, evidence=evidence, rest="not coming") == "declaration_has_breach"
+
+
+def test_an_exit_from_before_masses_were_tracked_clears_the_export(lot):
+    store(lot, record_of(lot).amended(exits=1))
+    assert lot.post.clear(lot.ucr) == "accepted"
+
+
+def test_a_correction_without_an_excess_gets_no_note_and_makes_no_gap_in_the_recognition(lot):
+    lot.post.do("declaration.correct", KZ, lot.ucr, {"content": lot.post.content(61), "reason": "weighed"})
+    assert (record_of(lot).notes, record_of(lot).recognition.since_ms) == ((), 0)
+
+
+def test_a_full_list_of_gaps_merges_the_oldest_and_forgets_none(lot):
+    gaps = tuple((10 * serial, 10 * serial + 1) for serial in range(MAX_UNRECOGNISED_PERIODS))
+    store(lot, record_of(lot).with_additions(unrecognised=gaps))
+    for event in ("suspend", "resume"):
+        lot.post.do(f"declaration.{event}_recognition", CN, lot.ucr, c.decision())
+    assert record_of(lot).additions.unrecognised[:-1] == ((0, 11), *gaps[2:])
+
+
+def test_an_import_may_state_a_price_that_the_exporter_has_not_sealed(lot):
+    figures = {"goods": [{"hs": MACHINES}], "value": {"amount": 100, "currency": "USD"}}
+    assert lot.say("declare", 1, figures=figures) == "accepted"
+
+
+def test_an_officer_cannot_lodge_for_somebody_who_is_not_enrolled(lot):
+    payload = {"home": "kz-kgd", "partner": "cn-gacc", "content": lot.post.content(1), "declarant": "kz/nobody"}
+    assert lot.post.say("declaration.lodge", KZ, c.make_ucr(99), payload) == "declarant_not_represented"
+
+
+def test_a_declarant_cannot_lodge_for_one_without_a_key(lot):
+    keyless = replace(lot.post.participant(AGRO), id="kz/convoy", keys=())
+    lot.post.state.records["registry/kz/convoy"] = keyless.encode()
+    payload = {"home": "kz-kgd", "partner": "cn-gacc", "content": lot.post.content(1), "declarant": "kz/convoy"}
+    assert lot.post.say("declaration.lodge", AGRO, c.make_ucr(99), payload) == "declarant_not_represented"
+    assert lot.post.say("declaration.lodge", KZ, c.make_ucr(99), payload) == "accepted"
+
+
+def test_a_cancelled_import_keeps_its_number_when_the_recognitions_is_corrected(lot):
+    shared = record_of(lot).recognition.number
+    for event in ("declare", "cancel"):
+        lot.do(event, 1, number=shared)
+    assert correct_number(lot, shared, number(2)) == "accepted"
+    assert [each.number for each in record_of(lot).imports] == [shared]
+
+
+def test_a_system_that_is_also_a_declarant_gets_no_say_over_other_firms_by_that_role(lot):
+    system = lot.post.participant(KZ_SYSTEM)
+    lot.post.state.records[f"registry/{KZ_SYSTEM}"] = replace(system, roles=(*system.roles, "declarant")).encode()
+    outcome = lot.post.say("declaration.request_invalidation", KZ_SYSTEM, lot.ucr, {"reason": "not needed"})
+    assert outcome == "declarant_not_represented"
+
+
+def test_a_recognition_cannot_be_corrected_to_the_number_that_it_has(lot):
+    present = record_of(lot).recognition.number
+    assert correct_number(lot, present, present) == "nothing_changes"
+
+
+def test_a_long_list_is_marked_as_complete_and_stays_so(lot):
+    fill_imports(lot, MAX_IMPORTS - 1)
+    for serial in (1000, 1001):
+        lot.declare(serial)
+        assert record_of(lot).additions.has_every_import
+
+
+def test_under_version_4_a_full_list_can_be_amended_and_drops_only_a_cancelled_import():
+    lot = Lot(0, 60, Border(8))
+    fill_imports(lot, MAX_IMPORTS)
+    lot.do("amend", 1, figures={"goods": [{"hs": MACHINES}]})
+    lot.do("cancel", 1)
+    lot.declare(1000)
+    assert [each.number for each in record_of(lot).all_imports[:2]] == [number(0), number(2)]
+
+
+def test_under_version_4_a_number_is_on_the_record_once():
+    lot = Lot(0, 60, Border(8))
+    lot.declare(1, "cancel")
+    lot.declare(1)
+    assert len(record_of(lot).all_imports) == 1
+    lot.do("cancel", 1)
+    lot.declare(2)
+    assert correct_number(lot, number(2), number(1)) == "accepted"
+    assert [each.state for each in record_of(lot).all_imports] == ["declared"]
+
+
+def test_a_cancellation_that_is_named_must_be_one(lot):
+    truck = lot.post.trip(lot.ucr, "planned")
+    lot.declare(1)
+    declared = record_of(lot).imports[0].since_statement
+    assert lot.say("assign", 1, movements=[truck], cancellation=declared) == "import_transition_not_allowed"
+
+
+def test_a_refusal_that_is_assigned_again_outranks_the_release_under_its_number(lot):
+    lot.trucks = [lot.post.trip(lot.ucr, "planned")]
+    for serial in (1, 2):
+        lot.declare(serial, "cancel")
+    lot.assign(1, 0)
+    for serial in (1, 2):
+        lot.declare(serial, "release")
+    assert [each.follows_refusal for each in record_of(lot).imports] == [True, False]
+    assert lot.verdicts() == ["not_yet"]
+    lot.assign(1, 0, cancellation=record_of(lot).all_imports[0].since_statement)
+    assert lot.verdicts() == ["no"]
