@@ -80,6 +80,10 @@ class UnsupportedRules(Exception):
     """Executing the log needs rules that only a later release has. This says nothing against the log."""
 
 
+class UsageWarning(UserWarning):
+    """A call works, but probably not as its author wants. The tests treat every such warning as an error."""
+
+
 def code_of(error: object) -> str | None:
     """Return the code of a `Malformed` or an `Untrue`, and None for anything else."""
     return error.code if isinstance(error, _CodedError) else None

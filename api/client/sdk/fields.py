@@ -14,6 +14,7 @@ from typing import Any
 from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError, Schema
+from comity._ledger.errors import UsageWarning
 from comity._ledger.statement import Statement
 
 IN_THE_OPEN = "in_the_open"
@@ -21,18 +22,18 @@ RECEIVER_ARGUMENTS = ("latitude", "longitude", "at")
 _EPOCH = datetime.datetime.fromtimestamp(0, datetime.UTC)
 
 
-class UnsealedWarning(UserWarning):
+class UnsealedWarning(UsageWarning):
     """A statement has readable parties or prices. If you make this warning an error, the statement is not sent."""
 
 
-def warn(message: str, category: type[Warning] = UserWarning) -> None:
+def warn(message: str, category: type[UsageWarning] = UsageWarning) -> None:
     """Issue a warning that points at the line of the user's program."""
     level = 1
     frame = inspect.currentframe()
     while frame is not None and frame.f_globals.get("__name__", "").startswith("comity."):
         frame = frame.f_back
         level += 1
-    warnings.warn(message, category, stacklevel=level)
+    warnings.warn(message, category, stacklevel=level)  # noqa: TID251
 
 
 def warn_if_unsealed(statement: Statement) -> None:

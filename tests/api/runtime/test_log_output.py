@@ -153,7 +153,7 @@ def test_python_warnings_and_uncaught_errors_are_logged_as_json(lines: Callable[
         thread.start()
         thread.join()
         logging.getLogger("asyncio").error("Task %s was never retrieved", 7)
-        warnings.warn("look here", RuntimeWarning, stacklevel=1)
+        warnings.warn("look here", RuntimeWarning, stacklevel=1)  # noqa: TID251
     failed, logged, warned = lines()
     assert (failed["event"], failed["thread"], failed["node"]) == ("thread_failed", "t", "n1")
     assert "nobody catches it" in failed["exception"]
