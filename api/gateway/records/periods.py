@@ -22,6 +22,15 @@ END_OF_TIME_MS = 2**53
 # One more than the largest page, whose reader looks ahead to see whether another page follows.
 _BATCH_RECORDS = 201
 
+UtcOffsetMin = Annotated[
+    int,
+    Query(
+        ge=dwell.MIN_UTC_OFFSET_MIN,
+        le=dwell.MAX_UTC_OFFSET_MIN,
+        description="How many minutes your days begin before those of UTC: 300 in Kazakhstan, 480 in China.",
+    ),
+]
+
 
 class Period(NamedTuple):
     """Block times from `from_ms` up to, but not including, `until_ms`."""
@@ -72,14 +81,7 @@ async def _period_or_days(
     period: PeriodDep,
     first: Annotated[datetime.date | None, Query(alias="from", description="From this day on.")] = None,
     to: Annotated[datetime.date | None, Query(description="Up to and including this day.")] = None,
-    utc_offset_min: Annotated[
-        int,
-        Query(
-            ge=dwell.MIN_UTC_OFFSET_MIN,
-            le=dwell.MAX_UTC_OFFSET_MIN,
-            description="How many minutes your days begin before those of UTC.",
-        ),
-    ] = 0,
+    utc_offset_min: UtcOffsetMin = 0,
 ) -> Period:
     from_ms, until_ms = period
     if first is not None:

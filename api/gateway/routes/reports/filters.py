@@ -9,6 +9,7 @@ from typing import Annotated, NamedTuple
 from fastapi import Depends, Query, Request
 
 from comity._api.gateway.core import Gateway
+from comity._api.gateway.records.periods import UtcOffsetMin
 from comity._api.gateway.records.totals import known_routes
 from comity._api.gateway.routes.common import CallerDep, GatewayDep
 from comity._api.gateway.routes.remote_state import evaluate
@@ -100,14 +101,7 @@ def today(utc_offset_min: int) -> int:
 async def _days(
     first: Annotated[datetime.date | None, Query(alias="from", description="First day; today if not given.")] = None,
     to: Annotated[datetime.date | None, Query(description=f"Last day, of at most {MAX_TRAFFIC_DAYS}.")] = None,
-    utc_offset_min: Annotated[
-        int,
-        Query(
-            ge=dwell.MIN_UTC_OFFSET_MIN,
-            le=dwell.MAX_UTC_OFFSET_MIN,
-            description="How many minutes your days begin before those of UTC.",
-        ),
-    ] = 0,
+    utc_offset_min: UtcOffsetMin = 0,
 ) -> Days:
     present = today(utc_offset_min)
     first_day, last_day = (present if each is None else dwell.day_number(each) for each in (first, to))

@@ -15,6 +15,7 @@ from fastapi.responses import Response
 
 from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import DwellTimes, Model, PassageTimes, TradeStatistics
+from comity._api.gateway.records.periods import UtcOffsetMin
 from comity._api.gateway.records.totals import trade_totals
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
@@ -118,14 +119,7 @@ def _within(
         Query(alias="from", description="First day. If you give no days: the week up to the last block."),
     ] = None,
     to: Annotated[datetime.date | None, Query(description=f"Last day, of at most {dwell.MAX_DAYS}.")] = None,
-    utc_offset_min: Annotated[
-        int,
-        Query(
-            ge=dwell.MIN_UTC_OFFSET_MIN,
-            le=dwell.MAX_UTC_OFFSET_MIN,
-            description="How many minutes your days begin before those of UTC: 300 in Kazakhstan, 480 in China.",
-        ),
-    ] = 0,
+    utc_offset_min: UtcOffsetMin = 0,
     size: Annotated[
         int | None,
         Query(
