@@ -20,6 +20,7 @@ from comity._api.protocol.conditions import Observation
 WARNING_DAYS = (7, 30, 90)
 DAY_MS = 86_400_000
 MAX_WARNINGS_SHOWN = 3
+_ANONYMOUS_KEY = "a participant's key"
 _PERSONAL_KEY = re.compile(r"key of [^\s/]+/(?!registrar expire)\S+(?= expire)")
 
 
@@ -77,18 +78,23 @@ def warning(near: list[ExpiryTime], now_ms: int) -> str:
 
 def _without_names(text: str) -> str:
     """Remove from expiry warnings whose key it is. A founding registrar's id is public, and names no person."""
-    return _PERSONAL_KEY.sub("a participant's key", text)
+    return _PERSONAL_KEY.sub(_ANONYMOUS_KEY, text)
+
+
+def _is_personal_key(what: str) -> bool:
+    """Read the name under which validators of every release report an expiry, such as `key of kz-kgd/aigerim`."""
+    return re.fullmatch(r"key of [^\s/]+/(?!registrar$)\S+", what) is not None
 
 
 def _expiry_observations(endings: Iterable[ExpiryTime], now_ms: int) -> Iterator[Observation]:
     for each in expiring_soon(endings, now_ms):
-        cause = each.in_words(now_ms)
-        if _PERSONAL_KEY.match(cause):  # never an error: the border does not depend on one officer
-            cause = f"{_without_names(cause)}: comity status with --as and --key lists whose keys expire"
+        if _is_personal_key(each.what):  # never an error: the border does not depend on one officer
+            anonymous = ExpiryTime(_ANONYMOUS_KEY, each.ends_ms)
+            cause = f"{anonymous.in_words(now_ms)}: comity status with --as and --key lists whose keys expire"
             yield Observation("expiry_near", "participants", cause)
         else:
             is_imminent = each.ends_ms - now_ms <= WARNING_DAYS[0] * DAY_MS
-            yield Observation("expiry_imminent" if is_imminent else "expiry_near", each.what, cause)
+            yield Observation("expiry_imminent" if is_imminent else "expiry_near", each.what, each.in_words(now_ms))
 
 
 class ExpiryGauges:

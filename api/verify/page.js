@@ -481,8 +481,11 @@ async function takePicture(file) {
 
 async function toggleCamera() {
   if (camera !== null) return stopCamera();
+  if (!("BarcodeDetector" in globalThis)) {
+    trouble(words(language).noScanner);
+    return null;
+  }
   try {
-    if (!("BarcodeDetector" in globalThis)) throw new Error(words(language).noScanner);
     camera = await navigator.mediaDevices.getUserMedia({ video: { facingMode: "environment" } });
     const video = element("video");
     video.srcObject = camera;
@@ -492,8 +495,7 @@ async function toggleCamera() {
     await scan(video);
   } catch (error) {
     stopCamera();
-    const message = messageOf(error);
-    trouble(message.startsWith(words(language).noScanner) ? message : `${words(language).noCamera}${message}`);
+    trouble(`${words(language).noCamera}${messageOf(error)}`);
   }
   return null;
 }

@@ -237,6 +237,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "Problem": "_api.protocol.problems:Problem",
         "add_GatewayServicer_to_server": "_api.proto.gateway_pb2_grpc:add_GatewayServicer_to_server",
     },
+    "_api.gateway.upstream.pool": {
+        "NOT_CONFIRMED": "_api.gateway.upstream.submit_results:NOT_CONFIRMED",
+    },
     "_contracts.catalogue": {
         "DECLARATION": "_contracts.declaration.v1.contract:DECLARATION",
         "DECLARATION_2": "_contracts.declaration.v2.contract:DECLARATION_2",
@@ -586,6 +589,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_nodes.validator.ordering.raft_ordering": {
         "LineAdapter": "_nodes.validator.ordering.link_adapter:LinkAdapter",
+    },
+    "_nodes.validator.statesync.fetch": {
+        "TOO_FAR": "_nodes.validator.transport.fetching:TOO_FAR",
     },
     "compat._escort_4": {
         "ABSENT": "_contracts.kernel.machine:ABSENT",

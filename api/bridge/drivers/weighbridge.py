@@ -43,6 +43,7 @@ _UNITS: Final = {int.from_bytes(code, "big"): unit for code, unit in ((b"GRM", "
 _STEADY_READINGS: Final = 3
 _DIVISION_G: Final = 20_000
 _HEAVIEST_TRUCK_G: Final = 300_000_000
+_NOTHING_SENT = "is connected, but sends no mass"
 # After this many consecutive frames without the configured mass, assume that the indicator does not send it.
 WITHOUT_MASS: Final = 20
 
@@ -177,7 +178,7 @@ class Weighbridge:
         self._without_mass = 0
         self._logged_line_errors: set[str] = set()
         # Why the latest data gave no mass.
-        self.complaint = "is connected, but sends no mass"
+        self.complaint = _NOTHING_SENT
 
     async def run(self) -> None:
         """Read and reconnect until cancelled."""
@@ -397,7 +398,7 @@ async def try_weighbridge(source: OpcUaSource | TcpLineSource, show: Callable[[s
     except TimeoutError:
         if not answered.is_set():
             return "no answer"
-        if isinstance(source, TcpLineSource) and not source.protocol and "sends no mass" in weighbridge.complaint:
+        if isinstance(source, TcpLineSource) and not source.protocol and weighbridge.complaint == _NOTHING_SENT:
             return f"{weighbridge.complaint}: if it must be asked, set `protocol` or `format.request`"
     finally:
         reading.cancel()

@@ -39,16 +39,22 @@ const REFRESH_MS = 3_000;
 export const outlooks = new Map();
 
 /**
+ * The fields that the detail of a rejection names. Each stands before a colon, whatever words follow.
+ * @param {string} detail
+ */
+const fieldPaths = (detail = "") => [...detail.matchAll(/\b([a-z][\w.[\]]*): /g)].map(([, path]) => path);
+
+/**
  * Say why the ledger rejects a statement, with the field if it gives a path such as `seals[0].id`.
  * @param {string} outcome
  * @param {string} detail
  */
 export function rejectionText(outcome, detail) {
   // The gateway does not tell a new record's signer whether its reference belongs to somebody else.
-  if (outcome.endsWith("_unknown") && /\bsub: /.test(detail)) return t("sign.reference_taken");
+  if (outcome.endsWith("_unknown") && fieldPaths(detail).includes("sub")) return t("sign.reference_taken");
   if (!outcomeText(outcome)) return errorText({ code: outcome, message: detail || outcome.replaceAll("_", " ") });
   if (/_already_(lodged|planned)$/.test(outcome)) return `${outcomeText(outcome)} ${t("sign.choose_another")}`;
-  const path = outcome.startsWith("payload_") && detail.match(/\b([a-z][\w.[\]]*): /)?.[1];
+  const path = outcome.startsWith("payload_") && fieldPaths(detail)[0];
   if (!path) return outcomeText(outcome);
   const steps = path.split(".").map((step) => step.split(/[[\]]/));
   const names = steps.map(

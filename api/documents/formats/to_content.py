@@ -36,6 +36,7 @@ from comity._contracts.declaration.newest import (
 from comity._contracts.declaration.quantities import DECIMALS
 from comity._contracts.kernel.identifiers import IdentifierError, parse_container
 from comity._contracts.kernel.identify import normalise_identifier
+from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError, Schema
 
 Payload = dict[str, Any]
@@ -163,7 +164,10 @@ class ContentBuilder:
         try:
             schema.check(path, value)
         except PayloadError as error:
-            self._problem(self.model_name(error.path), message_of(str(error).removeprefix(f"{error.path}: ")))
+            detail = str(error).removeprefix(f"{error.path}: ")
+            is_missing = error.outcome is Outcome.PAYLOAD_FIELD_MISSING
+            message = Message("import.missing_field", detail=detail) if is_missing else message_of(detail)
+            self._problem(self.model_name(error.path), message)
 
     def _check_consistency(self, content: Payload) -> None:
         goods = content["goods"]

@@ -29,7 +29,7 @@ from comity._api.gateway.supervisor import keep_running, task_is_cancelled
 from comity._api.gateway.upstream.channel import HEALTH_MISSES_MAX, Backoff, ValidatorChannel, channel_to
 from comity._api.gateway.upstream.finality import FinalityTracker
 from comity._api.gateway.upstream.proof_batcher import ProofBatcher
-from comity._api.gateway.upstream.submit_results import _OLD_ENTRIES_MISSING, DEFAULT_RETRY_AFTER_MS, NOT_CONFIRMED
+from comity._api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, lacks_old_entries, unconfirmed_reason
 from comity._api.gateway.upstream.submit_streams import SubmitStreams
 from comity._api.gateway.upstream.traces import StatementTraces
 from comity._api.proto import validator_pb2 as wire
@@ -293,9 +293,9 @@ class ValidatorPool:
                     details = error.details() or ""
                     if error.code() == grpc.StatusCode.INVALID_ARGUMENT:
                         raise Problem("bad_request", details) from error
-                    if details.startswith(NOT_CONFIRMED):
-                        unconfirmed = details.removeprefix(NOT_CONFIRMED)
-                    elif details.startswith(_OLD_ENTRIES_MISSING):
+                    if (reason := unconfirmed_reason(details)) is not None:
+                        unconfirmed = reason
+                    elif lacks_old_entries(details):
                         detail = details
                     continue
                 if found is Freshness.CURRENT:

@@ -101,3 +101,13 @@ def problem_of(answer: Answer) -> Problem | None:
         retry_after_ms=answer.retry_after_ms,
         missing_authorities=answer.missing_authorities,
     )
+
+
+def unconfirmed_reason(details: str) -> str | None:
+    """Return why a read was not confirmed, or None if a validator's error is about something else."""
+    return details.removeprefix(NOT_CONFIRMED) if details.startswith(NOT_CONFIRMED) else None
+
+
+def lacks_old_entries(details: str) -> bool:
+    """Return whether a validator's error says that it has not yet fetched the entries that a read needs."""
+    return details.startswith(_OLD_ENTRIES_MISSING)

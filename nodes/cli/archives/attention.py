@@ -87,6 +87,12 @@ def trouble(language: str, movement: TroubledMovement) -> str:
     return line[:1].upper() + line[1:]
 
 
+def _reported_difference_g(finding: str) -> int | None:
+    """Return the mass in a finding that a contract has worded, or None for a person's own words."""
+    found = _REPORTED_DIFFERENCE.fullmatch(finding)
+    return None if found is None else int(found[1])
+
+
 def _fact(language: str, remark: Remark) -> str:
     name = word(language, TOPICS[remark.topic].words, remark.value)
     if remark.topic == "movement":
@@ -96,10 +102,8 @@ def _fact(language: str, remark: Remark) -> str:
     if remark.value == "mass" and isinstance(remark.expected, int) and isinstance(remark.seen, int):
         text = _say(language, "weighed", seen=mass(remark.seen, language), expected=mass(remark.expected, language))
     elif remark.value == "reported" and isinstance(remark.seen, str):
-        difference = _REPORTED_DIFFERENCE.fullmatch(remark.seen)
-        text = (
-            _say(language, "difference", mass=mass(int(difference[1]), language)) if difference else f"“{remark.seen}”"
-        )
+        mass_g = _reported_difference_g(remark.seen)
+        text = f"“{remark.seen}”" if mass_g is None else _say(language, "difference", mass=mass(mass_g, language))
     else:
         text = remark_text(replace(remark, answer=""), language)
     return text if remark.answer in ("", "confirmed") else f"{text} ({word(language, 'verdict', remark.answer)})"

@@ -13,6 +13,7 @@ from comity._nodes.cli.declarations.import_grid import grid_lines
 from comity._nodes.cli.text import shortened
 
 _MAX_SHOWN_PROBLEMS = _MAX_SHOWN_ITEMS = 20
+_MISSING = ("import.missing", "import.missing_in_all", "import.missing_field")
 _OPTION_OF_FIELD = {"home": "--home", "partner": "--partner"}
 
 
@@ -113,7 +114,7 @@ def _problem(problem: dict[str, Any], document_format: str) -> str:
     elif field == "items[*].hs":
         option = "--answer 'codes.PRODUCT=CODE'" if document_format == "tabular" else "--set 'items[0].hs=CODE'"
         advice = f"; give each product its own, as in {option}"
-    elif document_format != "wco" and not where and field != "items" and ", got none" in problem["message"]:
+    elif document_format != "wco" and not where and field != "items" and problem.get("code") in _MISSING:
         advice = f"; give --set '{field}=...'"
     elif document_format != "wco" and "containers[" in field:
         advice = f"; correct or clear the list with --set '{field.rpartition('[')[0]}=...'"

@@ -69,7 +69,7 @@ from comity._nodes.validator.storage.install_snapshot import (
     RaftLogBase,
     SnapshotPosition,
 )
-from comity._nodes.validator.transport.fetching import TOO_FAR, Fetch, PeerFailed
+from comity._nodes.validator.transport.fetching import Fetch, PeerFailed
 
 # A bundle: 256 statements of the largest size.
 MAX_BUNDLE_BYTES = 16 * 1024 * 1024
@@ -404,7 +404,7 @@ class SnapshotFetcher:
         try:
             await self._download_from(peer)
         except (Malformed, Untrue, PeerFailed) as error:
-            other_log = TOO_FAR in str(error) if isinstance(error, PeerFailed) else error.code == INCONSISTENT
+            other_log = error.has_shorter_log() if isinstance(error, PeerFailed) else error.code == INCONSISTENT
             is_unusable = other_log or (isinstance(error, Untrue) and not self._transferring)
             if self._summaries is not None and is_unusable and await self._has(GAP):
                 self._summaries.failed()

@@ -18,6 +18,10 @@ TOO_FAR = "expected bundles from at most"
 class PeerFailed(Exception):
     """A peer is unreachable, refused the request or timed out. The data that it sent is not at fault."""
 
+    def has_shorter_log(self) -> bool:
+        """Return whether the peer refused because its log ends before the requested start."""
+        return TOO_FAR in str(self)
+
 
 class FetchRefused(Exception):
     """This validator declines to serve a fetch request. The message gives the reason."""

@@ -31,9 +31,14 @@ def read_earlier_files(data: Path, say: Callable[[str], None]) -> LaneState:
             except (ValueError, KeyError, TypeError, AttributeError, IndexError, Malformed, IdentifierError):
                 say(f"{path}: cannot be read, and is left out")
     for name, reason in Stops(data).reasons().items():
-        if reason.startswith(HELD_BY):
-            state.holds[name] = Hold((READING + name if "/" in name else name,), reason.removeprefix(HELD_BY))
+        if (holder := _holder(reason)) is not None:
+            state.holds[name] = Hold((READING + name if "/" in name else name,), holder)
     return state
+
+
+def _holder(reason: str) -> str | None:
+    """Return who held a truck in the console, from the reason that an earlier release stored. None for other stops."""
+    return reason.removeprefix(HELD_BY) if reason.startswith(HELD_BY) else None
 
 
 def remove_earlier_files(data: Path, state: LaneState) -> None:
@@ -41,7 +46,7 @@ def remove_earlier_files(data: Path, state: LaneState) -> None:
         for path in data.glob(pattern):
             path.unlink()
     for name, reason in Stops(data).reasons().items():
-        if name in state.holds and reason.startswith(HELD_BY):
+        if name in state.holds and _holder(reason) is not None:
             Stops(data).lift(name)
 
 

@@ -35,6 +35,9 @@ import {
 import { useState } from "../../vendor/hooks.js";
 import { FirmField, KindsField, PostField, ROLES_OF_FIELD } from "./named-fields.js";
 
+/** A contract's schema states a default only in the description of the field. */
+const hasDefault = ({ description }) => description?.includes("by default");
+
 const MAX_RADIO_OPTIONS = 4;
 const LONG_TEXT_CHARS = 200;
 const SIGNED_BY_DEVICES = ["passage"];
@@ -142,7 +145,7 @@ export function SchemaField({ schema, where, ...given }) {
   if (schema.type === "integer") return html`<${IntegerField} schema=${schema} field=${field} ...${props} />`;
   if (schema.type === "boolean") {
     // An empty box leaves the field out, so it cannot say no where the ledger's default may be yes.
-    if (props.optional && !schema.description?.includes("by default")) return html`<${CheckboxField} ...${props} />`;
+    if (props.optional && !hasDefault(schema)) return html`<${CheckboxField} ...${props} />`;
     const options = [true, false].map((value) => ({ value, label: t(value ? "yes" : "no") }));
     return html`<${RadioField} options=${options} ...${props} />`;
   }

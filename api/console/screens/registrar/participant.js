@@ -42,11 +42,14 @@ const WITH_REASON = ["suspend_all", "revoke_all"];
 // A new key comes with its owner's request; the envelope key is published by command.
 const ELSEWHERE = ["rotate", "publish_envelope_key", "suspend", "resume", "revoke", "assign_kinds"];
 
+/** A task has no code, so the gateway keeps these first words of its reason. */
+const isScaleComparison = ({ reason }) => reason.startsWith("its weighings");
+
 /** A note on a participant is asked for only when its scale differs from the others, or was outvoted too often. */
 export function participantHeadline({ tasks }) {
   const task = tasks.find(({ event }) => event === "note");
   if (!task) return "";
-  return task.reason.startsWith("its weighings") ? t("scale.differs") : t("scale.outvoted");
+  return isScaleComparison(task) ? t("scale.differs") : t("scale.outvoted");
 }
 
 function KeyAction({ record: { id, document_kinds: present }, event, kid, onClose }) {
