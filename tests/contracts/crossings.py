@@ -53,14 +53,16 @@ def registrar_of(name: str) -> str:
 class RealLedger:
     """The production chain, contracts and signatures, in memory."""
 
-    def __init__(self, escort: int = 1, contracts: Mapping[str, int] | None = None) -> None:
-        """`contracts`: the versions of all of them, if not the first ones."""
+    def __init__(self, escort: int = 1, contracts: Mapping[str, int] | None = None, *, is_empty: bool = False) -> None:
+        """`contracts`: the versions of all of them, if not the first ones. An empty ledger enrols nobody."""
         self.chain = Chain.open(MemoryStore())
         versions = dict(contracts or {**genesis().contracts, "escort": escort})
         self.genesis = replace(genesis(), parameters={}, contracts=versions)
         self.chain.initialise(self.genesis, genesis_state(self.genesis))
         self.time_ms = START_MS
         self._count = 0
+        if is_empty:
+            return
         enrolments = [
             self.sign("registry.enrol", registrar_of(name), name, {"key": c.KEYS[name].cose_key, "roles": list(roles)})
             for name, (_, roles) in c.CAST.items()

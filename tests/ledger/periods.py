@@ -25,7 +25,7 @@ from comity._ledger.tlog.signed_changes import sign_change, signer_key
 from comity._ledger.tlog.trust import TrustFile
 from comity._ledger.tlog.trust.history import Decision, KeyHistory, log_key_subject, signature_line, voters_subject
 from tests.contracts import corridor as c
-from tests.contracts.crossings import corridor_registrar, crossed
+from tests.contracts.crossings import RealLedger, corridor_registrar, crossed
 from tests.ledger import corridor
 
 KZ, CN = "kz-kgd", "cn-gacc"
@@ -55,8 +55,9 @@ def signer_step(verb: StepAction, side: str, key: PrivateKey, name: str = "regis
 class Periods:
     """A ledger with a movement under way. Every method that changes keys also extends the key history."""
 
-    def __init__(self, truck: str = "", after_ms: int = 1000) -> None:
-        self.book = crossed("start")
+    def __init__(self, truck: str = "", after_ms: int = 1000, *, book: RealLedger | None = None) -> None:
+        """`book` takes the place of the ledger with the movement, which is costly to build."""
+        self.book = book or crossed("start")
         self.chain = self.book.chain
         self.registrars = {name: corridor_registrar(f"{name}/registrar") for name in (KZ, CN)}
         self.register = MembershipRegister.of_genesis(self.book.genesis)
@@ -69,7 +70,8 @@ class Periods:
         self._facts = pass_facts(
             self.chain.state.get, c.MRN, origin=corridor.ORIGIN, size=1, root=bytes(32), as_of_s=self.now_s
         )
-        self.statement = self.grow(after_ms, truck)
+        if book is None:
+            self.grow(after_ms, truck)
 
     @property
     def now_s(self) -> int:

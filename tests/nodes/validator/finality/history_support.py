@@ -33,13 +33,10 @@ class Files(DataFiles):
 
 
 class Validators:
-    def __init__(self, folder: Path) -> None:
-        self.ledger = Periods()
-        self.ledger.book = RealLedger(contracts={"registry": 3, "governance": 3})
-        self.ledger.chain = self.chain = self.ledger.book.chain
+    def __init__(self, folder: Path, *, is_empty: bool = False) -> None:
+        self.ledger = Periods(book=RealLedger(contracts={"registry": 3, "governance": 3}, is_empty=is_empty))
+        self.chain = self.ledger.chain
         self.genesis = self.ledger.book.genesis
-        self.ledger.first_day = TrustFile(self.genesis, KZ)
-        self.ledger.register = self.ledger.first_day.registers[0]
         self.folder = folder
         self.skew_ms = self.waited_s = 0
         # The registrars' keys on the ledger. `ledger.registrars` has those that sign membership changes.
@@ -54,6 +51,8 @@ class Validators:
         self.away: set[str] = set()
         # Answers instead of these validators' keepers.
         self.liars: dict = {}
+        # The receiver and the text of every query.
+        self.queries: list[tuple[str, bytes]] = []
         self.has_old_voter = False
         for name in self.ledger.register.members:
             self.start(name)
@@ -75,6 +74,7 @@ class Validators:
             return self.ledger.cosigners[name].sign(text)
 
         async def ask(peer: str, text: bytes) -> bytes:
+            self.queries.append((peer, text))
             return self.liars[peer](peer, text) if peer in self.liars else await self.keepers[peer].answer(text)
 
         self.keepers[name] = self._keeper(HistoryPeers(name, sign, ask, self.reachable), trust, estimate_up_to)

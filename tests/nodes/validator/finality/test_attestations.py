@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 
 from comity._contracts.declaration.record import declaration_key, decode_declaration
 from comity._contracts.escort.record import movement_key
 from comity._contracts.proofs.crossing_pass import parse_facts, verify_pass
+from comity._contracts.proofs.pass_facts import pass_facts
 from comity._ledger.keys.token import KeyUnavailable
-from comity._ledger.merkle import leaf_hash
+from comity._ledger.merkle import EMPTY_ROOT, leaf_hash
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.receipt import format_transparent, parse_transparent, verify_receipt, verify_transparent
@@ -110,6 +112,8 @@ async def test_another_validator_of_the_authority_signs_while_our_key_is_unavail
     monkeypatch.setattr(network.nodes["cn-gacc-1"].attesting, "_sign_root", away)
     receipts = await network.nodes["kz-kgd-1"].attesting.receipts(1, checkpoint)
     assert {each.signer for each in receipts} == {"kz-kgd-2", "cn-gacc-2"}
+    monkeypatch.undo()
+    assert await network.nodes["kz-kgd-1"].attesting.receipts(1, checkpoint) == receipts
 
 
 async def test_an_unreachable_authority_is_named_and_no_receipt_is_issued() -> None:
@@ -118,6 +122,7 @@ async def test_an_unreachable_authority_is_named_and_no_receipt_is_issued() -> N
     with pytest.raises(NotEnoughSigners) as raised:
         await network.nodes["kz-kgd-1"].attesting.receipts(1, checkpoint)
     assert raised.value.missing == ("cn-gacc",)
+    assert {peer for _, peer in network.questions()} <= network.up
 
 
 async def test_a_peer_with_an_older_protocol_version_is_not_queried() -> None:
@@ -178,7 +183,7 @@ async def test_a_root_is_not_signed_unless_it_is_final_ours_and_ends_a_block() -
         (newer.size, newer.root, "not_final"),
         (checkpoint.size, bytes(32), "other_root"),
         (checkpoint.size, b"", "other_root"),
-        (0, bytes(32), "other_root"),
+        (0, EMPTY_ROOT, "other_root"),
         (2**63, bytes(32), "not_final"),
         (2, inside, "no_block"),
     ):
@@ -211,6 +216,79 @@ async def test_an_unknown_kind_of_query_is_refused() -> None:
     assert (await asked(network, peer_pb2.AttestationQuery())).refused == "unknown"
     answer = await asked(network, peer_pb2.AttestationQuery(pass_facts=b"\xff"))
     assert (answer.signature, answer.refused) == (b"", "unsupported_cbor")
+
+
+def root_query(checkpoint):
+    return peer_pb2.AttestationQuery(receipt=peer_pb2.ReceiptQuery(size=checkpoint.size, root=checkpoint.root))
+
+
+async def test_a_root_is_signed_once_it_is_final_and_only_once():
+    network = Network()
+    checkpoint = network.append()
+    assert (await asked(network, root_query(checkpoint))).refused == "not_final"
+    network.finalise(checkpoint)
+    assert (await asked(network, root_query(checkpoint), times=2)).signature
+    assert network.nodes["cn-gacc-1"].attesting.made == 1
+
+
+async def test_a_validator_without_a_key_signs_nothing(monkeypatch):
+    network, checkpoint, _ = final_network()
+    monkeypatch.setattr(network.nodes["cn-gacc-1"].attesting, "_key", None)
+    assert (await asked(network, root_query(checkpoint))).refused == "signs_nothing"
+
+
+async def test_cached_receipts_that_the_policy_does_not_need_are_left_out():
+    network, checkpoint, _ = final_network()
+    node = network.nodes["kz-kgd-1"].attesting
+    network.policy = parse_policy(policy_text(network.world.genesis, "kz-kgd", majority=True).encode())
+    assert len(await node.receipts(1, checkpoint)) == 4
+    assert [each.signer for each in await node.receipts(1, checkpoint, "cn-gacc")] == ["cn-gacc-1"]
+
+
+@pytest.mark.parametrize("limit", ["PEER_MAX_PER_S", "MAX_ANSWERING"])
+async def test_queries_over_a_limit_are_refused_and_later_ones_are_answered(monkeypatch, clock, limit):
+    network, checkpoint, _ = final_network()
+    monkeypatch.setattr(attesting, limit, 2)
+    monkeypatch.setattr(network.nodes["cn-gacc-1"].clock, "monotonic_s", clock.time)
+    await asked(network, root_query(checkpoint), times=3)
+    assert sorted(envelope.attestation_answer.refused for _, _, envelope in network.sent) == ["", "", "busy"]
+    clock.advance(1)
+    assert (await asked(network, root_query(checkpoint))).signature
+
+
+async def test_a_query_that_cannot_be_sent_fails_without_waiting(clock):
+    network = Network()
+    network.up = {"kz-kgd-1"}
+    began_s = clock.time()
+    with pytest.raises(TimeoutError):
+        await network.nodes["kz-kgd-1"].attesting.ask_history("cn-gacc-1", b"")
+    assert clock.time() == began_s
+
+
+async def test_a_second_response_to_a_query_is_ignored():
+    network = Network()
+    node = network.nodes["kz-kgd-1"].attesting
+
+    def answer_twice(_, peer, envelope):
+        for signature in (b"first", b"second"):
+            answer = peer_pb2.AttestationAnswer(number=envelope.attestation_query.number, signature=signature)
+            node.take(peer, peer_pb2.Envelope(attestation_answer=answer))
+
+    network.tamper = answer_twice
+    assert await node.ask_history("cn-gacc-1", b"") == b"first"
+
+
+async def test_only_a_query_about_the_key_history_reaches_its_keeper():
+    network = Network()
+    query = peer_pb2.AttestationQuery(key_history=b"text")
+    assert (await asked(network, query)).refused == "unknown"
+
+    async def answer(text):
+        return b"signed " + text
+
+    network.nodes["cn-gacc-1"].attesting.answer_history = answer
+    assert (await asked(network, query)).signature == b"signed text"
+    assert (await asked(network, peer_pb2.AttestationQuery())).refused == "unknown"
 
 
 # --- passes ----------------------------------------------------------------------------------------------------------
@@ -318,8 +396,6 @@ async def test_a_pass_with_a_time_far_from_now_is_not_signed(apart_s: int) -> No
 
 
 async def test_a_dishonest_requester_gets_no_signature_for_false_facts() -> None:
-    from dataclasses import replace
-
     network, checkpoint, _ = final_network()
     facts = (await network.nodes["kz-kgd-1"].attesting.crossing_pass(c.MRN)).facts
     record = decode_declaration(network.records[declaration_key(c.UCR)])
@@ -339,3 +415,55 @@ async def test_a_dishonest_requester_gets_no_signature_for_false_facts() -> None
         assert answer.signature == b"", lie
         assert answer.refused in ("other_facts", "other_root", "not_final")
     assert (await asked(network, peer_pb2.AttestationQuery(pass_facts=facts.encode()))).signature
+
+
+async def test_no_pass_is_signed_until_the_end_of_a_suspension_is_final():
+    network = Network()
+    final = network.append(changes=suspension())
+    network.finalise(final)
+    ours, theirs = network.nodes["kz-kgd-1"], network.nodes["cn-gacc-1"]
+    await ours.final_state.latest()
+    state = (await theirs.final_state.latest()).state
+    network.append(changes={declaration_key(c.UCR): network.records[declaration_key(c.UCR)]})
+    with pytest.raises(AttestationRefused) as raised:
+        await ours.attesting.crossing_pass(c.MRN)
+    assert (raised.value.code, network.questions()) == ("may_not_pass", [])
+    now_s = network.world.time_ms // 1000
+    facts = pass_facts(state.get, c.MRN, origin=final.origin, size=final.size, root=final.root, as_of_s=now_s)
+    assert (await asked(network, peer_pb2.AttestationQuery(pass_facts=facts.encode()))).refused == "may_not_pass"
+
+
+async def test_a_pass_without_room_for_its_signatures_is_refused(monkeypatch):
+    network, _, _ = final_network()
+    monkeypatch.setattr(attesting, "MAX_PASS_BYTES", 100)
+    with pytest.raises(AttestationRefused) as raised:
+        await network.nodes["kz-kgd-1"].attesting.crossing_pass(c.MRN)
+    assert raised.value.code == "too_large"
+
+
+@pytest.mark.parametrize(
+    ("code", "forms"), [("clocks_apart", [2]), ("bad_pass", [2, 1]), ("not_final", [2] * attesting.ROUNDS_MAX)]
+)
+async def test_a_refused_pass_is_requested_again_only_if_that_can_help(code, forms):
+    network, _, _ = final_network()
+    network.up = {"kz-kgd-1", "cn-gacc-1"}
+    node = network.nodes["kz-kgd-1"].attesting
+    requested = []
+
+    def refuse(_, peer, envelope):
+        requested.append(parse_facts(envelope.attestation_query.pass_facts).form)
+        assert len(requested) <= attesting.ROUNDS_MAX
+        answer = peer_pb2.AttestationAnswer(number=envelope.attestation_query.number, refused=code)
+        node.take(peer, peer_pb2.Envelope(attestation_answer=answer))
+
+    network.tamper = refuse
+    with pytest.raises(AttestationRefused) as raised:
+        await node.crossing_pass(c.MRN, form=2)
+    assert (raised.value.code, requested) == (code, forms)
+
+
+@pytest.mark.parametrize("change", [{"root": bytes(32)}, {"origin": "other.example/log"}], ids=["root", "origin"])
+async def test_a_pass_of_another_ledger_is_not_signed(change):
+    network, _, _ = final_network()
+    facts = replace((await network.nodes["kz-kgd-1"].attesting.crossing_pass(c.MRN)).facts, **change)
+    assert (await asked(network, peer_pb2.AttestationQuery(pass_facts=facts.encode()))).refused == "other_root"

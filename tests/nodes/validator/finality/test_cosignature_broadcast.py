@@ -12,7 +12,7 @@ from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.membership import MembershipRegister, Role
 from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.setup.provisioning.rehearsal_network import policy_text
-from comity._nodes.validator.finality.cosignature_broadcast import CosignatureBroadcaster
+from comity._nodes.validator.finality.cosignature_broadcast import LATE_S, CosignatureBroadcaster
 from comity._nodes.validator.finality.cosigning import FinalityTracker, SignedCheckpoint
 from comity._nodes.validator.membership.own_role import MembershipView
 from comity._nodes.validator.storage.rollback_detector import RollbackDetector
@@ -29,8 +29,9 @@ VOTERS = {each.name: each for each in MembershipRegister.of_genesis(WORLD.genesi
 class Sent:
     """A transport that reaches everybody but `away`, and remembers to whom it was told to send."""
 
-    def __init__(self, away: str | None = None) -> None:
-        self.there = [name for name in VOTERS if name not in (OURS, away)]
+    def __init__(self, away: str | None = None, sender: str = OURS) -> None:
+        self.sender = sender
+        self.there = [name for name in VOTERS if name not in (sender, away)]
         self.to: list[str] = []
 
     def connected(self) -> list[str]:
@@ -44,23 +45,29 @@ class Sent:
         self.to.append(name)
         return True
 
+    def broadcast(self, envelope: Any) -> None:
+        for name in self.there:
+            self.send(name, envelope)
 
-def publishing(*, majority: bool, leader: str | None, sent: Sent) -> CosignatureBroadcaster:
+
+def publishing(
+    *, majority: bool, leader: str | None, sent: Sent, finality: FinalityTracker | None = None
+) -> CosignatureBroadcaster:
     policy = parse_policy(policy_text(WORLD.genesis, "kz-kgd", majority=majority).encode())
-    finality = FinalityTracker(WORLD.genesis, policy, None)
+    finality = finality or FinalityTracker(WORLD.genesis, policy, None)
     finality.executed(CHECKPOINT)
-    config = SimpleNamespace(name=OURS, authority="kz-kgd", peers=())
+    config = SimpleNamespace(name=sent.sender, authority="kz-kgd", peers=())
     roster = SimpleNamespace(members=lambda: VOTERS)
     participation = MembershipView(config, SimpleNamespace(further_policy=None), roster, SimpleNamespace())  # type: ignore[arg-type]
     ordering: Any = SimpleNamespace(leader=leader)
-    recollection = RollbackDetector(OURS, ORIGIN, WORLD.cosigners[OURS], 0)
-    return CosignatureBroadcaster(OURS, "kz-kgd", finality, participation, ordering, sent, recollection)  # type: ignore[arg-type]
+    recollection = RollbackDetector(sent.sender, ORIGIN, WORLD.cosigners[sent.sender], 0)
+    return CosignatureBroadcaster(sent.sender, "kz-kgd", finality, participation, ordering, sent, recollection)  # type: ignore[arg-type]
 
 
 def publish(*, majority: bool, leader: str | None, sent: Sent, wait_s: float = 0.0) -> list[str]:
     async def run() -> list[str]:
         publishing(majority=majority, leader=leader, sent=sent).publish(
-            SignedCheckpoint(CHECKPOINT, WORLD.lines(OURS, CHECKPOINT))
+            SignedCheckpoint(CHECKPOINT, WORLD.lines(sent.sender, CHECKPOINT))
         )
         await asyncio.sleep(wait_s)
         return sorted(sent.to)
@@ -90,3 +97,33 @@ def test_a_non_member_receives_nothing() -> None:
     sent = Sent()
     sent.there.append("xx-other-1")
     assert "xx-other-1" not in publish(majority=True, leader=OURS, sent=sent)
+
+
+@pytest.mark.parametrize(("leader", "sender"), [(COLLEAGUE, COLLEAGUE), ("cn-gacc-1", OURS), (None, OURS)])
+def test_only_the_leader_or_else_the_first_validator_of_an_authority_sends_immediately(leader, sender):
+    senders = [name for name in (OURS, COLLEAGUE) if publish(majority=False, leader=leader, sent=Sent(sender=name))]
+    assert senders == [sender]
+
+
+@pytest.mark.parametrize(("cosigner", "receivers"), [("cn-gacc-1", []), (COLLEAGUE, OTHERS)])
+async def test_a_delayed_signature_is_sent_unless_its_checkpoint_has_become_final(clock, cosigner, receivers):
+    sent = Sent()
+    finality = WORLD.finality()
+    broadcaster = publishing(majority=False, leader=COLLEAGUE, sent=sent, finality=finality)
+    broadcaster.publish(SignedCheckpoint(CHECKPOINT, WORLD.lines(OURS, CHECKPOINT)))
+    finality.receive(cosigner, CHECKPOINT.size, ROOT, WORLD.lines(cosigner, CHECKPOINT), lambda _: ROOT)
+    finality.conclude()
+    clock.advance(2 * LATE_S)
+    await clock.rest()
+    assert sent.to == receivers
+
+
+def test_the_latest_signature_is_broadcast_once_there_is_one():
+    sent = Sent()
+    finality = WORLD.finality()
+    broadcaster = publishing(majority=False, leader=OURS, sent=sent, finality=finality)
+    broadcaster.broadcast_latest()
+    assert sent.to == []
+    finality.signed(CHECKPOINT, WORLD.lines(OURS, CHECKPOINT))
+    broadcaster.broadcast_latest()
+    assert sent.to == [COLLEAGUE, *OTHERS]

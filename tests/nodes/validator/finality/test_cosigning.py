@@ -6,7 +6,7 @@ import dataclasses
 
 import pytest
 
-from comity._ledger.errors import UnknownDurableState
+from comity._ledger.errors import Misuse, UnknownDurableState
 from comity._ledger.tlog.checkpoint import Checkpoint, log_signature
 from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.membership import Member, MembershipRegister, Role
@@ -393,3 +393,96 @@ def test_where_only_the_line_of_the_log_key_is_missing_its_authority_is_named_an
         finality.receive(name, 5, bytes(32), world.lines(name, checkpoint)[kept], lambda _: bytes(32))
     assert finality.conclude() is None
     assert finality.lacking() == {"kz-kgd": ()}
+
+
+def hear(finality, signer, size, root=ROOT):
+    return finality.receive(signer, size, root, WORLD.lines(signer, checkpoint(size, root)), no_root)
+
+
+def final_at(size, *later):
+    finality = executed(size, *later)
+    hear(finality, "cn-gacc-1", size)
+    assert finality.conclude()[0] == size
+    return finality
+
+
+def cosigners_of(note):
+    return [line.name for line in parse_note(note).signatures if line.name != ORIGIN]
+
+
+def test_signing_needs_both_a_cosigner_key_and_a_log_key():
+    key = WORLD.cosigners["kz-kgd-1"]
+    for cosigner in (Cosigner("kz-kgd-1", None, [key], None), Cosigner("kz-kgd-1", key, [], None)):
+        with pytest.raises(Misuse):
+            cosigner.sign(checkpoint(5), SigningIntent(5, ROOT, 100))
+
+
+def test_a_later_checkpoint_keeps_its_signatures_when_an_earlier_one_becomes_final():
+    finality = final_at(5, 9)
+    hear(finality, "cn-gacc-1", 9)
+    assert finality.conclude()[0] == 9
+
+
+def test_a_pending_checkpoint_loses_the_cosignature_of_a_removed_voter():
+    finality = executed(5)
+    hear(finality, "cn-gacc-1", 5)
+    voters = MembershipRegister.of_genesis(WORLD.genesis).of(Role.VOTER)
+    finality.set_voters([each for each in voters if each.name != "cn-gacc-1"], WORLD.policy())
+    assert cosigners_of(finality.signed_note(5)) == ["kz-kgd-1"]
+
+
+def test_a_checkpoint_that_nobody_has_signed_has_no_note():
+    assert executed(5, signed_by=None).signed_note(5) is None
+
+
+def test_early_lines_of_strangers_are_not_buffered():
+    finality = executed(5)
+    finality.receive("cn-gacc-1", 9, ROOT, [cosign(NoteSigner.generate(), "stranger", checkpoint(9), 1)], no_root)
+    finality.executed(checkpoint(9))
+    assert finality.early() == []
+
+
+@pytest.mark.parametrize(("majority", "signer"), [(True, "kz-kgd-1"), (False, "kz-kgd-2")])
+def test_a_cosignature_that_adds_nothing_costs_no_verification(majority, signer):
+    policy = parse_policy(policy_text(WORLD.genesis, "kz-kgd", majority=majority).encode())
+    finality = FinalityTracker(WORLD.genesis, policy, None)
+    finality.executed(checkpoint(5))
+    hear(finality, "kz-kgd-1", 5)
+    finality.receive(signer, 5, ROOT, WORLD.lines(signer, checkpoint(6)), no_root)
+    assert finality.refused == 0
+
+
+def test_after_a_restart_the_final_root_is_compared_without_reading_the_ledger():
+    finality = WORLD.finality(final_at(5).final_note)
+    finality.executed(checkpoint(9))
+    assert hear(finality, "cn-gacc-2", 5) is None
+    assert hear(finality, "cn-gacc-2", 5, bytes(32)).our_root == ROOT
+
+
+def test_a_signature_of_an_empty_tree_is_no_divergence():
+    assert hear(final_at(5), "cn-gacc-2", 0) is None
+
+
+def test_a_watched_validator_vouches_only_for_the_sizes_that_it_has_signed():
+    finality = final_at(5, 9)
+    for size in (5, 9):
+        finality.watch("cn-gacc-2", size)
+        assert finality.vouched("cn-gacc-2", size) is None
+        hear(finality, "cn-gacc-2", size)
+        assert cosigners_of(finality.vouched("cn-gacc-2", size)) == ["cn-gacc-2"]
+
+
+def test_absent_validators_are_named_only_where_the_policy_needs_them():
+    reachable = {"kz-kgd-1", "cn-gacc-2"}
+    assert WORLD.finality().absent_cosigners(reachable) == {}
+    strict = parse_policy(policy_text(WORLD.genesis, "kz-kgd", majority=True).encode())
+    absent = FinalityTracker(WORLD.genesis, strict, None).absent_cosigners(reachable)
+    assert absent == {"kz-kgd": ("kz-kgd-2",), "cn-gacc": ("cn-gacc-1",)}
+
+
+def test_a_peer_at_our_final_size_gets_only_our_pending_signature():
+    finality = final_at(5, 9)
+    pending = [(9, ROOT, WORLD.lines("kz-kgd-1", checkpoint(9)))]
+    assert finality.answer(5, 9, ROOT) == pending
+    assert finality.answer(5, 9, b"") == pending, "a peer that states no root has not forked"
+    assert WORLD.finality(finality.final_note).answer(5, 9, ROOT) == []

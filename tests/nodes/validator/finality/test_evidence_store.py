@@ -11,6 +11,8 @@ from comity._ledger.evidence.bundle import Claim, decode_evidence
 from comity._ledger.evidence.check import EvidenceReport, check_evidence
 from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.checkpoint import Checkpoint
+from comity._ledger.tlog.membership import Member, MembershipRegister, Role
+from comity._ledger.tlog.note import NoteSigner
 from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.execution.executor import ExecutedBlock
 from comity._nodes.validator.finality.cosigning import FinalityTracker
@@ -265,3 +267,35 @@ def test_a_note_beyond_a_shortened_ledger_gets_its_bundle_once_the_ledger_catche
     report, _ = again.bundle()
     assert report.holds
     assert LIAR in report.words
+
+
+@pytest.mark.parametrize(
+    ("signers", "strength"), [((), SIGNED), (("cn-gacc-2",), FINAL), (("cn-gacc-2", LIAR), SELF_CONTRADICTION)]
+)
+def test_a_bundle_keeps_its_strength_and_is_not_built_again_after_a_restart(validator, signers, strength):
+    checkpoint = validator.grow()
+    validator.hear(LIAR, lie_about(checkpoint))
+    for signer in signers:
+        validator.hear(signer, checkpoint)
+    validator.bundles.improve()
+    restarted = Validator(validator.folder, node=validator.node).bundles
+    (loaded,) = restarted.kept.values()
+    assert loaded.strength == strength
+    restarted.improve()
+    (kept,) = restarted.kept.values()
+    assert kept is loaded
+
+
+def test_a_saved_note_that_agrees_with_a_repaired_ledger_gives_no_bundle(validator):
+    validator.bundles.add(validator.folder / "3-x.note", final_note(validator.grow()))
+    assert validator.bundles.kept == {}
+
+
+def test_a_former_validator_with_the_name_of_a_group_does_not_prevent_evidence(validator):
+    voters = MembershipRegister.of_genesis(WORLD.genesis).of(Role.VOTER)
+    former = Member(WORLD.policy().quorum, "cn-gacc", Role.VOTER, "", NoteSigner.generate().public_key)
+    validator.finality = FinalityTracker(WORLD.genesis, WORLD.policy(), None, [*voters, former])
+    chain = validator.node.chain
+    bundles = EvidenceStore(WORLD.genesis, validator.folder, DataFiles(), chain, validator.finality, WORLD.policy)
+    bundles.add(validator.folder / "3-x.note", final_note(lie_about(validator.grow())))
+    assert list(bundles.kept) == ["3-x"]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from unittest.mock import patch
 
 import pytest
 
@@ -16,6 +17,7 @@ from comity._ledger.tlog.note import (
     NoteSigner,
     format_signature,
     format_vkey,
+    parse_note,
 )
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity._ledger.tlog.policy_succession import policies_over
@@ -232,6 +234,46 @@ def test_a_validator_without_a_key_still_collects(world: World) -> None:
     assert observer.newest is not None
 
 
+def test_a_validly_signed_checkpoint_of_another_history_is_not_cosigned(world):
+    forked = Checkpoint(ORIGIN, world.chain.size, bytes(32))
+    lines = [*parse_note(world.note(forked)).signatures, PQ["kz-kgd-1"].cosign("kz-kgd-1", forked, NOW_S)]
+    cn = further(world, "cn-gacc-1", "any")
+    assert cn.receive(forked.size, forked.root, lines, 0.0, NOW_S) is None
+    assert cn.newest is None
+
+
+def test_ordinary_cosignatures_do_not_delay_the_answer_to_extra_ones(world):
+    draft = begun(further(world))
+    cn = further(world, "cn-gacc-1")
+    cn.receive(draft.checkpoint.size, draft.checkpoint.root, draft.lines, 0.0, NOW_S)
+    assert tell(draft, cn, 0.0) is not None
+
+
+def test_a_note_is_written_once_and_has_each_line_once(world):
+    draft = begun(further(world))
+    policy = parse_policy(further_policy(world, "any"))
+    observer = ExtraCosignatureCollector("kz-kgd-2", world.chain, world.store, policy, None)
+    with patch.object(world.store, "write", wraps=world.store.write) as write:
+        tell(draft, observer)
+        tell(draft, observer)
+    assert write.call_count == 1
+    assert parse_note(observer.newest[1]).signatures == draft.all_lines()
+
+
+def test_a_cosigner_keeps_its_status_under_a_new_policy(world):
+    kz = further(world)
+    begun(kz)
+    kz.follow(parse_policy(further_policy(world, "any")))
+    assert kz.cosigners["kz-kgd-1-pq"].size == world.chain.size
+
+
+def test_nothing_is_collected_or_served_once_the_policy_names_no_extra_cosigner(world):
+    kz = further(world, quorum="any")
+    begun(kz)
+    kz.follow(parse_policy(world.policy()))
+    assert (kz.begin(100.0, NOW_S, 30), kz.newest, kz.at_or_after(1)) == (None, None, None)
+
+
 # --- asking a witness -------------------------------------------------------------------------------------------------
 
 
@@ -278,6 +320,7 @@ def test_a_witness_with_another_root_at_our_size_is_reported(world: World) -> No
     ("answer", "words"),
     [
         (WitnessResponse(404, "text/plain", b"unknown log"), "does not know this log"),
+        (WitnessResponse(503, "text/plain", b"closed today"), "closed today"),
         (WitnessResponse(403, "text/plain", b""), "does not trust"),
         (WitnessResponse(422, "text/plain", b""), "consistency proof"),
         (WitnessResponse(400, "text/plain", b""), "malformed"),

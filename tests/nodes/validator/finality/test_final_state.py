@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 
+from comity._ledger.errors import Misuse, UnknownDurableState
 from comity._ledger.state.status_proof import verify_status_proof
 from comity._ledger.store.interface import StoreUnavailable
+from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._nodes.validator.finality import final_state
 from comity._nodes.validator.finality.final_state import MAX_VIEWS, FinalStateUnavailable, FinalStateViews
 from tests.nodes.attesters import Network
@@ -154,3 +157,80 @@ async def test_a_view_taken_when_asked_stays_open_when_execution_reports_its_blo
     told(checkpoint.size)
     assert node.final_state.views == 1
     assert (await node.final_state.latest()).prove(KEY).value == b"2"
+
+
+@pytest.fixture
+def node(monkeypatch):
+    """A validator whose requests for the final state do not wait."""
+    monkeypatch.setattr(final_state, "WAIT_S", -1)
+    return Network().nodes["kz-kgd-1"]
+
+
+async def test_views_of_pending_blocks_are_kept_from_the_first_request_on(node):
+    node.append(changes=value(1))
+    assert node.final_state.views == 0
+    with pytest.raises(FinalStateUnavailable):
+        await node.final_state.latest()
+    node.append(changes=value(2))
+    node.final_state.became_final()
+    assert node.final_state.views == 1
+
+
+async def test_the_genesis_record_alone_proves_no_state(node):
+    node.finalise(Checkpoint(node.chain.genesis.origin, 1, node.chain.root))
+    with pytest.raises(FinalStateUnavailable):
+        await node.final_state.latest()
+
+
+async def test_a_newer_final_checkpoint_is_served_even_before_it_is_announced(node):
+    node.finalise(node.append(changes=value(1)))
+    newer_size = (await node.final_state.latest()).size + 1
+    newer = node.append(changes=value(2))
+    with pytest.raises(FinalStateUnavailable):
+        await node.final_state.latest(newer_size)
+    node.final = newer.size, node.network.note(newer)
+    assert (await node.final_state.latest()).prove(KEY).value == b"2"
+
+
+async def test_no_view_is_taken_while_a_block_is_being_written_or_after_it(node, monkeypatch):
+    node.finalise(node.append(changes=value(1)))
+    with monkeypatch.context() as writing:
+        writing.setattr(node.chain, "growths", node.chain.growths + 1)
+        with pytest.raises(FinalStateUnavailable):
+            await node.final_state.latest()
+    node.append(changes=value(2))
+    with pytest.raises(FinalStateUnavailable):
+        await node.final_state.latest()
+
+
+async def test_both_views_of_one_block_are_closed(node, monkeypatch):
+    checkpoint = node.append(changes=value(1))
+    node.finalise(checkpoint)
+    views = [node.store.view(), node.store.view()]
+    monkeypatch.setattr(node.store, "view", list(views).pop)
+    await node.final_state.latest()
+    node.final_state.grown(checkpoint.size)
+    node.final_state.close()
+    for view in views:
+        with pytest.raises(Misuse):
+            view.get(b"key")
+
+
+async def test_a_state_that_differs_from_its_block_record_is_never_proven(node, monkeypatch):
+    node.finalise(node.append(changes=value(1)))
+    final = await node.final_state.latest()
+    outdated = node.store.view()
+    monkeypatch.setattr(node.store, "view", lambda: outdated)
+    node.finalise(node.append(changes=value(2)))
+    with pytest.raises(UnknownDurableState):
+        replace(final, state=node.chain.state).prove(KEY)
+    with pytest.raises(UnknownDurableState):
+        await node.final_state.latest()
+
+
+async def test_a_final_checkpoint_that_ends_with_no_block_record_is_reported_as_damage(node, monkeypatch):
+    statement = node.network.world.enrol()
+    node.finalise(node.append(statement))
+    monkeypatch.setattr(node.chain, "entry", lambda _: statement.raw)
+    with pytest.raises(UnknownDurableState):
+        await node.final_state.latest()

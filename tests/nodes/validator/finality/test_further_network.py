@@ -452,3 +452,17 @@ def test_an_unreachable_witness_is_an_error(world: World) -> None:
     for url in ("http://127.0.0.1:1/", "http://", "no url at all"):
         with pytest.raises(WitnessRequestFailed, match="cannot be reached"):
             WitnessClient(url, world.chain).ask(draft)
+
+
+def test_a_response_without_a_length_ends_with_its_connection():
+    def answer(server):
+        connection, _ = server.accept()
+        with connection:
+            connection.sendall(b"HTTP/1.1 409 Conflict\r\nContent-Type: text/x.tlog.size\r\n\r\n12\n")
+            connection.shutdown(socket.SHUT_WR)
+            while connection.recv(65_536):  # closing with an unread request would reset the connection
+                pass
+
+    with socket.create_server(("127.0.0.1", 0)) as server, ThreadPoolExecutor(1) as thread:
+        thread.submit(answer, server)
+        assert post(f"http://127.0.0.1:{server.getsockname()[1]}/add-checkpoint", b"x").body == b"12\n"

@@ -43,6 +43,7 @@ def accepts(trust: TrustFile, proof: bytes | CrossingPass) -> bool:
 class World:
     def __init__(self, folder: Path, seed: int) -> None:
         self.rng = random.Random(seed)
+        self.pass_facts = Periods()._facts  # this ledger has no movement of its own
         self.net = Validators(folder)
         self.ledger = self.net.ledger
         self.verifier = replace(self.ledger.first_day, authority=CN)
@@ -58,7 +59,7 @@ class World:
     def signed_with(self, keys: Keys, head=None) -> list[bytes | CrossingPass]:
         """A checkpoint, and a pass that is dated now."""
         head, now_s = head or self.ledger.head, self.ledger.now_s
-        facts = replace(self.ledger._facts, size=head.size, root=head.root, as_of_s=now_s, until_s=now_s + 1800)
+        facts = replace(self.pass_facts, size=head.size, root=head.root, as_of_s=now_s, until_s=now_s + 1800)
         signatures = tuple(sign_pass(key, facts) for key in keys.validators.values())
         return [self.ledger.note(keys, head), CrossingPass(facts, signatures)]
 
