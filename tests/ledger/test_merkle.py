@@ -259,3 +259,33 @@ def test_the_root_of_an_old_size_takes_one_tile_a_level(size: int) -> None:
 
     merkle.root_from_tiles(size, read)
     assert len(levels) == len(set(levels)) <= 3
+
+
+def test_no_tree_has_a_negative_size():
+    with pytest.raises(Misuse):
+        Frontier(-1, LEAVES[:1])
+    with pytest.raises(Misuse):
+        merkle.root_from_tiles(-1, read_tile)
+
+
+def test_a_range_may_begin_inside_a_subtree():
+    assert merkle.range_roots([(1, 3)], 4, read_tile) == [mth(1, 3)]
+
+
+def test_a_leaf_beyond_the_stated_size_is_not_included():
+    with pytest.raises(Untrue):
+        merkle.verify_inclusion(1, 1, LEAVES[1], LEAVES[:1], mth(0, 2))
+
+
+def test_a_byte_cannot_move_from_a_leaf_to_its_sibling():
+    both = LEAVES[0] + LEAVES[1]
+    with pytest.raises(Untrue):
+        merkle.verify_inclusion(0, 2, both[:31], [both[31:]], mth(0, 2))
+
+
+@pytest.mark.parametrize("old_size", [0, 4, 5])
+def test_a_consistency_proof_has_no_spare_hash(old_size):
+    proof = merkle.consistency_proof(old_size, 5, read_tile)
+    merkle.verify_consistency(old_size, mth(0, old_size), 5, mth(0, 5), proof)
+    with pytest.raises(Untrue):
+        merkle.verify_consistency(old_size, mth(0, old_size), 5, mth(0, 5), [*proof, LEAVES[0]])

@@ -7,7 +7,13 @@ from hashlib import sha256
 import pytest
 
 from comity._ledger.errors import Malformed
-from comity._ledger.tlog.agreed_cosigners import MAX_AGREED_COSIGNERS, agreed_lines, parse_agreed, with_agreed
+from comity._ledger.tlog.agreed_cosigners import (
+    MAX_AGREED_COSIGNERS,
+    agreed_lines,
+    parse_agreed,
+    with_agreed,
+    without_validator_keys,
+)
 from comity._ledger.tlog.note import ED25519, NoteSigner, format_vkey
 from comity._ledger.tlog.policy import Policy, format_policy, parse_policy
 from tests.ledger.tlog.agreed_cosigners_support import DEMANDED, LINES, ed25519, gost, sm2
@@ -101,3 +107,14 @@ def test_agreeing_only_on_validators_adds_no_requirement() -> None:
     assert with_agreed(members, parse_agreed(own_key(members, name) + f"quorum {name}\n")) == members
     grouped = own_key(members, name) + f"group further all {name}\nquorum further\n"
     assert with_agreed(members, parse_agreed(grouped)) == members
+
+
+def test_a_witness_line_without_a_name_is_refused():
+    with pytest.raises(Malformed):
+        agreed_lines(b"witness\n")
+
+
+def test_an_extra_cosigner_that_the_policy_already_lists_is_not_taken_for_a_validator():
+    lines = f"witness w {ed25519('w')} https://witness.example\nwitness s {sm2('s')}\ngroup g all w s\nquorum g\n"
+    agreed = parse_agreed(lines)
+    assert without_validator_keys(agreed, agreed) == agreed

@@ -82,3 +82,8 @@ def test_formatting_an_invalid_checkpoint_is_a_usage_error() -> None:
     ):
         with pytest.raises(Misuse):
             checkpoint_body(checkpoint)
+
+
+def test_text_after_the_last_newline_is_refused():
+    with pytest.raises(Malformed):
+        parse_checkpoint(checkpoint_body(Checkpoint("origin", 1, bytes(32))) + "more")

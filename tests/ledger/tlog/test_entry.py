@@ -16,11 +16,14 @@ from comity._ledger import cbor
 from comity._ledger.algorithms import ES256, PrivateKey
 from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.tlog.entry import (
+    MAX_PARAMETER_CHARS,
+    MAX_PARAMETERS,
     BlockRecord,
     Genesis,
     GenesisAuthority,
     GenesisValidator,
     GenesisWitness,
+    LaterBlockRecord,
     parse_entry,
 )
 from comity._ledger.tlog.membership import MembershipRegister
@@ -280,3 +283,38 @@ def test_no_altered_byte_makes_the_fast_path_disagree_with_the_general_parser(co
     taken = {each: found for each in altered if (found := BlockRecord._parse_fast(each)) is not None}
     assert len(taken) > 64 * 255
     assert all(BlockRecord._parse(each) == found for each, found in taken.items())
+
+
+WRONG_GENESIS_MEMBERS = {
+    "another type": {"type": "comity.genesis.v2"},
+    "a number as origin": {"origin": 1},
+    "a number as authorities": {"authorities": 1},
+    "a number as an authority": {"authorities": [1]},
+    "an array of parameters": {"parameters": []},
+    "a numbered parameter": {"parameters": {1: 1}},
+    "a long parameter": {"parameters": {"a": "x" * (MAX_PARAMETER_CHARS + 1)}},
+    "too many parameters": {"parameters": {f"p{number}": 1 for number in range(MAX_PARAMETERS + 1)}},
+    "witnesses with one CA": {"witnesses": [{"ca_certificate": b"CA", "name": name, "party": name} for name in "ab"]},
+}
+
+
+@pytest.mark.parametrize("case", WRONG_GENESIS_MEMBERS)
+def test_a_genesis_record_with_one_wrong_member_is_refused(case):
+    with pytest.raises(Malformed) as raised:
+        Genesis.decode(cbor.encode(cbor.decode(GENESIS.encode()) | WRONG_GENESIS_MEMBERS[case]))
+    assert raised.value.code == "bad_genesis"
+
+
+def test_a_proposer_that_is_shorter_than_its_stated_length_is_refused():
+    raw = replace(BLOCK, proposer="x" * 25).encode()
+    with pytest.raises(Malformed):
+        BlockRecord.decode(raw.replace(b"x" * 25, b"x" * 24))
+
+
+@pytest.mark.parametrize(
+    ("kind", "expected"), [("comity.block.v2", LaterBlockRecord), ("comity.other.v2", Malformed), (2, Malformed)]
+)
+def test_only_a_later_block_record_is_told_from_other_unknown_entries(kind, expected):
+    with pytest.raises(Malformed) as raised:
+        parse_entry(cbor.encode({"type": kind}))
+    assert (raised.type, raised.value.code) == (expected, "unknown_entry")

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity._ledger.errors import Malformed, Misuse, Untrue
-from comity._ledger.merkle import TILE_WIDTH, inclusion_proof, leaf_hash, verify_inclusion
+from comity._ledger.merkle import MAX_TREE_SIZE, TILE_WIDTH, inclusion_proof, leaf_hash, node_hash, verify_inclusion
 from comity._ledger.tlog.multiproof import MAX_PROVEN_LEAVES, multiproof, multiproof_tiles, verify_multiproof
 from tests.ledger.archives import naive_root
 
@@ -164,3 +164,16 @@ def test_a_proof_in_the_largest_tree_is_verified_in_a_bounded_number_of_steps() 
     size = (1 << 63) - 1
     indexes = [n * (size // 64) for n in range(64)]
     assert refused(dict.fromkeys(indexes, bytes(32)), size, [], bytes(32))
+
+
+def test_a_leaf_outside_the_tree_is_not_proven_beside_a_real_one():
+    leaf = bytes(32)
+    with pytest.raises(Untrue):
+        verify_multiproof({0: leaf, 1: b"x" * 32}, 1, [], leaf)
+
+
+def test_a_tree_over_the_size_limit_proves_nothing():
+    leaf = bytes(32)
+    last = MAX_TREE_SIZE + 1
+    with pytest.raises(Untrue):
+        verify_multiproof({last: leaf}, last + 1, [leaf], node_hash(leaf, leaf))

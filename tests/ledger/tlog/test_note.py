@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from comity._ledger.algorithms import ES256, PrivateKey
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.tlog import note as notes
 from comity._ledger.tlog.note import (
@@ -258,3 +259,13 @@ def test_what_an_editor_or_a_mail_program_has_done_to_a_file_is_named(alter: Cal
     ):
         with pytest.raises(Malformed, match=says):
             parse(alter(text))
+
+
+def test_a_signature_line_without_an_empty_line_before_it_is_no_note():
+    with pytest.raises(Malformed):
+        parse_note("\n— name AAAAAAAA\n".encode())
+
+
+def test_only_an_ed25519_key_signs_notes():
+    with pytest.raises(Malformed):
+        NoteSigner.of(PrivateKey.generate(ES256))

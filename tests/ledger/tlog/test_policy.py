@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from itertools import combinations
 
 import pytest
@@ -14,6 +15,7 @@ from comity._ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_sign
 from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.note import Note, NoteSignature, NoteSigner, format_note, format_vkey, parse_note
 from comity._ledger.tlog.policy import Group, Policy, format_policy, parse_policy, verify_checkpoint
+from tests.ledger import corridor
 from tests.ledger.corridor import CHECKPOINT, COSIGNERS, LOG_KEYS, ORIGIN, TIME_S, VALIDATORS, cosigned, policy_text
 
 KZ = parse_policy(policy_text("kz"))
@@ -326,3 +328,14 @@ def test_quorum_none_requires_only_the_log_signature() -> None:
     verify_checkpoint(cosigned(CHECKPOINT), policy)
     with pytest.raises(Untrue, match="log_signature_missing"):
         verify_checkpoint(cosigned(CHECKPOINT, *VALIDATORS, logs=("cn",)), policy)
+
+
+def test_the_url_of_a_log_is_kept_and_one_that_would_add_a_line_is_not_written():
+    policy = parse_policy(corridor.policy_text("kz"))
+
+    def with_url(url):
+        return replace(policy, logs=(replace(policy.logs[0], url=url),))
+
+    assert parse_policy(format_policy(with_url("https://log.example"))).logs[0].url == "https://log.example"
+    with pytest.raises(Misuse):
+        format_policy(with_url("https://log.example\n#"))

@@ -132,3 +132,10 @@ def test_writing_a_proof_that_breaks_a_rule_is_misuse() -> None:
     ):
         with pytest.raises(Misuse):
             format_proof(proof)
+
+
+@pytest.mark.parametrize("rest", [b"\nindex 0", b"\n\n"], ids=["before the checkpoint", "before the index"])
+def test_a_proof_that_ends_early_is_a_bad_proof(rest):
+    with pytest.raises(Malformed) as raised:
+        parse_proof(b"c2sp.org/tlog-proof@v1" + rest)
+    assert raised.value.code == "bad_proof"

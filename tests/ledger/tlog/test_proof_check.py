@@ -59,3 +59,7 @@ def test_every_flipped_bit_of_proof_or_statement_is_noticed() -> None:
         flipped = bytearray(STATEMENT)
         flipped[position] ^= 0x10
         assert not check_proof(POLICY, proof, bytes(flipped)).holds, position
+
+
+def test_a_report_without_checks_does_not_hold():
+    assert not ProofReport().holds

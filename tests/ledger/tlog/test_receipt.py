@@ -9,15 +9,18 @@ from typing import Any
 import pytest
 
 from comity._ledger import cbor
-from comity._ledger.algorithms import EDDSA, PublicKey
+from comity._ledger.algorithms import EDDSA, KID_BYTES, PublicKey
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.merkle import leaf_hash
 from comity._ledger.tlog.attestation import kid_of
+from comity._ledger.tlog.cosignature import MlDsaCosigner
 from comity._ledger.tlog.note import NoteSigner
-from comity._ledger.tlog.policy import parse_policy
+from comity._ledger.tlog.policy import Witness, parse_policy
 from comity._ledger.tlog.receipt import (
+    MAX_RECEIPT_HASHES,
     MAX_RECEIPTS,
     MAX_TRANSPARENT_BYTES,
+    RECEIPT_TYPE,
     Receipt,
     format_transparent,
     parse_receipt,
@@ -26,10 +29,12 @@ from comity._ledger.tlog.receipt import (
     sign_receipt,
     verify_receipt,
     verify_transparent,
+    without_unprotected_header,
 )
 from tests.contracts.proving import PARSED, SIGNERS, started
 from tests.ledger import corridor
 from tests.ledger.mutations import mutations, survivors
+from tests.ledger.tlog.membership_support import refused
 
 STATEMENT = corridor.STATEMENT.raw
 RECEIPTS = tuple(started().receipt(name) for name in SIGNERS)
@@ -192,3 +197,95 @@ def test_only_the_canonical_encoding_parses() -> None:
         except Malformed:
             continue
         assert format_transparent(found.statement.raw, found.receipts) == altered
+
+
+HASH = bytes(32)
+PATH = cbor.encode([2, 1, [HASH]])
+HEADER = {1: EDDSA, 4: bytes(KID_BYTES), 15: {1: "signer", 2: "origin"}, 16: RECEIPT_TYPE, 395: 1}
+
+
+def sign1(**changes):
+    """Encode a well-formed receipt, with some of its four items replaced."""
+    items = {
+        "protected": cbor.encode(HEADER),
+        "unprotected": {396: {-1: [PATH]}},
+        "payload": None,
+        "signature": bytes(64),
+    }
+    return b"\xd2" + cbor.encode(list((items | changes).values()))
+
+
+def with_header(label, value):
+    return sign1(protected=cbor.encode(HEADER | {label: value}))
+
+
+def with_path(path):
+    return sign1(unprotected={396: {-1: [cbor.encode(path)]}})
+
+
+MALFORMED_RECEIPTS = {
+    "a number": b"\xd2\x01",
+    "a fifth item": sign1(fifth=1),
+    "an unwrapped header": sign1(protected=1),
+    "a number as header": sign1(protected=b"\x01"),
+    "a number as kid": with_header(4, 1),
+    "a short kid": with_header(4, b"kid"),
+    "a number as claims": with_header(15, 1),
+    "no origin": with_header(15, {1: "signer"}),
+    "a number as signer": with_header(15, {1: 1, 2: "origin"}),
+    "a number as origin": with_header(15, {1: "signer", 2: 1}),
+    "a space in the signer": with_header(15, {1: "a signer", 2: "origin"}),
+    "a space in the origin": with_header(15, {1: "signer", 2: "an origin"}),
+    "an attached payload": sign1(payload=HASH),
+    "text as signature": sign1(signature="s" * 64),
+    "a short signature": sign1(signature=bytes(63)),
+    "a number as unprotected header": sign1(unprotected=1),
+    "a second unprotected label": sign1(unprotected={396: {-1: [PATH]}, 1: 1}),
+    "a number as proofs": sign1(unprotected={396: 1}),
+    "a second kind of proof": sign1(unprotected={396: {-1: [PATH], -2: [PATH]}}),
+    "two paths": sign1(unprotected={396: {-1: [PATH, PATH]}}),
+    "an unwrapped path": sign1(unprotected={396: {-1: [1]}}),
+    "a number as path": with_path(1),
+    "a path of two items": with_path([2, 1]),
+    "text as size": with_path(["2", 1, [HASH]]),
+    "true as index": with_path([2, True, [HASH]]),
+    "an index beyond the tree": with_path([2, 2, [HASH]]),
+    "a number as hashes": with_path([2, 1, 1]),
+    "no hash": with_path([2, 1, []]),
+    "too many hashes": with_path([2, 1, [HASH] * (MAX_RECEIPT_HASHES + 1)]),
+    "text as hash": with_path([2, 1, ["h" * 32]]),
+    "a short hash": with_path([2, 1, [HASH[1:]]]),
+}
+
+
+@pytest.mark.parametrize("case", MALFORMED_RECEIPTS)
+def test_a_receipt_with_one_malformed_part_is_refused(case):
+    assert parse_receipt(sign1()).hashes == (HASH,)
+    assert refused(lambda: parse_receipt(MALFORMED_RECEIPTS[case])) == "bad_receipt"
+
+
+@pytest.mark.parametrize("unprotected", [1, {394: 1}, {394: [1]}], ids=["header", "receipts", "receipt"])
+def test_a_number_in_the_place_of_receipts_is_refused(unprotected):
+    protected, _, payload, signature = decoded(GOOD[1:])
+    raw = sign1(protected=protected, unprotected=unprotected, payload=payload, signature=signature)
+    assert refused(lambda: parse_transparent(raw)) == "bad_transparent"
+
+
+def test_an_unprotected_header_that_is_no_map_is_not_repaired():
+    assert without_unprotected_header(sign1(unprotected=1)) == sign1(unprotected=1)
+
+
+def test_no_receipt_is_signed_for_an_invalid_origin():
+    with pytest.raises(Misuse):
+        sign_receipt(STRANGER, "signer", "an origin", HASH)
+
+
+def test_a_validator_cannot_issue_a_receipt_in_the_name_of_another():
+    receipt = receipt_by(corridor.COSIGNERS["kz-kgd-1"], "cn-gacc-1")
+    assert refused(lambda: verify_receipt(receipt, leaf_hash(STATEMENT), PARSED)) == "bad_receipt"
+
+
+def test_receipts_verify_under_a_policy_that_also_lists_other_kinds_of_key():
+    extra = Witness("pq", MlDsaCosigner(bytes(32)).verifier("pq"))
+    policy = replace(PARSED, witnesses=(extra, *PARSED.witnesses))
+    assert verify_transparent(parse_transparent(GOOD), policy) == SIGNERS

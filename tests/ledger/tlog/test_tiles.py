@@ -8,6 +8,7 @@ from hypothesis import strategies as st
 
 from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.tlog import tiles
+from comity._ledger.tlog.tiles import parse_tile_path
 
 PATHS = [
     ((0, 0, 256), "tile/0/000"),
@@ -121,3 +122,8 @@ def test_an_invalid_bundle_or_path_is_a_usage_error() -> None:
     ):
         with pytest.raises(Misuse):
             attempt()
+
+
+def test_the_path_of_a_tile_wider_than_a_full_one_is_malformed():
+    with pytest.raises(Malformed):
+        parse_tile_path("tile/0/000.p/257")
