@@ -76,3 +76,9 @@ def test_a_failed_snapshot_restarts_probing_from_the_match_index() -> None:
     progress.pending_snapshot = 0
     progress.become_probe()
     assert progress.next == 4
+
+
+def test_an_acknowledgement_beyond_what_was_sent_moves_the_next_index_too():
+    progress = Progress(3, 0, Inflights(1, 1))
+    assert progress.acknowledged(5)
+    assert (progress.match, progress.next) == (5, 6)
