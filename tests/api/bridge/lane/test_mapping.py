@@ -63,7 +63,7 @@ FORM = b'--b\r\n\r\n{"p": "778ABC18"}\r\n--b\r\nContent-Type: image/jpeg\r\n\r\n
         ('map.plate = "p"\nmap.photo.attached = true', FORM, "plate KZ/778ABC18; a photo", ""),
         (PORTAL, {"a": "clean"}, "", "nothing is at p"),
         (PORTAL, {"p": "778ABC18", "a": ["clean", "odd", "gamma"]}, "plate KZ/778ABC18; answer alarm", ""),
-        (PORTAL, {"p": "778ABC18", "a": ["clean", None]}, "", "empty"),
+        (PORTAL, {"p": "778ABC18", "a": ["clean", None]}, "plate KZ/778ABC18; answer no", "empty"),
         (PORTAL, {"a": "gamma"}, "answer alarm", "nothing is at p"),
         (MASS, {"w": "33,400", "motion": True}, "mass 33,400 kg; in motion", ""),
         (MASS, {"w": "33400 lb", "motion": False}, "", "expected a mass"),
