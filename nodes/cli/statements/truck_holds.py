@@ -22,7 +22,7 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: Mappin
     from comity._api.client.exchange import NotFound
 
     is_hold = kind == "escort.incident" and payload.get("code") == CUSTOMS_HOLD
-    if is_dry_run() or not (is_hold or kind == "escort.resume"):
+    if not (is_hold or kind == "escort.resume"):
         return False
     try:
         view = session.client._view("escort", mrn, 0)
@@ -36,6 +36,8 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: Mappin
             raise click.UsageError(
                 "only this side's hold can be lifted now, and that records no new facts: leave them out"
             )
+        if is_dry_run():
+            return not is_hold and _predict_lifting(session, kind, mrn, view)
         session.client._set_truck_hold(mrn, held=is_hold)
     except NotFound:  # an earlier release, or not this gateway's officer: the ledger decides
         return False
@@ -50,6 +52,17 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: Mappin
     state = view["record"]["state"]
     result = {"subject": mrn, "kind": kind, "statement": None, "index": None, "state": state, "held": is_hold}
     session.show(result | {"lanes": lanes}, [f"{text}; on the ledger it stays {state}"])
+    return True
+
+
+def _predict_lifting(session: Session, kind: str, mrn: str, view: Mapping[str, Any]) -> bool:
+    """Say that this side's hold would be lifted. Return False if the caller could not lift it."""
+    if "lanes" not in view["hold"]:  # a gateway shows them only to its own officers
+        return False
+    state = view["record"]["state"]
+    text = f"{mrn}: would no longer be held at this side's lanes; on the ledger it stays {state}"
+    result = {"dry_run": True, "subject": mrn, "kind": kind, "result": "accepted", "state": state, "held": False}
+    session.show(result, [text, "dry run: nothing was signed or lifted"])
     return True
 
 

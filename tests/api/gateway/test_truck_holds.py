@@ -111,10 +111,21 @@ def test_a_yard_gets_no_pass_for_a_held_truck(post, monkeypatch, step, gets_pass
     assert post.request("GET", f"movements/{mrn}/pass", GATE).is_success == gets_pass
 
 
-def command(post, event, mrn, **payload):
-    client = SimpleNamespace(_view=lambda *_: post.ask(f"view/escort/{mrn}"), _set_truck_hold=post.set_hold)
+def command(post, event, mrn, who="", **payload):
+    client = SimpleNamespace(_view=lambda *_: post.ask(f"view/escort/{mrn}", who), _set_truck_hold=post.set_hold)
     with click.Context(click.Command(event)):
         return settle_without_ledger(mock.Mock(client=client), f"escort.{event}", mrn, payload)
+
+
+@pytest.mark.parametrize("is_own_officer", [True, False])
+def test_a_dry_run_predicts_the_lifting_of_an_unsigned_hold_and_changes_nothing(post, monkeypatch, is_own_officer):
+    monkeypatch.setattr("comity._nodes.cli.statements.truck_holds.is_dry_run", lambda: True)
+    mrn = trip(post)
+    assert not command(post, "incident", mrn, **HOLD)
+    assert not post.is_held(mrn)
+    post.set_hold(mrn, True)
+    assert command(post, "resume", mrn, post.officer if is_own_officer else post.partner) == is_own_officer
+    assert post.is_held(mrn)
 
 
 @from_departure
