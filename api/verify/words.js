@@ -1316,7 +1316,7 @@ export const WORDS = {
   "paper.from": ["From", "Откуда", "Қайдан", "启运口岸"],
   "paper.to": ["To", "Куда", "Қайда", "目的口岸"],
   "paper.weighed": ["Weighed", "Взвешено", "Өлшенді", "称重"],
-  "paper.tare": ["vehicle without goods: {mass}", "пустая машина: {mass}", "бос көлік: {mass}", "空车：{mass}"],
+  "paper.tare": ["tare of the vehicle and any containers on it: {mass}", "тара машины с контейнерами на ней, если есть: {mass}", "көлік тарасы, үстінде контейнер болса, онымен бірге: {mass}", "车辆及所载集装箱（如有）皮重：{mass}"],
   "paper.bulk": ["none, in bulk", "нет, навалом", "жоқ, үйіп тиелген", "无，散装"],
   "paper.not_yet": ["not yet", "ещё нет", "әлі жоқ", "尚无"],
   "paper.custody": ["Custody and liability", "Контроль и ответственность", "Бақылау және жауапкершілік", "监管与责任"],

@@ -20,6 +20,8 @@ from comity._ledger.audit.attention import Category
 from comity._ledger.audit.report import AuditCheck, AuditReport
 from comity._ledger.audit.review import Review
 from comity._ledger.time_format import SHORT, time_text
+from comity._ledger.tlog.agreed_cosigners import parse_agreed
+from comity._ledger.tlog.key_periods import KeyPeriod
 from comity._ledger.tlog.proof_check import Verdict
 from comity._nodes.cli.archives import attention as _attention
 from comity._nodes.cli.archives.coverage import Coverage
@@ -233,10 +235,23 @@ def _signers(body: Element, say: Texts, report: AuditReport) -> None:
     add_table(body, (say("validator"), say("validator_time"), ""), rows)
     if report.log_keys:
         add_text(body, "p", say("log_keys"), kind="soft")
-        add_table(body, (), [[(str(each), "code")] for each in report.log_keys])
-    if report.further_cosigners is not None:
-        agreed = say("extra_cosigners", names=report.further_cosigners)
-        add_text(body, "p", agreed, kind="soft")
+        add_table(body, (), [[(_key_period(say, each), "code")] for each in report.log_keys])
+    if (agreed := report.further_cosigners) is not None:
+        names = ", ".join(each.name for each in parse_agreed(agreed.text).witnesses)
+        since = _in_force(say, names, agreed.from_height, agreed.proposal)
+        add_text(body, "p", say("extra_cosigners", names=since), kind="soft")
+
+
+def _in_force(say: Texts, what: str, height: int, proposal: str | None) -> str:
+    since = say("in_force", what=what, height=say.number(height))
+    return since if proposal is None else say("in_force_by", since=since, proposal=proposal)
+
+
+def _key_period(say: Texts, key: KeyPeriod) -> str:
+    since = _in_force(say, f"{key.authority} {key.value.hex()}", key.from_height, key.proposal)
+    if key.until_height is None or key.until_ms is None:
+        return since
+    return say("replaced", since=since, height=say.number(key.until_height), time=_time(key.until_ms // 1000))
 
 
 def _membership(body: Element, say: Texts, report: AuditReport) -> None:

@@ -59,6 +59,8 @@ def add_trade(body: Element, say: Texts, figures: PeriodFigures) -> None:
         [(say.heading(code), ""), (_country(say, figures, home), ""), (say.tonnes(mass_g), "number")]
         for (code, home), mass_g in largest
     ]
+    if rest_g := figures.trade_g.total() - sum(mass_g for _, mass_g in largest):
+        rows.append([(say("trade_rest"), ""), ("", ""), (say.tonnes(rest_g), "number")])
     if rows:
         section = add_section(body, "trade", say("trade"))
         add_table(section, (say("tariff_heading"), say("exporter"), say("net_mass")), rows)

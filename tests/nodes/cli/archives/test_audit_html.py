@@ -3,15 +3,21 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 from html.parser import HTMLParser
+from xml.etree.ElementTree import Element
 
 import pytest
 
 from comity._contracts.queries.audit_figures import AuditStatistics, DurationHistogram
 from comity._contracts.queries.dwell import INTERVALS
+from comity._contracts.queries.period_figures import PeriodFigures
 from comity._ledger.audit.report import AuditCheck, AuditReport, Fault
+from comity._ledger.tlog.key_periods import KeyPeriod
 from comity._nodes.cli.archives.audit_html import AuditPageHeader, audit_page
 from comity._nodes.cli.archives.report.charts import MAX_BARS
+from comity._nodes.cli.archives.report.markup import Texts
+from comity._nodes.cli.archives.report.traffic import add_trade
 
 HEADING = AuditPageHeader("archive", "kz.policy", "00" * 32, "comity 0.1.0 test")
 HOSTILE = "</td><script>alert(1)</script><img src=x onerror=alert(2)>\x00\x1b[2J\ud800&lt;"
@@ -153,3 +159,21 @@ def test_a_resumed_audit_states_what_it_did_not_read_again() -> None:
     assert "the first 1,000 entries" in text
     assert "Both sections cover only the entries that this audit read" in text
     assert "whether the earlier audit really ran as its saved file states" in text
+
+
+@pytest.mark.parametrize("language", ["ru", "kk", "zh"])
+def test_the_periods_of_log_keys_are_translated(language):
+    keys = KeyPeriod("kz-kgd", bytes(32), 0, 40, 1_795_305_600_000), KeyPeriod("kz-kgd", bytes(32), 40, proposal="kz/7")
+    text = Shape(audit_page(report(log_keys=keys), filled(), replace(HEADING, language=language))).text
+    assert "kz/7" in text
+    assert not re.search("from height|replaced|by kz/7", text)
+
+
+@pytest.mark.parametrize(("headings", "rows"), [(10, 10), (13, 11)])
+def test_the_main_goods_add_up_to_the_total(headings, rows):
+    figures = PeriodFigures(0, {})
+    figures.trade_g.update({(str(1001 + number), "kz-kgd"): 20_000_000 for number in range(headings)})
+    body = Element("body")
+    add_trade(body, Texts("en"), figures)
+    tonnes = [int(re.match(r"\d+", cell.text)[0]) for cell in body.iterfind(".//td[3]")]
+    assert (len(tonnes), sum(tonnes)) == (rows, 20 * headings)
