@@ -47,7 +47,8 @@ class Dashboard:
     final: int = 0
     resent: int = 0
     state: str = ""
+    rejected: int = 0
 
     @property
     def waiting(self) -> int:
-        return self.signed - self.final
+        return self.signed - self.final - self.rejected

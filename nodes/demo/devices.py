@@ -46,6 +46,10 @@ class DeliveryLog:
     def signed(self) -> int:
         return len(self.deliveries)
 
+    @property
+    def rejected(self) -> int:
+        return sum(delivery.turned_away is not None for delivery in self.deliveries.values())
+
 
 class DeliveryDeferred(ClientError):
     """A temporary failure: resend the same bytes later."""

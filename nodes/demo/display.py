@@ -89,7 +89,8 @@ class PlainDisplay:
         health = ", ".join(f"{line.name} {line.reachable}/{line.validators}" for line in board.authorities.values())
         self._print(
             f"               trucks done {done}/{len(board.trucks)}, statements signed {board.signed}, "
-            f"final {board.final}, waiting {board.waiting}, sent again {board.resent}; log {board.size}, "
+            f"final {board.final}, rejected {board.rejected}, waiting {board.waiting}, "
+            f"sent again {board.resent}; log {board.size}, "
             f"final {board.final_size}; validators {health}" + (f"; {board.state}" if board.state else "")
         )
 
@@ -167,7 +168,8 @@ class LiveDisplay:
         lag = f"{board.final_lag_ms} ms" if board.final_lag_ms < 10_000 else f"{board.final_lag_ms // 1000} s"
         table = Table(
             title=f"log {board.size}, final {board.final_size}, finality lag {lag}; "
-            f"signed {board.signed}, final {board.final}, waiting {board.waiting}, sent again {board.resent}",
+            f"signed {board.signed}, final {board.final}, rejected {board.rejected}, waiting {board.waiting}, "
+            f"sent again {board.resent}",
             title_justify="left",
             title_style="",
             box=None,

@@ -259,6 +259,7 @@ class ScriptPlayer:
             line.final = sum(delivery.final for delivery in deliveries)
             line.waiting = sum(not delivery.answered for delivery in deliveries)
         self._board.signed = self.records.signed
+        self._board.rejected = self.records.rejected
         self._board.final = self.records.final
         self._board.resent = self.records.resent
         self._refresh()

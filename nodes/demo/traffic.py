@@ -347,13 +347,12 @@ class Trip:
                     raise
         if await self._is_taken_as_routine("declarations", self.home, "released"):
             return
-        cleared = {"note": f"Exit confirmed by {self.mrn}"}
         try:
-            await self.customs(self.home, "declaration.clear", self.ucr, cleared)
+            await self.customs(self.home, "declaration.clear", self.ucr, {})
         except RejectedStatement as error:
             if error.outcome != "goods_still_to_come":
                 raise
-            less = {**cleared, "rest": "The weighbridge at the border showed less"}
+            less = {"rest": "The weighbridge at the border showed less"}
             await self.customs(self.home, "declaration.clear", self.ucr, less)
 
     async def _is_taken_as_routine(self, collection: str, side: Authority, state: str) -> bool:
@@ -605,12 +604,27 @@ class Trip:
 
     async def unload(self) -> None:
         unload = {"as_declared": True, "seals": (await self._weighing())["seals"]}
-        if self.traffic._has_routine and not (await self._record())["finding_details"]:
+        findings = (await self._record()).get("finding_details", ())
+        if any((each["kind"], each["verdict"]) == ("mass", "confirmed") for each in findings):
+            await self._unload_with_difference(unload | {"as_declared": False})
+            return
+        if self.traffic._has_routine and not findings:
             # The connector records an unloading only if the empty truck was weighed too.
             tare = {"tare_g": tare_g} if (tare_g := (await self._record()).get("tare_g")) else {}
             await self.terminal(self.enters, "weighbridge", "read", await self._weighing() | tare)
         if not await self._is_taken_as_routine("movements", self.partner, "arrived"):
             await self.customs(self.partner, "escort.unload", self.mrn, unload)
+
+    async def _unload_with_difference(self, unload: Mapping[str, Any]) -> None:
+        """Goods that are not as declared raise a finding, which an officer answers before the discharge."""
+        sign = partial(self.traffic.say, self.partner.officer, self.partner.name)
+        reason = {"reason_code": "quantity_differs"}
+        await sign("escort.unload", self.mrn, unload)
+        numbers = [each["number"] for each in (await self._record())["finding_details"] if each["open"]]
+        if numbers:  # a visitor may have answered first
+            await sign("escort.answer", self.mrn, {"findings": numbers, "verdict": "confirmed", **reason})
+        if (await self._record())["state"] != "discharged":
+            await sign("escort.discharge", self.mrn, reason)
 
     async def _weighing(self) -> dict[str, Any]:
         """Return a reading with the seals and the tare on record, because a visitor may have loaded or resealed."""

@@ -309,9 +309,10 @@ class _DeclarationStoryBuilder(_CustomStoryBuilder):
         event, numbers = kind.partition(".")[2], self._declaration.numbers
         number = {"number": numbers.get(self.home.name, "")}
         reason = {"reason": self._declaration.reason or ON_PAPER}
+        if event == "recognise":
+            return {**ordinary_recognition(self.scenario, self._version), "number": numbers.get(self.partner.name, "")}
         if event.endswith(("recognise", "_recognition")):
-            decided = recognition_of(self.scenario, self._version, reason["reason"])
-            return {**decided, "number": numbers.get(self.partner.name, "")} if event == "recognise" else decided
+            return recognition_of(self.scenario, self._version, reason["reason"])
         if event in IMPORT_SCHEMAS:
             return {"number": numbers.get(self.partner.name, ""), **(reason if event == "cancel_import" else {})}
         payloads: dict[str, dict[str, Any]] = {
@@ -344,6 +345,14 @@ def recognition_of(scenario: Scenario, version: int, reason: str) -> dict[str, A
     basis = scenario.legal_basis
     cited = {"agreement": basis.agreement, "article": basis.article, "effective": basis.effective.isoformat()}
     return {"version": version, "reason": reason, "legal_basis": cited}
+
+
+def ordinary_recognition(scenario: Scenario, version: int = 1) -> dict[str, Any]:
+    """Give the reason as a code where the contract has codes, so that each side reads it in its own language."""
+    recognition = recognition_of(scenario, version, "checked")
+    if {"declaration:1", "declaration:2"}.isdisjoint(scenario.contracts):
+        recognition["reason_code"] = recognition.pop("reason")
+    return recognition
 
 
 def custom_declaration_story(
@@ -432,8 +441,7 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
         crossing, event = self._crossing, kind.partition(".")[2]
         reason = {"reason": AT_POST}
         if kind.startswith("declaration."):
-            clear = {"note": f"Exit confirmed by {crossing.mrn}"}
-            return clear if event == "clear" else recognition_of(self.scenario, 1, reason["reason"])
+            return {} if event == "clear" else recognition_of(self.scenario, 1, reason["reason"])
         if kind.startswith(("phytosanitary.", "document.")):
             return reason if event in ("refuse", "suspend", "withdraw") else {}
         weighed = {} if "not_weighed" in given or not crossing.declarations else {"mass_g": self._mass_g}

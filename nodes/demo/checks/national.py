@@ -240,13 +240,13 @@ class NationalDeclarations:
         filled = self._run.places.work / consignment.folder.name / "import.xml"
         filled.write_bytes(_filled(self._run.places.root / consignment.report["draft"], files.importer_supplies))
         receipts = [shutil.copy(each, consignment.folder) for each in files.receipts]
-        # With receipts, the import's number must come from them.
-        given = receipts or ["--number", number]
         policy = ("--policy", self._run.places.policy(partner.name))
-        results = (await self._comity(partner.system, "inbound", "record", filled, *given, *policy, *gateway))[
-            "results"
-        ]
-        if not receipts:
+        record = partial(self._comity, partner.system, "inbound", "record", *policy, *gateway)
+        # The declaration comes before its receipts. After them, its figures would be recorded as an amendment.
+        results = (await record(filled, "--number", number))["results"]
+        if receipts:
+            results += (await record(*receipts))["results"]
+        else:
             results += (await self._comity(partner.officer, "inbound", "release", number, *gateway))["results"]
         for statement_id in filter(None, (each["statement"] for each in results)):
             await self._count(partner.name, statement_id)

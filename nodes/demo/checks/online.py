@@ -257,7 +257,8 @@ async def _cross(run: DemoRun, running: RunningNetwork, stage: ScriptPlayer) -> 
             require(waiting == 0, f"{waiting} statements are still waiting")
             step.detail = (
                 f"{format_count(len(run.script.crossings), 'crossing')}; {run.records.signed} statements signed, "
-                f"{run.records.final} final, {run.records.resent} times sent again"
+                f"{run.records.final} final, {run.records.rejected} rejected as the scenario expects, "
+                f"{run.records.resent} times sent again"
             )
             step.summary = f"Crossings: {len(run.script.crossings)} completed, {run.records.final} statements final"
     finally:

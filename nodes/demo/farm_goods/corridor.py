@@ -12,7 +12,7 @@ from comity._contracts.escort.lane_steps import LANE_STEPS
 from comity._contracts.kernel.identifiers import iso6346_check_digit
 from comity._contracts.official_documents.ids import document_id
 from comity._ledger.algorithms import EDDSA, PrivateKey
-from comity._nodes.demo.authoring.custom_stories import recognition_of
+from comity._nodes.demo.authoring.custom_stories import ordinary_recognition
 from comity._nodes.demo.context import DemoRun
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.participants import Participants
@@ -115,7 +115,7 @@ class Corridor(Participants):
         return [each["kind"] for each in coverage["kinds"] if each["problems"]]
 
     async def recognise(self, ucr: str) -> None:
-        recognition = recognition_of(self.run.scenario, 1, f"Released by {KZ}")
+        recognition = ordinary_recognition(self.run.scenario)
         number = f"9405{self._today.year}1{self._next_serial():09}"
         await self.say(CN_OFFICER, "declaration.recognise", ucr, {**recognition, "number": number})
 

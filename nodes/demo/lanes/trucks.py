@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from comity._contracts.kernel.identifiers import iso6346_check_digit
 from comity._ledger.algorithms import EDDSA, PrivateKey
-from comity._nodes.demo.authoring.custom_stories import recognition_of
+from comity._nodes.demo.authoring.custom_stories import ordinary_recognition
 from comity._nodes.demo.authoring.scenario import Scenario
 from comity._nodes.demo.participants import Participants, eventually
 from comity._nodes.setup.provisioning.rehearsal_network import document_statements
@@ -92,7 +92,7 @@ async def declare(cast: Participants, scenario: Scenario, number: int) -> tuple[
     await cast.say(KZ_SYSTEM, "declaration.register", ucr)
     await cast.say(KZ_SYSTEM, "declaration.accept", ucr, {"number": f"51804/{today:%d%m%y}/{number:07}"})
     await cast.say(KZ_SYSTEM, "declaration.release", ucr, {"version": 1})
-    recognition = {**recognition_of(scenario, 1, f"Released by {KZ}"), "number": f"9405{today.year}1{number:09}"}
+    recognition = {**ordinary_recognition(scenario), "number": f"9405{today.year}1{number:09}"}
     await cast.say(CN_SYSTEM, "declaration.recognise", ucr, recognition)
     terms = {"vehicle": plate, "trailer": trailer, "declarations": [ucr], "containers": [container]}
     return terms, {"plate": plate, "trailer": trailer, "containers": [container], "seals": [f"HS{number:08}"]}

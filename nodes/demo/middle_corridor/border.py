@@ -56,7 +56,7 @@ class Border(Participants):
         await self.say(self.officer, "declaration.register", ucr)
         await self.say(self.officer, "declaration.accept", ucr, {"number": self._number(self.home.country, serial)})
         await self.say(self.officer, "declaration.release", ucr, {"version": 1})
-        recognition = {"version": 1, "reason": f"Released by {self.home.name}", "legal_basis": _LEGAL_BASIS}
+        recognition = {"version": 1, "reason_code": "checked", "legal_basis": _LEGAL_BASIS}
         number = self._number(self.partner.country, serial)
         await self.say(self.far_officer, "declaration.recognise", ucr, {**recognition, "number": number})
 

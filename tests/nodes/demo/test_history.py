@@ -305,3 +305,12 @@ async def test_the_demos_customs_release_a_visitors_goods_and_drive_the_requeste
     assert (await traffic.record(KZ, "declarations", "VISITOR-1"))["status"] == "cleared"
     unloading = (await traffic.record(KZ, "movements", traffic._adopted[truck.id].mrn))["readings"][-1]
     assert unloading["remark"].startswith("Routine step.")
+
+
+async def test_only_a_short_truck_is_unloaded_as_not_as_declared(border):
+    kinds = set()
+    async for record in border.clients[KZ].movements(state="discharged"):
+        found = {each["kind"] for each in record["finding_details"]}
+        is_reported = any(each["seen"] == "not as declared" for each in record["finding_details"])
+        kinds.add(("mass" in found, is_reported))
+    assert kinds == {(True, True), (False, False)}

@@ -1,9 +1,11 @@
 """The demo's national files, and the checks that it makes on them."""
 
 import json
+import re
 import subprocess
 from dataclasses import replace
 
+import pypdfium2
 import pytest
 
 from comity._api.documents.formats.importing import ImportOptions, import_file
@@ -77,7 +79,14 @@ def test_the_short_demo_fits_a_screen_and_keeps_drafts_and_certificates(tmp_path
     assert done.returncode == 0, done.stdout + done.stderr
     assert len(done.stdout.splitlines()) <= 24
     certificate, page = (tmp_path / line.split()[-1] for line in done.stdout.splitlines()[-2:])
-    assert certificate.read_bytes().startswith(b"%PDF-")
+    printed = "".join(each.get_textpage().get_text_range() for each in pypdfium2.PdfDocument(certificate))
+    assert "Import released" in printed
+    assert [text for text in ("figures changed", "Released by", "Exit confirmed by") if text in printed] == []
+    counts = re.search(
+        r"(\d+) statements signed, (\d+) final, (\d+) rejected", (tmp_path / "out/report.json").read_text()
+    )
+    signed, final, rejected = map(int, counts.groups())
+    assert signed == final + rejected
     assert "Report on border crossings" in page.read_text(encoding="utf-8")
     national = json.loads((tmp_path / "out/report.json").read_bytes())["national"]
     assert [(each["format"], each["draft_format"]) for each in national] == [
