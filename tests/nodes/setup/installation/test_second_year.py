@@ -16,6 +16,7 @@ from tests.nodes.setup.installation.post_support import found_post, restore_list
 from tests.waiting import wait_until
 
 GATEWAY = "ru-fts-gateway-1"
+BLOCKS_TO_ROLL_OUT = 30
 
 
 def blocks(page, heading, language="toml"):
@@ -28,6 +29,7 @@ class Post:
         self.russia = russia
         self.china = china
         self.road = road
+        self.new_ca_height = None
         self.desk = self._operator(russia)
         self.other_desk = self._operator(china)
 
@@ -43,6 +45,9 @@ class Post:
             self.other_desk.run(commands)
         else:
             self.desk.run(commands)
+
+    def height(self):
+        return self.russia.get("/v1/status")["height"]
 
     def plan(self):
         return self.desk.attempt("comity install plan --check ru-fts.toml")
@@ -130,20 +135,26 @@ def roll_out_the_ca_file(post):
 
 def introduce_a_new_ca(post):
     post.follow("comity certificate ca new-ca --authority ru-fts --country RU")
+    post.new_ca_height = post.height() + BLOCKS_TO_ROLL_OUT
+    change = f"--ca ru-fts=new-ca/ca.pem --height {post.new_ca_height} --overlap 2592000"
+    post.follow(f"comity governance propose ru-fts/ca --title 'a new CA' {change}")
+    post.other_desk.run("comity governance approve ru-fts/ca")
     post.follow(f"cat new-ca/ca.pem >> {post.russia.site.keys}/ca.pem")
     assert "send it to the other side" in post.plan().output
     roll_out_the_ca_file(post)
-    post.follow("comity governance propose ru-fts/ca --title 'a new CA' --ca ru-fts=new-ca/ca.pem --overlap 2592000")
-    post.other_desk.run("comity governance approve ru-fts/ca")
+    assert post.height() < post.new_ca_height
 
 
 def renew_certificates_from_the_new_ca(post):
     site = post.russia.site
+    while post.height() <= post.new_ca_height:  # only traffic brings the ledger to the overlap
+        post.road.cross()
     post.follow(f"mv new-ca/ca.key {site.keys}")
     for node in (*site.of_kind("validators"), *site.of_kind("gateways")):
         host = node.address.host
         post.russia.comity(f"certificate node renewed --name {node.name} --ca {site.keys} --address {host}")
         post.follow(f"mv renewed/* {site.folder / node.folder}")
+    post.follow(*blocks("change", "Update a trust file", "sh"))
     post.roll_out()
 
 
