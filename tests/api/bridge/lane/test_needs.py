@@ -1,9 +1,14 @@
 """`comity bridge check` names what a lane lacks to run unattended."""
 
+import re
+import tomllib
+
 import pytest
+import tomlkit
 
 from comity._api.bridge.lane.devices.needs import Need
 from tests.commands import run_command
+from tests.docs.tutorial_support import DOCS
 
 UNATTENDED = """
 lane = "1"
@@ -21,8 +26,7 @@ readings = [
 def check_without(tmp_path, monkeypatch):
     monkeypatch.setattr("comity._nodes.cli.bridges.check.check_devices", lambda *_, **__: [])
 
-    def check(*texts):
-        content = UNATTENDED
+    def check(*texts, content=UNATTENDED):
         for text in texts:
             content = content.replace(text, "")
         (tmp_path / "lane.toml").write_text(content)
@@ -55,3 +59,13 @@ def test_a_lane_that_lacks_something_is_warned_and_passes(check_without, texts, 
 def test_a_setting_without_its_device_is_refused(check_without, text, setting):
     result = check_without(text)
     assert (result.exit_code, setting in result.stderr) == (2, True)
+
+
+@pytest.mark.parametrize("name", ["examples/ru-fts.toml", "examples/cn-gacc.toml", "guides/change.md"])
+def test_the_lanes_of_the_example_installations_lack_nothing(check_without, name):
+    tables = re.findall(r"(?ms)^\[lanes\.\S+\n(.*?)\n(?:\n|```)", (DOCS / name).read_text())
+    assert tables
+    for table in map(tomllib.loads, tables):
+        settings = {key: value for key, value in table.items() if key not in ("machine", "port", "post")}
+        result = check_without(content=tomlkit.dumps({"lane": "1", **settings}))
+        assert (result.exit_code, [need for need in Need if f"warning: {need.value}" in result.stderr]) == (0, [])

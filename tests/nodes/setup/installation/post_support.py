@@ -166,19 +166,29 @@ class Road:
     def _pass(self, lane, plate):
         attempts = itertools.count(1)
 
+        def sense(presence):
+            HTTP.post(f"http://{lane['listen']}/curtain", json={"device": "curtain", "presence": presence})
+
+        def leave():
+            self.occupied = None
+            with suppress(httpx.HTTPError):  # a lane that restarts forgets what its curtain has said
+                sense("none")
+
         def is_open():
             if next(attempts) % 8 == 0:  # a lane that restarted under the truck must see its scale empty first
-                self.occupied = None
+                leave()
                 time.sleep(5)
                 self.occupied = lane["weighbridge"]["lines"]
-            HTTP.post(f"http://{lane['listen']}/plates", json={"plate": plate})
+            sense("whole")
+            for camera in ("plates", "second"):
+                HTTP.post(f"http://{lane['listen']}/{camera}", json={"plate": plate})
             HTTP.post(f"http://{lane['listen']}/photo", content=(EXAMPLES / "seal.jpg").read_bytes() + plate.encode())
             time.sleep(2)
             return lane["barrier"]["url"] in self.opened
 
         self.occupied = lane["weighbridge"]["lines"]
         wait_until(is_open, f"{plate} to pass {lane['signs']}", retry_on=httpx.HTTPError)
-        self.occupied = None
+        leave()
 
 
 def two_sides(folder, bundle):

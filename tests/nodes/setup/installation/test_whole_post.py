@@ -74,6 +74,9 @@ def install_earlier_release(sides, earlier):
 
 def adopt_and_upgrade(folder, bundle, earlier):
     sides = two_sides(folder, bundle)
+    for side in sides:
+        for _ in side.site.of_kind("lanes"):
+            side.edit("zero_between_trucks = true\n", "")  # the earlier release would refuse it
     install_earlier_release(sides, earlier)
     keys = {path: path.read_bytes() for path in folder.glob("*/var/lib/**/*.key")}
     for side in sides:
