@@ -66,9 +66,10 @@ picture: setup
 	$(BIN)/python -m tests.browser.report_picture
 
 # make demo DEMO="--trucks 12 --out out". Without --out, the files replace those of the last run in build/demo.
+# The call with --help stops at an unknown option before they are removed.
 demo_folder = $(if $(filter --out --out=% --help -h,$(DEMO)),,build/demo)
 demo: $(call installed_for,$(DEMO))
-	@$(BIN)/comity demo $(DEMO) --help >/dev/null # an unknown option must not cost the last files
+	@$(if $(demo_folder),$(BIN)/comity demo $(DEMO) --help >/dev/null)
 	$(if $(demo_folder),rm -rf $(demo_folder))
 	$(BIN)/comity demo $(DEMO) $(demo_folder:%=--out %)
 

@@ -244,7 +244,7 @@ def test_make_demo_replaces_only_its_own_folder(options, is_default):
     plan = subprocess.check_output(["make", "--dry-run", "demo", f"DEMO={options}"], cwd=ROOT, text=True)
     assert plan.count("--out") == 1
     assert plan.count("rm ") == plan.count("rm -rf build/demo\n") == plan.count("--out build/demo") == is_default
-    assert f"demo {options} --help" in plan.partition("rm ")[0]
+    assert (f"demo {options} --help" in plan.partition("rm ")[0]) == is_default
 
 
 @pytest.mark.parametrize(
