@@ -50,7 +50,7 @@ def step(what, state="started", event="event", at=NOW, **more):
 
 def finding(kind="mass", verdict="confirmed", **more):
     found = Finding(1, kind, "", 30 * T, 20 * T, None, HOME, GATE, STATEMENT, NOW, NOW)
-    return found._replace(verdict=verdict, answered_by=KZ, answered_ms=NOW, **more)
+    return found._replace(verdict=verdict, answered_by=KZ, answered_ms=NOW)._replace(**more)
 
 
 def reading(event="offer", by=GATE, **more):
