@@ -104,7 +104,8 @@ class Corridor(Participants):
             "containers": [],
             "documents": [{"kind": kind, "number": number, "certificate": kind}],
         }
-        await self.say(trader, "declaration.lodge", ucr, {"home": KZ, "partner": CN, "content": content})
+        lodging = {"home": KZ, "partner": CN, "content": content, "in_the_open": True}
+        await self.say(trader, "declaration.lodge", ucr, lodging)
         await self.say(KZ_OFFICER, "declaration.register", ucr)
         national = f"51804/{self._today:%d%m%y}/{self._next_serial():07}"
         await self.say(KZ_OFFICER, "declaration.accept", ucr, {"number": national})

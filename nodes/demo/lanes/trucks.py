@@ -86,9 +86,8 @@ async def declare(cast: Participants, scenario: Scenario, number: int) -> tuple[
         "containers": [container],
         "documents": [],
     }
-    await cast.say(
-        TRADER, "declaration.lodge", ucr, {"home": KZ, "partner": CN, "carrier": CARRIER, "content": content}
-    )
+    lodging = {"home": KZ, "partner": CN, "carrier": CARRIER, "content": content, "in_the_open": True}
+    await cast.say(TRADER, "declaration.lodge", ucr, lodging)
     await cast.say(KZ_SYSTEM, "declaration.register", ucr)
     await cast.say(KZ_SYSTEM, "declaration.accept", ucr, {"number": f"51804/{today:%d%m%y}/{number:07}"})
     await cast.say(KZ_SYSTEM, "declaration.release", ucr, {"version": 1})
