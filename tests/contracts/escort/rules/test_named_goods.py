@@ -1,0 +1,170 @@
+"""How a lot divides between tariff codes, in removals and in the account of a ruling."""
+
+from collections import Counter
+
+import pytest
+
+from comity._contracts.escort.rules import documents, items, ruled_account
+from comity._contracts.escort.timeline import Part
+from tests.contracts import corridor as c
+from tests.contracts.escort.rules.drafts_support import (
+    SECOND_UCR,
+    customs_post,
+    draft_of,
+    lot,
+    removal,
+    two_lots,
+    with_plan,
+)
+from tests.contracts.escort.summary.records_support import UCR, movement
+from tests.contracts.escort.v4.post_support import MACHINES, T
+
+TOBACCO = "2402"
+FIRST, SECOND = f"{MACHINES}01", f"{MACHINES}02"  # both are declared goods
+MIXED = (Part(UCR, FIRST, 20 * T), Part(UCR, SECOND, 10 * T))
+
+
+def timeline(**changes):
+    return movement("handed_over", **changes).timeline
+
+
+def entry(tonnes, hs="", status="crossed", ucr=UCR):
+    return {"ucr": ucr, "status": status, "mass_g": tonnes * T, **({"hs": hs} if hs else {})}
+
+
+def ruled(record, *account, **terms):
+    draft = draft_of(record, "rule")
+    ruled_account.rule_account(draft, "handed_over", {"account": account} if account else terms)
+    return draft
+
+
+def test_removals_name_the_goods_of_their_own_lot():
+    foreign = removal(4, ucr=SECOND_UCR, hs=SECOND)
+    assert not items.by_item(timeline(removed=(foreign,)), UCR, 30 * T)
+    removed = (foreign, removal(5, hs=FIRST), removal(1, undeclared=TOBACCO))
+    assert items.by_item(timeline(removed=removed), UCR, 30 * T) == {FIRST: 5 * T, "-": T, "": 24 * T}
+    assert not items.named_codes(timeline(items=MIXED), SECOND_UCR)
+
+
+def test_no_more_of_a_lot_escapes_its_documents_than_was_ruled_undeclared():
+    removed = (removal(1, "returned", abroad=0, undeclared=TOBACCO), removal(1, ucr=SECOND_UCR, undeclared=TOBACCO))
+    supplement = timeline(
+        undeclared=(Part(UCR, TOBACCO, 2 * T), Part(SECOND_UCR, TOBACCO, T)), removed=removed
+    ).supplement
+    assert items.within_ruled_undeclared(supplement, UCR, Counter({"-": 5 * T, FIRST: 0}), ()) == {
+        "-": 2 * T,
+        "": 3 * T,
+    }
+    assert items.within_ruled_undeclared(supplement, UCR, Counter({"-": T}), ()) == {"-": T}
+
+
+@pytest.mark.parametrize(
+    ("gone", "tonnes"),
+    [
+        (removal(5, "lost", abroad=0), 35),
+        (removal(5, "destroyed", abroad=0), 30),
+        (removal(5, "lost"), 30),
+        (removal(5, hs=MACHINES), 25),
+    ],
+)
+def test_lost_goods_may_still_be_named_in_a_removal(gone, tonnes):
+    assert items.removable_g(timeline(removed=(gone,)), customs_post().declaration(UCR), MACHINES) == tonnes * T
+
+
+@pytest.mark.parametrize("earlier", [removal(3, ucr=SECOND_UCR, hs=FIRST), removal(3, "destroyed", abroad=0, hs=FIRST)])
+def test_a_removal_lowers_only_the_goods_that_it_names(earlier):
+    draft = draft_of(movement("handed_over", items=MIXED, removed=(earlier,)))
+    items.take_from_items(draft, removal(5, hs=FIRST))
+    assert [each.mass_g for each in draft.timeline.supplement.items] == [15 * T, 10 * T]
+
+
+def test_a_removal_does_not_grow_a_full_list_of_items():
+    full = tuple(Part(SECOND_UCR, str(1000 + number), T) for number in range(items.MAX_SHARES))
+    draft = draft_of(two_lots("handed_over", items=full))
+    items.take_from_items(draft, removal(5, hs=MACHINES))
+    assert draft.timeline.supplement.items == full
+
+
+def test_goods_that_were_destroyed_at_home_use_the_documents_of_their_own_lot_and_lost_ones_none():
+    removed = (removal(5, "destroyed", abroad=0), removal(1, "lost", abroad=0))
+    assert documents.carried_g(draft_of(two_lots("started", removed=removed, keeps_documents=1))) == {
+        UCR: 25 * T,
+        SECOND_UCR: 10 * T,
+    }
+
+
+@pytest.mark.parametrize(
+    ("changes", "account"),
+    [
+        ({"items": MIXED}, [entry(20), entry(10, status="seized")]),
+        ({"items": MIXED, "removed": (removal(5, hs=FIRST),)}, [entry(30)]),
+        ({}, [entry(20, FIRST), entry(10)]),
+    ],
+)
+def test_a_ruling_names_the_goods_where_a_guess_could_be_wrong(changes, account):
+    with pytest.raises(ruled_account.ImpossibleAccount):
+        ruled(movement("handed_over", **changes), *account)
+
+
+@pytest.mark.parametrize("gone", [removal(5), removal(5, "seized", SECOND_UCR, hs=FIRST)])
+def test_a_lot_that_is_ruled_as_a_whole_keeps_its_items(gone):
+    draft = ruled(two_lots("handed_over", items=MIXED, removed=(gone,)), entry(20), entry(10, FIRST, ucr=SECOND_UCR))
+    assert draft.timeline.supplement.items == (*MIXED, Part(SECOND_UCR, FIRST, 10 * T))
+
+
+def test_undeclared_goods_that_a_ruling_repeats_stay_among_the_items():
+    named = (MIXED[0], Part(UCR, TOBACCO, 10 * T))
+    assert (
+        ruled(
+            movement("handed_over", items=named, undeclared=named[1:]), entry(20), entry(10, TOBACCO)
+        ).timeline.supplement.items
+        == named
+    )
+
+
+@pytest.mark.parametrize(
+    ("place", "account", "stays"),
+    [
+        ("aboard", [entry(30)], True),
+        ("delivered", [entry(30)], False),
+        ("aboard", [entry(30, SECOND)], False),
+        ("aboard", [entry(2), entry(28, TOBACCO)], False),
+    ],
+)
+def test_a_delivery_on_the_way_stays_on_record_if_the_ruled_goods_have_room_for_it(place, account, stays):
+    record = movement("handed_over", lots=(lot(place=place),), removed=(removal(5, hs=FIRST),))
+    assert bool(ruled(record, *account).timeline.supplement.removed) is stays
+
+
+def test_the_ruled_mass_includes_what_was_seized_abroad():
+    account = [entry(20), entry(10, status="seized")]
+    assert ruled_account.ruled_goods_g(ruled(movement("handed_over"), *account), {"account": account}) == 30 * T
+
+
+def test_a_ruling_adds_no_declaration_to_a_full_movement():
+    others = [(c.make_ucr(100 + number), 1) for number in range(ruled_account.MAX_DECLARATIONS - 1)]
+    with pytest.raises(ruled_account.ImpossibleAccount):
+        ruled(
+            with_plan(movement("handed_over"), declarations=((UCR, 1), *others)), entry(20), entry(10, ucr=SECOND_UCR)
+        )
+
+
+def test_a_ruled_mass_replaces_a_loss_abroad():
+    assert ruled(movement("handed_over", removed=(removal(5, "lost"),)), goods_g=30 * T).on_vehicle_g() == 30 * T
+
+
+def test_a_ruled_mass_may_exceed_an_estimate():
+    record = two_lots("handed_over", lots=(lot(20), lot(10, SECOND_UCR, place="delivered")), measures=())
+    assert ruled(record, goods_g=25 * T).on_vehicle_g() == 25 * T
+
+
+def test_no_less_has_crossed_than_was_delivered():
+    with pytest.raises(ruled_account.ImpossibleAccount):
+        ruled(movement("handed_over", removed=(removal(5),)), shares=[{"ucr": UCR, "mass_g": 4 * T}])
+
+
+def test_a_ruled_removal_at_home_is_not_given_back_as_a_negative_loss():
+    removed = [{"ucr": UCR, "mass_g": 5 * T, "fate": "destroyed", "abroad": False}]
+    draft = ruled(movement("handed_over"), goods_g=25 * T, removed=removed)
+    assert draft.timeline.supplement.removed == (removal(5, "destroyed", abroad=0),)
+    assert not draft.timeline.findings
