@@ -6,13 +6,19 @@ import pytest
 
 from comity._contracts.declaration.additions import MAX_IMPORTS
 from comity._contracts.declaration.consignment_record import Consignment
-from comity._contracts.declaration.record import declaration_key
+from comity._contracts.declaration.record import content_of, declaration_key
+from comity._contracts.declaration.sealed_field_rules import sealed_fields_stay_sealed
 from comity._contracts.declaration.v3.contract import MAX_RECORD_ATTACHMENTS
 from comity._contracts.declaration.v3.crossings import MAX_UNRECOGNISED_PERIODS
+from comity._contracts.declaration.v3.representation import declarant_signs_or_is_represented
+from comity._contracts.kernel.outcome import Outcome
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import AGRO, CN, KZ, KZ_SYSTEM, MACHINES, T
-from tests.contracts.escort.v5.border_support import Border
+from tests.contracts.escort.rules.drafts_support import context_of, customs_post
+from tests.contracts.escort.summary.records_support import UCR
+from tests.contracts.escort.v4.post_support import AGRO, CN, CN_SYSTEM, KZ, KZ_SYSTEM, MACHINES, T
+from tests.contracts.escort.v5.border_support import CITES, Border
 from tests.contracts.lots.lot_support import Lot, number
+from tests.contracts.today import NEWEST_ESCORT
 
 
 @pytest.fixture
@@ -154,3 +160,30 @@ def test_a_refusal_that_is_assigned_again_outranks_the_release_under_its_number(
     assert lot.verdicts() == ["not_yet"]
     lot.assign(1, 0, cancellation=record_of(lot).all_imports[0].since_statement)
     assert lot.verdicts() == ["no"]
+
+
+def about_sealed_declaration(who, **payload):
+    sealed = content_of({**c.content(), "commitments": [{"name": "goods/0/value", "sha256": bytes(32)}]})
+    ctx = context_of(None, who=who, **payload)
+    ctx.record = customs_post().declaration(UCR).amended(content=sealed)
+    return ctx
+
+
+def test_a_control_result_without_a_content_opens_no_sealed_field():
+    assert sealed_fields_stay_sealed(about_sealed_declaration(KZ)) is None
+
+
+def test_only_the_home_authoritys_system_represents_a_declarant():
+    guard = declarant_signs_or_is_represented
+    assert guard(about_sealed_declaration(KZ_SYSTEM, declarant=AGRO)) is None
+    assert guard(about_sealed_declaration(CN_SYSTEM, declarant=AGRO)) is Outcome.DECLARANT_NOT_REPRESENTED
+
+
+def test_a_correction_that_the_documents_do_not_cover_keeps_the_time_of_the_release():
+    post = Border(NEWEST_ESCORT, phytosanitary="10")
+    post.certificate(30)
+    ucr = post.wheat(30)
+    post.trip(ucr, "handed_over")
+    released_ms = post.declaration(ucr).since_ms
+    post.do("declaration.correct", KZ, ucr, {"content": post.content(30, hs="100390", **CITES), "reason": "barley"})
+    assert post.declaration(ucr).since_ms == released_ms

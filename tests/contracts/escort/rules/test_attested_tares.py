@@ -105,6 +105,7 @@ def test_a_yards_weighing_does_not_overrule_that_of_customs(who, verdict):
         (finding("tare", "misread", subject=ATTESTED_TARE, seen=16 * T), True),
         (finding("tare", subject=ATTESTED_TARE, seen=16 * T), False),
         (finding("excess", subject=UCR, seen=16 * T), True),
+        (finding("tare", seen=16 * T), True),
     ],
 )
 def test_a_tare_is_found_again_unless_that_very_tare_is_open_or_accepted(earlier, is_found_again):
