@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from comity._api.bridge.lane.core.events import OfficersOrder, SideHolds
+from comity._api.bridge.lane.core.events import OfficersOrder, PlatesInUse, SideHolds
 from comity._api.bridge.lane.core.readings import weighing
 from comity._api.bridge.lane.core.state import Hold
 from comity._api.bridge.lane.devices.parsing import ReaderConfig, read_all
@@ -226,3 +226,47 @@ async def test_naming_an_alarms_truck_renews_only_a_finding_that_was_dismissed(l
     assert [finding["open"] for finding in lane.ledger.view(mrn)["finding_details"]] == is_open
     lane.hear("portal", answer="yes", plate=PLATE)
     assert await drives_in(lane, mrn, 15) != any(is_open)
+
+
+@pytest.mark.parametrize("named", [{}, {"plate": PLATE}])
+@pytest.mark.parametrize("curtain", ["none", "partial"])
+async def test_an_alarm_that_fits_no_movement_stops_the_next_truck_and_no_other(lane, curtain, named):
+    first, second = (empty(lane.ledger, plate) for plate in (PLATE, BEHIND))
+    lane.hear("portal", answer="yes", plate=PLATE)
+    lane.hear("curtain", presence=curtain)
+    lane.hear("portal", answer="alarm", plate="KZ/713A8C10")
+    lane.lane.weighed(0)
+    lane.enter(grams(15), plate=[PLATE])
+    lane.hear("curtain", presence="whole")
+    lane.hear("portal", answer="yes", **named)
+    assert (await opens(lane), lane.ledger.open(first)) == (False, ["reported"])
+    await drives_in(lane, second, 15)
+    assert lane.ledger.open(second) == []
+
+
+@pytest.mark.parametrize("answer", ["no", "alarm"])
+async def test_a_truck_that_backs_out_unread_does_not_shake_off_a_misread_answer(lane, answer):
+    mrn = empty(lane.ledger, PLATE)
+    lane.hear("portal", answer="yes", plate=PLATE)
+    lane.enter(grams(15))
+    lane.hear("portal", answer=answer, plate="KZ/713A8C10")
+    assert not await drives_in(lane, mrn, 15)
+
+
+async def test_a_misread_alarm_takes_back_the_go(lane):
+    mrn = empty(lane.ledger, PLATE)
+    lane.lane.apply(PlatesInUse(frozenset([PLATE]), {}))
+    lane.hear("portal", answer="yes", plate=PLATE)
+    assert await drives_in(lane, mrn, 15)
+    lane.hear("portal", answer="alarm", plate="KZ/713A8C10")
+    assert lane.lane.director.sign().action == "wait"
+
+
+async def test_the_same_misread_alarm_for_the_next_truck_stops_that_one_too(lane):
+    for plate in (PLATE, BEHIND):
+        mrn = empty(lane.ledger, plate)
+        lane.leave()
+        await after(lane, 11)
+        lane.hear("portal", answer="alarm", plate="KZ/713A8C10")
+        await drives_in(lane, mrn, 15)
+        assert lane.ledger.open(mrn) == ["reported"]

@@ -81,7 +81,8 @@ def _lane_alerts(session: Session, post: str) -> list[str]:
     lines = []
     for gate in gates:
         code = f"gate.why.{gate['why']}"
-        parts = (Message(code) if code in catalogue() else gate["why"], gate["detail"], gate["movement"])
+        readings = f"({'; '.join(gate['there'])})" if gate["there"] else ""
+        parts = (Message(code) if code in catalogue() else gate["why"], gate["detail"], gate["movement"], readings)
         lines.append(printable_line(f"lane {gate['lane']}: {' '.join(filter(None, parts))}"))
     return lines
 

@@ -9,7 +9,7 @@ from comity._nodes.cli.questions.lists import _lane_alerts
 def test_each_alert_is_one_line_and_a_trader_gets_none():
     session = mock.Mock()
     gates = [
-        {"lane": "Exit 1", "why": why, "detail": "a\nb", "movement": ""}
+        {"lane": "Exit 1", "why": why, "detail": "a\nb", "movement": "", "there": ["vehicle KZ/778ABC18"]}
         for why in ("lane_silent", "of_a_later_release")
     ]
     session.client._gates.side_effect = [
@@ -18,5 +18,6 @@ def test_each_alert_is_one_line_and_a_trader_gets_none():
     ]
     known, unknown = "\n".join(_lane_alerts(session, "")).splitlines()
     assert "lane_silent" not in known
+    assert "KZ/778ABC18" in known
     assert unknown.startswith("lane Exit 1: of_a_later_release a")
     assert _lane_alerts(session, "") == []

@@ -213,7 +213,7 @@ class LaneCore:
         self.ignored[device] += 1
         if self.lane.has_lasted(self._ignored_ms.get(device, 0), _IGNORED_LOG_INTERVAL_S):
             self._ignored_ms[device] = self.lane.now_ms
-            self.lane.log(f"{device}: ignoring a message that {why}")
+            self.lane.log(f"{device}: a message {why}, so only an alarm, a broken seal or a no with a plate counts")
 
     def _track(self, event: DeviceReading | Signal) -> None:
         if self._is_commanding:

@@ -2,8 +2,8 @@
 
 ### Stored events
 
-A message that is `stored`, or is about a vehicle that drives away, opens nothing. Only its broken seals and alarms are
-kept. The same holds for a message that comes over 15 seconds late.
+A message that is `stored`, or is about a vehicle that drives away, opens nothing. Only its broken seals, its alarm, or
+its `no` with a plate are kept. The same holds for a message that comes over 15 seconds late.
 
 A device's clock may be wrong by any amount: the lane learns the difference from its messages and heartbeats, and
 remembers it across restarts. So it believes the very first message of a new device. After a clock is set back, it

@@ -177,7 +177,8 @@ class Director:
         visit.stop.blocking_ms = min(visit.stop.blocking_ms or since_ms, self._lane.now_ms)
 
     def _call_officer(self, visit: Visit, halt: Halt) -> None:
-        if self._call is None or self._call[1].why != halt.why:
+        may_be_leaving = bool(visit.gap_ms and visit.movement)
+        if self._call is None or (self._call[1].why != halt.why and not may_be_leaving):
             parts = [HALT_REASONS[halt.why], *filter(None, (halt.detail, "; ".join(halt.missing)))]
             self._lane.log(f"a person is needed: {': '.join(parts)}")
         self._call = (visit, halt)

@@ -16,8 +16,8 @@ reader has `required = true`, the lane signs no step and opens no barrier before
   not stopped on the scale.
 - `alarm` becomes the finding `reported`, even if the truck backs out. No later `yes` removes it. Like `no`, it also
   counts if its plate is one character off, and is no other open movement's. If it fits no open movement, it stops the
-  truck in the lane. Without a plate, it counts for each truck that may be in the lane, and for the next one if a
-  vehicle leaves unread. It takes back an earlier `yes` with that truck's plate.
+  truck in the lane, or else the next one. Without a plate, it counts for each truck that may be in the lane, and for
+  the next one if a vehicle leaves unread. It takes back an earlier `yes` with that truck's plate.
 - Silence is no yes. From `escort` 8 on, an officer can stand in for a silent system, or for one whose alarm has been
   answered or fits no open movement: `comity movement read MRN --lane TERMINAL --stands-in-for NAME`. That counts for
   ten minutes.
@@ -58,6 +58,7 @@ def add(lane: LaneContext, notice: Notice) -> None:
     key = attrgetter("kind", "subject", "what", "source", "blocked_s", "had_plate", "alarm_ms", "was_reported")
     if earlier := next((other for other in notices if key(other) == key(notice)), None):
         if is_unrecorded(earlier):
+            earlier.heard_during = notice.heard_during or earlier.heard_during
             return
         notices.remove(earlier)
     notices.append(notice)
@@ -119,11 +120,15 @@ def _withdraw_unnamed_no(lane: LaneContext, system: str, visit: Visit) -> None:
             lane.state.notices.remove(answer)
 
 
+def _occupant(lane: LaneContext) -> str:
+    return lane.state.waiting.name if lane.state.waiting else _EMPTY_LANE
+
+
 def _take_no(lane: LaneContext, no: Notice, *, is_current: bool) -> None:
     state = lane.state
     if no.had_plate:
         if is_current and no.source in lane.rules.required:
-            no.heard_during = state.waiting.name if state.waiting else _EMPTY_LANE
+            no.heard_during = _occupant(lane)
         add(lane, no)
     else:  # it may take back the yes of any vehicle in the queue
         state.notices = [other for other in state.notices if (other.source, other.what) != (no.source, YES)]
@@ -131,13 +136,12 @@ def _take_no(lane: LaneContext, no: Notice, *, is_current: bool) -> None:
 
 
 def _take_alarm(lane: LaneContext, alarm: Notice, plate: str, *, is_old: bool) -> None:
-    state = lane.state
     lane.log(f"{alarm.source}: alarm for {plate or 'a vehicle that it does not name'}")
     visits = [] if plate or is_old else _possible_subjects(lane, alarm)
     alarm.alarm_ms = alarms.note(lane, alarm.source, plate).heard_ms
     _take_back_yes(lane, alarm, visits)
     if plate:
-        alarm.heard_during = state.waiting.name if state.waiting and not is_old else ""
+        alarm.heard_during = "" if is_old else _occupant(lane)
         add(lane, alarm)
     elif not is_old and _may_concern_next(lane):
         add(lane, replace(alarm, kind="next", subject=""))
@@ -195,6 +199,8 @@ def plates_named(lane: LaneContext, answer: Notice) -> list[str]:
 
 def claim(lane: LaneContext, alarm: Notice, mrn: str) -> None:
     """Give a movement its copy of an alarm. The original stays for a while, because it may be about another truck."""
+    if alarm.heard_during == _EMPTY_LANE:  # this movement may close before the next truck comes
+        alarm.heard_during = ""
     if mrn not in alarm.claimed_by:
         alarm.claimed_by += (mrn,)
         _copy_to(lane, alarm, mrn)
@@ -213,8 +219,9 @@ def claim_for(lane: LaneContext, visit: Visit) -> None:
         if notice.kind == "next" and is_present:
             notice.kind = "visit"
             notice.subject = visit.name
-        if is_present and _is_no_during(notice, visit):
-            notice.heard_during = visit.movement  # so that backing out does not shake it off
+        if is_present and _was_heard_during(notice, visit):
+            # Backing out must not shake off a no. An alarm becomes a finding at once.
+            notice.heard_during = visit.movement if notice.what == NO else visit.name
         if notice.kind not in ("plate", "visit"):
             continue
         if notice.what == ALARM:
@@ -228,7 +235,7 @@ def _claim_if_concerned(lane: LaneContext, alarm: Notice, visit: Visit, *, is_pr
     is_named = alarm.kind == "plate" and visit.vehicle in plates_named(lane, alarm)
     if is_named or lane.concerns(alarm.subject, visit):
         claim(lane, alarm, visit.movement)
-    elif is_present and alarm.heard_during == visit.name and not plates_named(lane, alarm):
+    elif is_present and _was_heard_during(alarm, visit) and not plates_named(lane, alarm):
         alarm.heard_during = ""
         _copy_to(lane, alarm, visit.movement)
 
@@ -240,6 +247,8 @@ def hand_over(lane: LaneContext, visit: Visit) -> None:
     for notice in [*lane.state.notices]:
         if notice.subject == visit.name and notice.what != YES and not (notice.claimed_by and visit.movement):
             _keep_for_return(lane, notice, visit)
+        elif notice.heard_during == visit.name and not (visit.movement or lane.concerns(notice.subject, visit)):
+            notice.heard_during = _EMPTY_LANE  # the next truck may be this one again
 
 
 def _keep_for_return(lane: LaneContext, notice: Notice, visit: Visit) -> None:
@@ -261,17 +270,25 @@ def _answers(lane: LaneContext, visit: Visit) -> list[Notice]:
     return [answer for answer in answers if lane.concerns(answer.subject, visit) >= needed[answer.what]]
 
 
+def _was_heard_during(notice: Notice, visit: Visit) -> bool:
+    return notice.heard_during in (_EMPTY_LANE, visit.name, visit.movement or visit.name)
+
+
 def _is_no_during(notice: Notice, visit: Visit) -> bool:
-    names = (_EMPTY_LANE, visit.name, visit.movement or visit.name)
-    return notice.what == NO and notice.heard_during in names
+    return notice.what == NO and _was_heard_during(notice, visit)
 
 
-def _may_be_misread_for(lane: LaneContext, no: Notice, visit: Visit) -> bool:
+def _may_be_misread_for(lane: LaneContext, answer: Notice, visit: Visit) -> bool:
     """Without the plates in use, the lane cannot tell that a plate is no other truck's."""
-    if not lane.in_use.plates or lane.concerns(no.subject, visit):
+    if not lane.in_use.plates or lane.concerns(answer.subject, visit):
         return False
-    plates = plates_named(lane, no)
+    plates = plates_named(lane, answer)
     return not plates or visit.vehicle in plates
+
+
+def _may_be_about(lane: LaneContext, alarm: Notice, visit: Visit) -> bool:
+    is_unmatched = _was_heard_during(alarm, visit) and _may_be_misread_for(lane, alarm, visit)
+    return is_unmatched or bool(lane.concerns(alarm.subject, visit))
 
 
 def _unmatched_refusals(lane: LaneContext, visit: Visit) -> dict[str, str]:
@@ -303,7 +320,7 @@ def objection(lane: LaneContext, visit: Visit, stood_in_for: Collection[str] = (
     for notice in lane.state.notices:
         # An alarm that the ledger does not take has no finding that an officer could answer.
         is_overruled = notice.is_signed and notice.unrecorded_ms and notice.source in stood_in_for
-        if notice.what == ALARM and is_unrecorded(notice) and lane.concerns(notice.subject, visit) and not is_overruled:
+        if notice.what == ALARM and is_unrecorded(notice) and _may_be_about(lane, notice, visit) and not is_overruled:
             against.append(f"{notice.source}: {ALARM}")
     if against:
         return Halt(Reason.OBJECTION, ", ".join(against))

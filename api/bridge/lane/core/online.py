@@ -21,7 +21,6 @@ from comity._api.bridge.lane.core.identification import (
 )
 from comity._api.bridge.lane.core.matching import NOTHING_READ, choose, choose_by_plate, identifiers_to_look_up
 from comity._api.bridge.lane.core.movement_status import MovementStatus, has_passed_lane
-from comity._api.bridge.lane.core.readings import NO
 from comity._api.bridge.lane.core.visit import READING, Visit
 from comity._contracts.view_types.movement import MovementView
 
@@ -86,9 +85,7 @@ class OnlineJudge:
             *(notice.subject for notice in state.notices),
             *(name for hold in state.holds.values() for name in hold.names),
         ]
-        if any(
-            notice.heard_during == visit.name or (notice.heard_during and notice.what == NO) for notice in state.notices
-        ):
+        if any(notice.heard_during for notice in state.notices):
             return True
         own = {READING + plate for view in views for plate in plates_of(view)}
         if any(name.startswith(READING) and name not in own and visit.concerns(name) for name in names):

@@ -10,6 +10,7 @@ the portal's place, so check those two yourself.
 | a scale under the waiting truck | `weighbridge`, or `mass` without `once` | two close trucks can be taken for one |
 | a light curtain, not only a loop | a reader of `presence` | half a truck, or two trucks, can be weighed |
 | an entry signal | `zero_between_trucks = true` | a follower can get another truck's mass or answer, or lose its yes |
+| a front camera | a reader of `plate` | a truck that only its tag names waits for an officer |
 | a rear camera | a reader of `trailer` | an unread truck can pass as the one behind it |
 | a second camera or a tag reader | a reader of `plate` or `tags` | a truck can be taken for one with a near plate |
 | a trigger for the cameras | `trigger` | after a gap, the truck waits for an officer |
@@ -43,6 +44,9 @@ class Need(Enum):
         "a close follower can get another truck's mass or answer, or lose its own yes: add an entry signal, and set "
         "zero_between_trucks = true"
     )
+    FRONT_CAMERA = (
+        "no camera reads front plates, so a truck that only its tag names waits for an officer: add a front camera"
+    )
     REAR_CAMERA = "no camera reads trailers, so an unread truck can pass as the one behind it: add a rear camera"
     SECOND_IDENTIFIER = (
         "nothing confirms the front plate, so an empty truck can be taken for one with a near plate: add a tag reader "
@@ -67,6 +71,7 @@ def lacking(rules: LaneRules, readers: Sequence[ReaderConfig], *, has_trigger: b
         Need.SCALE: "weighbridge" in rules.devices and rules.weighed_until_open and not weighs_once,
         Need.PRESENCE: "presence" in rules.devices,
         Need.ENTRY_SIGNAL: rules.zero_between_trucks,
+        Need.FRONT_CAMERA: "vehicle" in rules.devices,
         Need.REAR_CAMERA: rules.reads_trailers,
         Need.SECOND_IDENTIFIER: rules.confirms_plates,
         Need.TRIGGER: has_trigger,

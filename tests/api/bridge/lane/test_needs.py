@@ -41,6 +41,7 @@ def check_without(tmp_path, monkeypatch):
         ([], []),
         ([', "mass"', "zero_between_trucks = true"], [Need.SCALE, Need.ENTRY_SIGNAL]),
         ([', "presence"'], [Need.PRESENCE]),
+        (['"plate", '], [Need.FRONT_CAMERA]),
         ([', "trailer"'], [Need.REAR_CAMERA]),
         ([', "tags"'], [Need.SECOND_IDENTIFIER]),
         (['trigger.url = "http://127.0.0.1:9000/trigger"'], [Need.TRIGGER]),
