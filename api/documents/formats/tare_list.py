@@ -231,11 +231,13 @@ def _possible_units(row: ListRow) -> tuple[set[str], list[str]]:
 
     A column of units belongs to the tare if it follows it. A unit elsewhere may be that of another mass.
     """
+    unit_columns = {column for column, heading in row.headings.items() if bare_text(heading.text) in _UNIT_HEADINGS}
+    if unknown := [cell.text for cell in row.unread if cell.column in unit_columns and not as_mass_unit(cell.text)]:
+        return set(), unknown
     column = row.columns["tare_g"]
     units = mass_units_in(row.headings[column].text.replace("_", " "))
-    following = row.headings.get(column + 1)
-    if following is not None and bare_text(following.text) in _UNIT_HEADINGS:
-        texts = [cell.text for cell in row.unread if cell.column == following.column] or [""]
+    if column + 1 in unit_columns:
+        texts = [cell.text for cell in row.unread if cell.column == column + 1] or [""]
     else:
         texts = [cell.text for cell in row.unread if as_mass_unit(cell.text)]
         units = units or {as_mass_unit("kg")}

@@ -69,6 +69,8 @@ def test_a_wrong_row_is_named(rows, code):
         ("plate,tare,payload,payload unit\n640TAR18,8200,40000,lb", None),
         ("plate,tare,payload,unit\n640TAR18,8200,20,t", 8_200_000),
         ("plate,tare,unit\n640TAR18,20000,stones", None),
+        ("plate,unit,tare\n640TAR18,фунтов,18000", None),
+        ("plate,tare (kg),unit\n640TAR18,18000,фнт", None),
         ("plate,tare,unit\n640TAR18,20000,", None),
         ("plate,tare,payload unit,payload\n640TAR18,8200,lb,40000", None),
         ("plate,tare,measure\n640TAR18,18000,lb", None),
