@@ -66,13 +66,18 @@ function stillRefused(record, { number, movements }) {
   return movements.filter((mrn) => !released.includes(mrn));
 }
 
-// Return whether an import states far less than the net mass on some trucks.
+// Return whether an import, with those trucks' other releases, states far less than their net mass.
 function isPartOfLoad(record, declared, mrns) {
+  if (!massOf(declared)) return false;
   const average_g = Math.floor(record.shipped_g / Math.max(1, record.trucks));
   const gross_g = sum(mrns.map((mrn) => record.loads_g.get(mrn) || average_g));
   const exported_g = exportedMasses(record);
   const load_g = exported_g ? share(gross_g, sum(exported_g.values()), record.content.gross_mass_g) : gross_g;
-  return massOf(declared) > 0 && isFarBeyond(load_g, massOf(declared));
+  const others = record.imports.filter((each) => each !== declared && isReleased(each));
+  const ofSameTrucks = others.filter(({ movements }) => movements?.every((mrn) => mrns.includes(mrn)));
+  const released_g = sum([declared, ...ofSameTrucks].map(massOf));
+  const lacksHalfALoad = 2 * mrns.length * (load_g - released_g) > load_g;
+  return lacksHalfALoad || isFarBeyond(load_g, released_g);
 }
 
 function ofState(record, declared, mrn, isCovered) {

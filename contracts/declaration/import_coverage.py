@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Collection
 from functools import lru_cache
 from typing import Any, NamedTuple, cast
 
@@ -42,6 +42,10 @@ def is_far_beyond(amount_g: int, limit_g: int) -> bool:
 def imported_items(figures: bytes | None) -> tuple[ImportedItem, ...]:
     goods = () if figures is None else cast(Any, decode(figures))["goods"]
     return tuple(ImportedItem(each["hs"], item_quantities(each).get(KILOGRAM, 0) // 1000) for each in goods)
+
+
+def stated_mass_g(declared: ImportDeclaration) -> int:
+    return sum(item.mass_g for item in imported_items(declared.figures))
 
 
 def truck_count(record: Declaration) -> int:
@@ -109,14 +113,22 @@ def _is_unclear_release(record: Declaration, declared: ImportDeclaration) -> boo
     return len(trucks) > 1 or _is_part_of_load(record, declared, trucks)
 
 
-def _is_part_of_load(record: Declaration, declared: ImportDeclaration, trucks: Iterable[str]) -> bool:
-    """Return whether an import states far less than the net mass on some trucks. A cancellation keeps no figures."""
+def _is_part_of_load(record: Declaration, declared: ImportDeclaration, trucks: Collection[str]) -> bool:
+    """Return whether an import, with those trucks' other releases, states far less than their net mass.
+
+    A cancellation keeps no figures. The margin of many trucks together must not have room for a whole load.
+    """
+    if not stated_mass_g(declared):
+        return False
     average_g = shipped_g(record) // max(1, truck_count(record))
     load_g = sum(counted_g(record, mrn) or average_g for mrn in trucks)
     if exported_g := _exported_g(record):
         load_g = load_g * exported_g.total() // record.content.gross_mass_g
-    stated_g = sum(item.mass_g for item in imported_items(declared.figures))
-    return stated_g > 0 and is_far_beyond(load_g, stated_g)
+    others = (each for each in record.imports if each is not declared and each.state in RELEASED_STATES)
+    of_same_trucks = (each for each in others if each.movements and set(each.movements) <= set(trucks))
+    released_g = sum(map(stated_mass_g, (declared, *of_same_trucks)))
+    lacks_half_a_load = 2 * len(trucks) * (load_g - released_g) > load_g
+    return lacks_half_a_load or is_far_beyond(load_g, released_g)
 
 
 def _leaves_out_a_truck(record: Declaration) -> bool:

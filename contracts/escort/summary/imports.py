@@ -61,10 +61,6 @@ def _of_state(record: Declaration, declared: ImportDeclaration, mrn: str | None,
     return classified("unassigned_import" if is_unclear else "import", declared.state, declared.number)
 
 
-def _mass_g(declared: ImportDeclaration) -> int:
-    return sum(item.mass_g for item in imported_items(declared.figures))
-
-
 def _of_figures(record: Declaration, relevant: Sequence[ImportDeclaration]) -> Iterator[Remark]:
     """Yield how the imports' figures contradict the export. Two countries may fairly differ within a heading."""
     headings = {code[:HEADING_DIGITS] for code, _ in declared_items(record)}
@@ -73,10 +69,11 @@ def _of_figures(record: Declaration, relevant: Sequence[ImportDeclaration]) -> I
         codes = {item.hs for item in imported_items(declared.figures)}
         if others := sorted(code for code in codes if code[:HEADING_DIGITS] not in headings):
             yield from classified("figures", "goods", declared.number, seen=", ".join(others))
-        if is_far_beyond(_mass_g(declared), exported_g):
-            yield from classified("figures", "mass", declared.number, expected=exported_g, seen=_mass_g(declared))
+        mass_g = coverage.stated_mass_g(declared)
+        if is_far_beyond(mass_g, exported_g):
+            yield from classified("figures", "mass", declared.number, expected=exported_g, seen=mass_g)
     # An import that is too heavy by itself has its own remark, which concerns only its trucks.
-    masses_g = (_mass_g(each) for each in record.imports if each.state in RELEASED_STATES)
+    masses_g = (coverage.stated_mass_g(each) for each in record.imports if each.state in RELEASED_STATES)
     released_g = sum(mass_g for mass_g in masses_g if not is_far_beyond(mass_g, exported_g))
     if is_far_beyond(released_g, exported_g) and any(each.state in RELEASED_STATES for each in relevant):
         yield from classified("import_total", "mass", record.ucr, expected=exported_g, seen=released_g)

@@ -222,3 +222,30 @@ def releases_of_a_sample_or_of_another_truck_free_no_refused_load(post):
         lot.do("amend", 2, figures={"goods": [{"hs": MACHINES, "mass_g": tonnes * T}]})
         lot.do("amend", 1, figures={"goods": [{"hs": MACHINES, "mass_g": tonnes * T}]})
         yield lot.trucks, verdicts
+
+
+@story
+def a_trucks_other_releases_count_towards_its_load(post):
+    lot = Lot(1, post=post)
+    lot.declare(1, "cancel")
+    lot.assign(1, 0)
+    lot.declare(1, "release", tonnes=15)
+    lot.assign(1, 0)
+    lot.declare(2, tonnes=15)
+    lot.assign(2, 0)
+    lot.declare(3, "release", tonnes=1)
+    yield lot.trucks, "no"
+    lot.do("release", 2)
+    yield lot.trucks, "yes"
+
+
+@story
+def the_margins_of_many_trucks_do_not_add_up_to_most_of_a_load(post):
+    lot = Lot(6, post=post)
+    lot.declare(1, "cancel")
+    lot.assign(1, *range(6))
+    lot.declare(1, "release", tonnes=164)
+    lot.assign(1, *range(6))
+    yield lot.trucks[:1], "no"
+    lot.do("amend", 1, figures={"goods": [{"hs": MACHINES, "mass_g": 165 * T}]})
+    yield lot.trucks[:1], "yes"
