@@ -17,6 +17,7 @@ from comity._contracts.release_history import PAST_RELEASES, current_release, ha
 from tests.benchmarks.workload import STEPS_PER_PASS, Workload
 from tests.commands import run_command
 from tests.nodes.network import sources_in
+from tests.nodes.processes.half_shipped_lot_support import ship_half, ship_the_rest
 from tests.nodes.releases_support import network_made_by, sources
 from tests.releases import RELEASES
 from tests.waiting import PATIENCE_S, wait_until
@@ -138,6 +139,7 @@ def try_too_early(border):
 @pytest.mark.processes
 def test_both_sides_follow_the_plan_and_the_border_never_stops(border):
     border.goes_on(STEPS_PER_PASS)
+    lot = ship_half(border.network, border.urls[KZ])
     assert sorted(border.follow_plan(KZ, "Wait until release")) == [f"{KZ}-1", f"{KZ}-2", f"{KZ}-gateway-1"]
     assert f"release {PREVIOUS}: {CN}-1, {CN}-2" in run_command("status", "--gateway", border.urls[KZ]).stdout
     if NEW_VERSIONS:
@@ -149,4 +151,5 @@ def test_both_sides_follow_the_plan_and_the_border_never_stops(border):
     border.goes_on(2 * STEPS_PER_PASS)
     listed = json.loads(run_command("governance", "list", "--gateway", border.urls[CN], "--json").stdout)
     assert {each["name"]: each["version"] for each in listed["contracts"]} == default_versions()
+    ship_the_rest(lot)
     assert not any('"event": "halted"' in each.with_name("log.jsonl").read_text() for each in border.configs.values())

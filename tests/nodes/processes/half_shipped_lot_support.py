@@ -1,0 +1,72 @@
+"""A lot that is half shipped before an upgrade, with a refused import and a truck that both sides hold."""
+
+import itertools
+
+from comity._ledger.algorithms import EDDSA, PrivateKey
+from comity.client import connect
+from comity.verify import verify
+from tests.contracts import corridor as c
+from tests.contracts.crossings import registrar_of
+from tests.contracts.escort.v4.post_support import CN, KZ, WHY, Post, present
+from tests.contracts.lots.lot_support import Lot
+
+
+class PostOnNetwork(Post):
+    """Sends the statements of `Post` to a gateway, which raises if it rejects one."""
+
+    def __init__(self, network, url):
+        self._url = url
+        self._trust = network.authorities[0].policy.with_suffix(".trust")
+        self._numbers = itertools.count(700_001)
+        self._steps = {}
+        self._keys = {
+            f"{side.name}/{role}": side.key(role) for side in network.authorities for role in ("registrar", "system")
+        }
+        for name, (_, roles) in c.CAST.items():
+            if name in self._keys:  # the traffic has enrolled the systems
+                continue
+            self._keys[name] = PrivateKey.generate(EDDSA)
+            enrolment = {"key": self._keys[name].public.cose_key, "roles": list(roles)}
+            self.do("registry.enrol", registrar_of(name), name, enrolment)
+
+    def _connect(self, who):
+        return connect(self._url, participant=who, key=self._keys[who], trust=self._trust)
+
+    def say(self, event, who, subject, payload=None):
+        kind = event if "." in event else f"escort.{event}"
+        with self._connect(who) as connection:
+            connection.submit(kind, subject, {**present(payload or {}), "in_the_open": True})
+        if "." in event:
+            return "accepted"
+        with self._connect(KZ) as connection:
+            return connection.client.movement(subject)["record"]["state"]
+
+    do = say
+
+    def recognise(self, ucr):
+        self.do("declaration.recognise", CN, ucr, c.decision(1, number=c.make_cn_number(int(ucr[-6:]))))
+
+    def verdict(self, mrn):
+        with self._connect(KZ) as connection:
+            return verify(connection.client.certificate(mrn), trust=self._trust).in_order
+
+
+def ship_half(network, url):
+    lot = Lot(2, 120, PostOnNetwork(network, url))
+    lot.declare(1, "release", tonnes=30)
+    lot.declare(2, "cancel")
+    lot.trucks.append(lot.post.trip(lot.ucr, "at_border"))
+    for officer in (KZ, CN):
+        assert lot.post.say("incident", officer, lot.trucks[-1], {"code": "customs_hold"}) == "held"
+    return lot
+
+
+def ship_the_rest(lot):
+    post = lot.post
+    held = lot.trucks[-1]
+    assert [post.verdict(mrn) for mrn in lot.trucks] == ["not_yet", "not_yet", "no"]
+    assert [post.say("resume", officer, held, WHY) for officer in (KZ, CN)] == ["held", "at_border"]
+    post.on(held, "discharged")
+    lot.trucks.append(post.trip(lot.ucr, "discharged"))
+    lot.assign(2, 1)
+    assert [post.verdict(mrn) for mrn in lot.trucks] == ["yes", "no", "yes", "yes"]
