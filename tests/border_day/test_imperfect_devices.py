@@ -10,7 +10,7 @@ from comity._api.bridge.lane.core.state import Hold
 from comity._api.bridge.lane.devices.parsing import ReaderConfig, read_all
 from tests.border_day.post import EXIT, Gate, Ledger
 from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, TRAILER, after, drives_in, empty, opens, trip
-from tests.contracts.escort.v4.post_support import KZ, grams
+from tests.contracts.escort.v4.post_support import FAR, KZ, grams
 
 
 @pytest.fixture
@@ -144,10 +144,20 @@ async def test_an_alarm_that_an_officer_has_attributed_spares_the_next_truck(tmp
     assert (lane.ledger.open(unread), lane.ledger.open(following)) == (["reported"], [])
 
 
-async def test_a_held_tractor_does_not_pass_under_the_movement_of_its_new_trailer(tmp_path):
+@pytest.mark.parametrize("stop", [("incident", {"code": "customs_hold"}), ("read", {"found": ["alarm of portal"]})])
+@pytest.mark.parametrize("has_earlier_trip", [False, True])
+async def test_a_stopped_tractor_does_not_pass_under_the_movement_of_its_new_trailer(tmp_path, has_earlier_trip, stop):
     lane = Gate(Ledger(), tmp_path, EXIT)
+    if has_earlier_trip:
+        earlier = trip(lane.ledger, "started", vehicle=BEHIND, trailer="KZ/99QQQ16")
+        assert await drives_in(lane, earlier)
+        lane.ledger.do("accept", FAR, earlier, lane.ledger.weighed(earlier, 45))
+        lane.ledger.deliver(earlier, 45)
+        lane.leave()
+        await after(lane, 20)
     mrn = trip(lane.ledger, "started")
-    lane.ledger.do("incident", KZ, empty(lane.ledger, BEHIND), {"code": "customs_hold"})
+    event, payload = stop
+    lane.ledger.do(event, KZ if event == "incident" else lane.who, empty(lane.ledger, BEHIND), payload)
     await drives_in(lane, mrn, plate=[BEHIND])
     lane.ledger.do("read", KZ, mrn, {"lane": lane.who})
     assert not await opens(lane)
@@ -270,3 +280,34 @@ async def test_the_same_misread_alarm_for_the_next_truck_stops_that_one_too(lane
         lane.hear("portal", answer="alarm", plate="KZ/713A8C10")
         await drives_in(lane, mrn, 15)
         assert lane.ledger.open(mrn) == ["reported"]
+
+
+@pytest.mark.parametrize("fault", [{"dose": 3}, {"time": "x"}])
+@pytest.mark.parametrize("answer", ["no", "alarm", "radiation"])
+async def test_a_fault_in_its_message_disarms_no_bad_answer(lane, answer, fault):
+    await drives_in(lane, empty(lane.ledger, PLATE), 15)
+    lane.hear("portal", answer="yes", plate=PLATE)
+    portal = ReaderConfig("portal", "message", reads=("answer", "plate"))
+    (reading,), _ = read_all(portal, json.dumps({"device": "portal", "answer": answer, **fault}).encode())
+    lane.take(reading)
+    assert not await opens(lane)
+
+
+async def test_an_officer_stands_in_only_for_a_garbled_no_that_came_before(lane):
+    mrn = empty(lane.ledger, PLATE)
+    await drives_in(lane, mrn, 15)
+    for is_repeat in (False, True):
+        lane.ledger.do("read", KZ, mrn, {"lane": lane.who, "stands_in_for": ["portal"]})
+        lane.hear("portal", answer="no", plate="KZ/713A8C10")
+        assert await opens(lane) is is_repeat
+
+
+async def test_repeating_a_garbled_no_does_not_free_the_truck_that_it_stopped(lane):
+    first, second = (empty(lane.ledger, plate) for plate in (PLATE, BEHIND))
+    lane.hear("portal", answer="yes", plate=PLATE)
+    for mrn in (first, second):
+        lane.hear("portal", answer="no", plate="KZ/713A8C10")
+        assert not await drives_in(lane, mrn, 15)
+        lane.leave()
+        await after(lane, 20)
+    assert not await drives_in(lane, first, 15)

@@ -10,7 +10,7 @@ planned several movements for the vehicle, unless exactly one of them has been w
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from typing import Final
@@ -86,10 +86,13 @@ def is_named(terminal: str, view: MovementView, ticket: int, now_ms: int) -> boo
     return not (has_passed and view["assistance"][-1]["recorded_ms"] < ticket)  # the time of the last opening
 
 
-def stood_in_for(terminal: str, view: MovementView, now_ms: int) -> tuple[str, ...]:
-    """Return the systems in whose place an officer has just said yes at this lane."""
+def stood_in_for(
+    terminal: str, view: MovementView, now_ms: int, after_ms: Mapping[str, int] | None = None
+) -> tuple[str, ...]:
+    """Return the systems in whose place an officer has just said yes at this lane, each after its `after_ms`."""
     here = (each for each in view.get("stand_ins", ()) if each["lane"] == terminal)
-    return tuple(each["system"] for each in here if now_ms - each["recorded_ms"] < VOUCHED_MS)
+    later = (each for each in here if each["recorded_ms"] > (after_ms or {}).get(each["system"], 0))
+    return tuple(each["system"] for each in later if now_ms - each["recorded_ms"] < VOUCHED_MS)
 
 
 def was_sealed(view: MovementView, time_ms: int) -> bool:

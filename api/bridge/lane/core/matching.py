@@ -25,6 +25,8 @@ from comity._api.bridge.lane.core.readings import worst_states
 from comity._api.bridge.lane.core.tracker import CLEARANCE_S
 from comity._api.bridge.lane.core.visit import Visit
 from comity._api.bridge.lane.core.visit_table import State
+from comity._contracts.escort.lane_steps import BLOCKING_FLAGS
+from comity._contracts.escort.timeline import CLOSED, ENDED
 from comity._contracts.view_types.movement import MovementView
 
 NOTHING_READ: Final = Halt(Reason.UNKNOWN_VEHICLE, missing=("vehicle",))
@@ -111,11 +113,18 @@ def choose(lane: LaneContext, known: Sequence[MovementView]) -> MovementView | H
     if chosen is named and (lane.state.position is not State.FOLLOWING or lane.has_lasted(visit.began_ms, CLEARANCE_S)):
         lane.tracker.vouch()
     if chosen is named:
-        # Another movement's plate is that of the truck behind, unless it is held and so has reason to swap its tractor.
-        # `_bind` keeps the movement's own.
-        free = {view["vehicle"] for view in known if "held" not in view["flags"]}
+        # Another movement's plate is that of the truck behind, unless it is stopped and so has reason to swap its
+        # tractor. `_bind` keeps the movement's own.
+        free = _plates_free_to_go(known)
         visit.identity.foreign += tuple(plate for plate in visit.front_plates if plate in free)
     return _bind(lane, visit, chosen, known)
+
+
+def _plates_free_to_go(known: Sequence[MovementView]) -> set[str]:
+    """A trip that has ended says nothing about its tractor's present one, which the lane may not see."""
+    open_trips = [view for view in known if view["phase"] not in (ENDED, CLOSED)]
+    stopped = {view["vehicle"] for view in open_trips if not BLOCKING_FLAGS.isdisjoint(view["flags"])}
+    return {view["vehicle"] for view in open_trips} - stopped
 
 
 def _follow_new_plan(visit: Visit, best: Sequence[MovementView], known: Sequence[MovementView]) -> None:

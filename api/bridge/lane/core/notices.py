@@ -10,7 +10,7 @@ reader has `required = true`, the lane signs no step and opens no barrier before
 - Of `yes` and `no`, the latest counts, but a `no` with a plate yields only to a `yes` with that truck's plate. A `no`
   without a plate takes back every earlier `yes` of its system. An unknown answer counts as `no`.
 - A `no` whose plate fits no open movement stops the truck in the lane, or else the next one, until a `yes` names that
-  truck or an officer stands in.
+  truck or an officer then stands in.
 - A `yes` opens the barrier once, and must fit this truck alone. Without a plate, it ends at any [gap](#a-visit). It is
   discarded if its reader has `yes_needs_plate`, or if the last truck has not been gone for ten seconds and the next has
   not stopped on the scale.
@@ -56,10 +56,14 @@ def add(lane: LaneContext, notice: Notice) -> None:
     notices = lane.state.notices
     notice.heard_ms = notice.heard_ms or lane.now_ms
     key = attrgetter("kind", "subject", "what", "source", "blocked_s", "had_plate", "alarm_ms", "was_reported")
-    if earlier := next((other for other in notices if key(other) == key(notice)), None):
+    alike = [other for other in notices if key(other) == key(notice)]
+    if notice.what == NO:  # a repeat must not free the truck that the first has stopped
+        alike = [other for other in alike if other.heard_during == notice.heard_during]
+    if earlier := next(iter(alike), None):
         if is_unrecorded(earlier):
             earlier.heard_during = notice.heard_during or earlier.heard_during
             return
+        notice.first_heard_ms = earlier.first_heard_ms or earlier.heard_ms
         notices.remove(earlier)
     notices.append(notice)
     if len(notices) > MAX_NOTICES:
@@ -128,7 +132,7 @@ def _take_no(lane: LaneContext, no: Notice, *, is_current: bool) -> None:
     state = lane.state
     if no.had_plate:
         if is_current and no.source in lane.rules.required:
-            no.heard_during = _occupant(lane)
+            no.heard_during = state.waiting.movement if state.waiting and state.waiting.movement else _occupant(lane)
         add(lane, no)
     else:  # it may take back the yes of any vehicle in the queue
         state.notices = [other for other in state.notices if (other.source, other.what) != (no.source, YES)]
@@ -291,15 +295,20 @@ def _may_be_about(lane: LaneContext, alarm: Notice, visit: Visit) -> bool:
     return is_unmatched or bool(lane.concerns(alarm.subject, visit))
 
 
-def _unmatched_refusals(lane: LaneContext, visit: Visit) -> dict[str, str]:
-    """Return, by system, the plate of a no that fits no movement and still stops this truck."""
-    plates = {}
+def _unmatched_refusals(lane: LaneContext, visit: Visit) -> dict[str, Notice]:
+    """Return, by system, the latest no that fits no movement and still stops this truck."""
+    refusals = {}
     for notice in lane.state.notices:
         if _is_no_during(notice, visit) and _may_be_misread_for(lane, notice, visit):
-            plates[notice.source] = notice.subject.removeprefix(READING)
+            refusals[notice.source] = notice
         elif notice.what == YES and notice.had_plate and lane.concerns(notice.subject, visit) is Relation.SAME:
-            plates.pop(notice.source, None)
-    return plates
+            refusals.pop(notice.source, None)
+    return refusals
+
+
+def unmatched_since_ms(lane: LaneContext, visit: Visit) -> dict[str, int]:
+    """Return when each such no was first heard. An officer who stood in before that has not seen it."""
+    return {system: no.first_heard_ms or no.heard_ms for system, no in _unmatched_refusals(lane, visit).items()}
 
 
 def systems_saying(lane: LaneContext, visit: Visit, what: str) -> list[str]:
@@ -315,7 +324,7 @@ def systems_saying(lane: LaneContext, visit: Visit, what: str) -> list[str]:
 def objection(lane: LaneContext, visit: Visit, stood_in_for: Collection[str] = ()) -> Halt | None:
     """Return why another system keeps this vehicle waiting."""
     against = [f"{system}: {NO}" for system in systems_saying(lane, visit, NO)]
-    unmatched = _unmatched_refusals(lane, visit)
+    unmatched = {system: no.subject.removeprefix(READING) for system, no in _unmatched_refusals(lane, visit).items()}
     against += [f"{system}: {NO} {plate}" for system, plate in unmatched.items() if system not in stood_in_for]
     for notice in lane.state.notices:
         # An alarm that the ledger does not take has no finding that an officer could answer.

@@ -6,7 +6,7 @@ from collections.abc import Collection, Sequence
 from typing import Final
 
 from comity._api.bridge.alerts import Halt, Reason
-from comity._api.bridge.lane.core import superseded
+from comity._api.bridge.lane.core import notices, superseded
 from comity._api.bridge.lane.core.attribution import needs_plates_in_use
 from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.decisions import Case, Decision, not_ready
@@ -133,7 +133,7 @@ class OnlineJudge:
         has_backlog = lane.has_backlog(visit.movement)
         if findings or not has_backlog:
             lane.state.remember(visit.movement, findings=findings)
-        if halt := not_ready(lane, visit, stood_in_for(lane.terminal, view, lane.now_ms)):
+        if halt := self._not_ready(visit, view):
             return Halt(Reason.FINDING, findings) if findings else halt
         if not lane.has_clearances:
             return superseded.decide(lane, visit, status)
@@ -154,13 +154,16 @@ class OnlineJudge:
             return Halt(Reason.NO_ANSWER, self.poll.send_error) if self.poll.send_error else None
         return statement
 
+    def _not_ready(self, visit: Visit, view: MovementView) -> Halt | None:
+        lane = self._lane
+        systems = stood_in_for(lane.terminal, view, lane.now_ms, notices.unmatched_since_ms(lane, visit))
+        return not_ready(lane, visit, systems)
+
     def take_proof(self, visit: Visit, view: MovementView | None) -> Decision:
         lane = self._lane
         if not view or self._is_outdated(visit) or visit.gap_ms:
             return None
-        if halt := halt_by_officer(lane, visit) or not_ready(
-            lane, visit, stood_in_for(lane.terminal, view, lane.now_ms)
-        ):
+        if halt := halt_by_officer(lane, visit) or self._not_ready(visit, view):
             return halt
         if lane.has_clearances:
             may_open = Case(lane, visit, view).may_open()

@@ -24,6 +24,7 @@ class Notice:
     what: str  # a seal's state, an answer, or one of `notices.FOR_FIGURES`
     source: str = ""  # the system that has answered, or why a person was called
     heard_ms: int = 0
+    first_heard_ms: int = 0  # if this notice repeats an earlier one
     blocked_s: int = 0
     claimed_by: tuple[str, ...] = ()  # the movements that have got a copy of this alarm
     heard_during: str = ""  # the visit or movement that an alarm or a no stops if its plate fits no open movement

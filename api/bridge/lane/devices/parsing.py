@@ -180,7 +180,8 @@ def read_message(reading: ReaderConfig, document: dict[str, Any]) -> DeviceReadi
         found = replace(found, seen=LaneReadings())
     if not faults:
         return found
-    if not faults.keys() <= message.READING_FIELDS.keys():  # it may have meant to say that it is old
+    may_be_old = not faults.keys() <= message.READING_FIELDS.keys()  # a faulty header may have meant to say so
+    if may_be_old and not found.answer:  # bad news must count in doubt, and a yes is dropped below
         found = replace(found, is_stored=True)
     if found.answer == YES:  # without its plate, it would count for whoever is there
         found = DeviceReading(LaneReadings())
