@@ -9,16 +9,20 @@ goods have been removed, it leaves without goods in these cases, and the certifi
 - Before the handover, `amend` replaces it with the reason `data_error`, and with no mass or one that agrees.
 - A joint ruling replaces it on the same mass, and both officers give the reason `data_error`.
 
-Once the goods are loaded, only that ruling replaces a declaration whose recognition or document is stopped or has
-findings, or whose examined or cancelled import may be this truck's.
+Once the goods are loaded, only that ruling replaces a declaration whose recognition or document is stopped, has
+findings or awaits a result, or whose examined, cancelled or differing import may be this truck's.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
+from typing import Any
 
-from comity._contracts.declaration.additions import CANCELLED, UNDER_CONTROL
+from comity._contracts.declaration.additions import CANCELLED, UNDER_CONTROL, ImportDeclaration
+from comity._contracts.declaration.comparison import six_digit_codes
+from comity._contracts.declaration.quantities import KILOGRAM, item_quantities
+from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort import record as states
 from comity._contracts.escort.account import apportion, crossed_at_ms
 from comity._contracts.escort.rules.draft import MovementDraft
@@ -33,11 +37,12 @@ from comity._contracts.escort.timeline import (
     Proposal,
     appended,
 )
-from comity._contracts.kernel.notes import notes_of
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT, Note, notes_of
 from comity._contracts.official_documents.record import IN_FORCE, current_document
 from comity._contracts.official_documents.write_offs import movement_documents
 
 _DATA_ERROR = "data_error"
+_HEADING_DIGITS = 4
 
 
 def amended_away(draft: MovementDraft, ucrs: Sequence[str]) -> set[str]:
@@ -82,17 +87,36 @@ def _objections(draft: MovementDraft, ucr: str) -> Iterator[str]:
     """The verdict may be corrected in any release, so this rule asks the records themselves, and errs towards doubt."""
     record = draft.declaration(ucr)
     mrn = draft.plan.mrn
-    if not record.recognised_under_way() or any(note.result == "findings" for note in record.notes):
-        yield "it is not recognised, or has findings"
-    for declared in record.all_imports:
-        if declared.state in (UNDER_CONTROL, CANCELLED) and (declared.movements is None or mrn in declared.movements):
+    if not record.recognised_under_way() or _may_be_adverse(record.notes):
+        yield "it is not recognised, or has findings or an awaited result"
+    own_imports = [each for each in record.all_imports if each.movements is None or mrn in each.movements]
+    for declared in own_imports:
+        if declared.state in (UNDER_CONTROL, CANCELLED):
             yield f"its import {declared.number} is examined or cancelled"
+    if own_imports and _figures_differ(record, own_imports):
+        yield "its imports declare other goods, or more"
     for use in movement_documents(draft.working, mrn):
         document = current_document(draft.working, use.document) if use.ucr == ucr else None
         if document is None:
             continue
-        if document.standing() != IN_FORCE or any(note.result == "findings" for note in notes_of(document.notes)):
-            yield "one of its documents is not in force, or has findings"
+        if document.standing() != IN_FORCE or _may_be_adverse(notes_of(document.notes)):
+            yield "one of its documents is not in force, or has findings or an awaited result"
+
+
+def _may_be_adverse(notes: Sequence[Note]) -> bool:
+    return len(notes) >= MAX_NOTES_KEPT or any(note.result == "findings" or note.status == "pending" for note in notes)
+
+
+def _imported_items(imports: Sequence[ImportDeclaration]) -> Iterator[Mapping[str, Any]]:
+    for declared in imports:
+        yield from (declared.figures_payload() or {}).get("goods", ())
+
+
+def _figures_differ(record: Declaration, own_imports: Sequence[ImportDeclaration]) -> bool:
+    headings = {code[:_HEADING_DIGITS] for code in six_digit_codes(record.content.payload())}
+    has_other_goods = any(item["hs"][:_HEADING_DIGITS] not in headings for item in _imported_items(own_imports))
+    imported_mg = sum(item_quantities(item).get(KILOGRAM, 0) for item in _imported_items(record.imports))
+    return has_other_goods or imported_mg > record.content.gross_mass_g * 1000
 
 
 def drop_ruled_away(draft: MovementDraft, signatures: Sequence[Proposal]) -> None:

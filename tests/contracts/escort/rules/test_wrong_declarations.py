@@ -1,5 +1,7 @@
 """A declaration leaves a truck without goods only if it was a mistake, and takes no bad news with it."""
 
+from dataclasses import replace
+
 import pytest
 
 from comity._contracts.declaration.additions import ImportDeclaration
@@ -12,6 +14,8 @@ from comity._contracts.escort.rules.wrong_declarations import (
     forget_dropped_lots,
 )
 from comity._contracts.escort.timeline import Lot, Part, Removal
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT
+from comity._ledger.cbor import encode
 from tests.contracts.corridor import make_ucr
 from tests.contracts.escort.rules.drafts_support import draft_of, store_declaration, with_plan
 from tests.contracts.escort.summary.records_support import NOW, OTHER_UCR, STATEMENT, UCR, movement, note, proposal
@@ -119,3 +123,23 @@ def test_a_refusal_does_not_stay_with_a_truck_that_no_longer_has_its_export():
     draft = replacing(movement("planned"), imports=(imported("cancelled", movement().plan.mrn),))
     release_assignments(draft)
     assert draft.declaration(UCR).imports[0].movements is None
+
+
+@pytest.mark.parametrize(
+    ("code", "tonnes", "other_truck", "objects"),
+    [
+        ("843359", 30, (), False),
+        ("240220", 30, (), True),
+        ("843351", 31, (), True),
+        ("240220", 31, ("another",), False),
+    ],
+)
+def test_figures_that_may_contradict_its_goods_keep_a_declaration_on_a_truck(code, tonnes, other_truck, objects):
+    figures = encode({"goods": [{"hs": code, "mass_g": tonnes * T}]})
+    declared = replace(imported("declared", *other_truck), figures=figures)
+    assert bool(dropped_objection(replacing(movement("loaded"), imports=(declared,)))) is objects
+
+
+@pytest.mark.parametrize("notes", [(note("", status="pending"),), (note(""),) * MAX_NOTES_KEPT])
+def test_a_result_that_is_awaited_or_may_have_been_dropped_keeps_a_declaration_on_a_truck(notes):
+    assert dropped_objection(replacing(movement("loaded"), notes=notes)) is not None
