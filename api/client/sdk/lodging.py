@@ -29,7 +29,14 @@ from comity._api.client.sdk.results import Result
 from comity._api.client.sdk.signing import Identity
 from comity._api.documents.attachments import kinds
 from comity._api.documents.attachments.documents import Document, read_document
-from comity._api.documents.formats.already_lodged import Search, changes, is_unverified, reason_for_doubt
+from comity._api.documents.formats.already_lodged import (
+    Candidate,
+    Search,
+    changes,
+    compare_files,
+    is_unverified,
+    reason_for_doubt,
+)
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.importing import WCO, ImportOptions, ImportResult, import_file
 from comity._api.documents.formats.interface import InputFile, ReadOptions
@@ -203,7 +210,8 @@ def _repetition(client: Client, consignment: Consignment, result: ImportResult, 
     saved = _path(consignment.out, statement, ".openings")
     content = lodged_content(client, ucr, record, saved.read_bytes() if saved.is_file() else b"")
     sides = (name for name in ("partner", "carrier") if statement.payload.get(name) != result.payload.get(name))
-    if different := [*sides, *changes(result, content)]:
+    files = compare_files(result.payload["content"], Candidate(ucr, content))
+    if different := [*sides, *files.fields, *changes(result, content)]:
         advice = "amend it, or give another consignment a new `ucr`"
         raise Misuse(f"{ucr} is already lodged, and differs in {', '.join(different):.400}: {advice}")
     warnings = list(result.warnings)

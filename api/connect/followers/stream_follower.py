@@ -47,17 +47,20 @@ class StreamFollower:
         # Statements from before such a proof must be delivered before the deadline that it shows.
         end = max([end, *(proof.checkpoint.size for proof in due.values() if proof is not None and until is None)])
         batch, proofs = Batch(self._store, self._participant), dict[str, StatusProof | None]()
+        last_index = position
         for event in self._events(position, end) if position < end else ():
+            # An entry may have ended several trips, so the position passes it only when the next one begins.
+            if len(batch.events) >= _BATCH_EVENTS and event.index > last_index:
+                batch.commit(self._sink, position=last_index + 1)
+                yield last_index + 1
+                batch, proofs = Batch(self._store, self._participant), {}
+            last_index = event.index
             if isinstance(event, StreamedEnding):
                 self._add_ending(batch, event, proofs)
                 due.pop(f"escort/{event.mrn}", None)
-                continue  # its entry may have ended further trips, so the position must not pass it yet
+                continue
             self._add(batch, event, proofs)
             due.pop(batch.events[-1].key, None)
-            if len(batch.events) >= _BATCH_EVENTS:
-                batch.commit(self._sink, position=event.index + 1)
-                yield event.index + 1
-                batch, proofs = Batch(self._store, self._participant), {}
         for key, proof in due.items():
             _add_deadline(batch, key, proof)
         if position < end or batch.changes:

@@ -189,3 +189,14 @@ async def test_the_same_key_gives_the_same_mrn_even_after_new_year(world, monkey
             await officer.plan(**fields | {"vehicle": "KZ/419KLM16"})
         other = await officer.plan(**fields | {"idempotency_key": "order-2"})
     assert other.record.mrn[:2] != first.record.mrn[:2]
+
+
+def test_another_file_of_a_document_is_no_repetition(world, tmp_path):
+    def with_invoice(digest):
+        return {**priced(), "documents": [{"kind": "invoice", "number": "7", "sha256": digest * 32}]}
+
+    trader = connected(world, TRADER)
+    first = trader.lodge(with_invoice(b"a"), ucr="A-77", out=tmp_path)
+    assert trader.lodge(with_invoice(b"a"), ucr="A-77", out=tmp_path).index == first.index
+    with pytest.raises(Misuse, match="the file of document 7"):
+        trader.lodge(with_invoice(b"b"), ucr="A-77", out=tmp_path)
