@@ -96,7 +96,9 @@ function* ofDocumentNotes(document) {
     const resolved = notes.slice(position + 1).some((later) => isClearance(later, authority));
     yield* classified(isApproval ? "approval_note" : "note", result, document.subject, { resolved });
   }
-  if (!isApproval) yield* ofDroppedNotes(notes, document.subject);
+  if (isApproval) return;
+  if (notes.some(({ status }) => status === "pending")) yield* classified("note", "pending", document.subject);
+  yield* ofDroppedNotes(notes, document.subject);
 }
 
 function ofOverdraft({ subject, unit, used, quantity }) {

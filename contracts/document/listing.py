@@ -12,6 +12,7 @@ from comity._contracts.escort.reservations import NOT_STARTED, UNDER_WAY, reserv
 from comity._contracts.governance.changes import contract_version
 from comity._contracts.kernel.listing import Listing, Summary, Task
 from comity._contracts.kernel.machine import AGENCY, OFFICER, SYSTEM
+from comity._contracts.kernel.notes import note_tasks, notes_of
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.overdrafts import unaware_of_overdraft
 from comity._contracts.official_documents.record import AWAITING_RECOGNITION, IN_FORCE, VALID, OfficialDocument
@@ -65,6 +66,7 @@ def _tasks(record: OfficialDocument, working: WorkingSet) -> Iterator[Task]:
         yield _alert(record.subject, record.standing(), authority)
     for authority in unaware_of_overdraft(working, record) if contract_version(working, "document") >= 3 else ():
         yield _alert(record.subject, "overdrawn", authority)
+    yield from note_tasks(notes_of(record.notes))
 
 
 def _alerts_of_movement(record: Movement, working: WorkingSet) -> Iterator[Task]:

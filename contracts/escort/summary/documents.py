@@ -134,6 +134,8 @@ def _of_notes(document: OfficialDocument) -> Iterator[Remark]:
             resolved = any(_is_clearance(later, note.authority) for later in notes[position + 1 :])
             yield from (replace(each, resolved=resolved) for each in findings)
     if not is_approval:
+        if any(note.status == "pending" for note in notes):
+            yield from classified("note", "pending", document.subject)
         yield from of_dropped_notes(notes, document.subject)
 
 

@@ -12,6 +12,7 @@ Trucks share declarations and documents. What happens to those after a crossing 
 | A document expires. | no change, for better or worse |
 | A document for its goods is suspended, withdrawn or refused, or gets a note with `findings`. | no |
 | The same happens to the approval of a producer, declarant or carrier. | a notice |
+| A result is awaited on a document for its goods. | not yet |
 | The declaration's recognition is suspended. | a notice in a lot, and otherwise no |
 | That recognition is withdrawn, or a later version is refused. | no; while a further version is undecided, not yet |
 | A version declares less than has left. | no, until it is corrected |

@@ -1,6 +1,9 @@
 """The rare cases of the two tables of later events. Each story yields its trucks and their verdicts after each step."""
 
 from comity._contracts.declaration.additions import MAX_IMPORTS
+from comity._contracts.kernel.notes import notes_of
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.official_documents.record import load_document
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import AGRO, CN, DAY, KZ, MACHINES, T
 from tests.contracts.escort.v5.border_support import BEEF, PLANTS
@@ -17,6 +20,10 @@ def story(function):
 
 def note(post, who, document, result, **more):
     post.do("document.note", who, document, {"kind": "certificate", "result": result, **more})
+
+
+def last_note(post, document):
+    return notes_of(load_document(WorkingSet(post.state), document).notes)[-1].statement
 
 
 @story
@@ -95,7 +102,7 @@ def only_its_own_authority_ends_a_suspension_and_only_after_the_expiry(post):
     note(post, CN, document, "satisfactory")
     note(post, KZ, document, "satisfactory", pending=True)
     yield trucks, "no"
-    note(post, KZ, document, "satisfactory")
+    note(post, KZ, document, "satisfactory", settles=last_note(post, document))
     yield trucks, "yes"
     post.do("document.withdraw_recognition", CN, document, REASON)
     note(post, CN, document, "satisfactory")
@@ -249,3 +256,15 @@ def the_margins_of_many_trucks_do_not_add_up_to_most_of_a_load(post):
     yield lot.trucks[:1], "no"
     lot.do("amend", 1, figures={"goods": [{"hs": MACHINES, "mass_g": 165 * T}]})
     yield lot.trucks[:1], "yes"
+
+
+@story
+def an_awaited_result_on_a_certificate_leaves_the_verdict_open(post):
+    document = post.certificate(30)
+    trucks = [post.trip(post.wheat(30), "discharged")]
+    note(post, CN, document, None, pending=True)
+    record = load_document(WorkingSet(post.state), document)
+    assert [(task.event, task.by) for task in post.tasks("document", record)] == [("note", "cn-gacc")]
+    yield trucks, "not_yet"
+    note(post, CN, document, "satisfactory", settles=last_note(post, document))
+    yield trucks, "yes"
