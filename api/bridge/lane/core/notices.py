@@ -251,8 +251,8 @@ def hand_over(lane: LaneContext, visit: Visit) -> None:
     for notice in [*lane.state.notices]:
         if notice.subject == visit.name and notice.what != YES and not (notice.claimed_by and visit.movement):
             _keep_for_return(lane, notice, visit)
-        elif notice.heard_during == visit.name and not (visit.movement or lane.concerns(notice.subject, visit)):
-            notice.heard_during = _EMPTY_LANE  # the next truck may be this one again
+        elif notice.heard_during == visit.name and not (notice.claimed_by or lane.concerns(notice.subject, visit)):
+            notice.heard_during = visit.movement or _EMPTY_LANE  # an unidentified truck may come back as the next
 
 
 def _keep_for_return(lane: LaneContext, notice: Notice, visit: Visit) -> None:
