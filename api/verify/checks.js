@@ -9,6 +9,7 @@ import { accountOf, balanceOf } from "./account.js";
 import { assessCertificate, assessPass, assessStatement, assessStatus, NOT_AUTHENTIC } from "./assessment.js";
 import { formOf } from "./boxes.js";
 import { concat, decode, equal, hex, Malformed, spellBytes, spellText } from "./cbor.js";
+import { DeclarationReplay } from "./declaration_replay.js";
 import { Said, said, term } from "./languages.js";
 import { knownPart, notVerified } from "./later_formats.js";
 import { citedLegs, numberOf } from "./legs.js";
@@ -83,6 +84,8 @@ const MAX_BYTES = {
   pass: 16_384,
   crossing: 4 * 1024 * 1024,
 };
+const MAX_NOTE_BYTES = 256 * 1024;
+const MAX_REPLAYED_RECORD_BYTES = 256 * 1024;
 const SIGNATURE = said("not.signature");
 const SIGNATURES = said("not.signatures");
 const NOT_IN_THE_RECORD = said("not.record");
@@ -941,6 +944,7 @@ export async function parseCrossing(data) {
   const [, mrn, note, hashes, pairs, record] = parts;
   if (typeof mrn !== "string" || !isMrn(mrn) || !(note instanceof Uint8Array))
     throw new Malformed("certificate has no movement or no checkpoint");
+  if (note.length > MAX_NOTE_BYTES) throw new Malformed(`expected the checkpoint as at most ${MAX_NOTE_BYTES} bytes`);
   if (!Array.isArray(pairs) || !pairs.length || pairs.length > 2048) throw new Malformed("expected 1 to 2048 entries");
   let before = -1;
   const entries = [];
@@ -962,6 +966,8 @@ export async function parseCrossing(data) {
   if (!good) throw new Malformed("expected null or [record, proof]");
   const statements = entries.filter(({ statement }) => statement);
   const states = parts.length === 8 ? parseStates(parts[7]) : null;
+  if (states === null && record !== null && record[0].length > MAX_REPLAYED_RECORD_BYTES)
+    throw new Malformed(`expected a record of at most ${MAX_REPLAYED_RECORD_BYTES} bytes`);
   const abridgement =
     parts.length === 6 || (states !== null && parts[6] === null) ? null : parseAbridgement(parts[6], statements);
   if (states !== null && (record === null || abridgement?.partial || abridgement?.listed.size))
@@ -1104,7 +1110,10 @@ const sealsIn = (seals) =>
 function story(certificate, times, report) {
   if (certificate.genesis.escortVersion > 3)
     throw new Untrue("this ledger's movements are told by their records: get a newer certificate");
+  const ids = new Set(certificate.statements.map(({ statement }) => hex(statement.id)));
+  if (ids.size !== certificate.statements.length) throw new Untrue("a statement occurs twice");
   const order = new Order();
+  const declarations = new DeclarationReplay();
   const custody = [];
   const declared = [];
   const { listed = new Set(), omitted = [], partial = false } = certificate.abridgement ?? {};
@@ -1112,13 +1121,15 @@ function story(certificate, times, report) {
   for (const { index, statement } of certificate.statements) {
     const [contract, event] = statement.kind.split(".");
     const authority = authorityOf(certificate.genesis, statement.issuer);
-    const isOfMovement = contract === "escort" && statement.subject === certificate.mrn;
+    const isOfMovement = contract === "escort" && event !== "position" && statement.subject === certificate.mrn;
     if (isOfMovement && !listed.has(index)) {
       order.take(index, event, statement.payload, statement.issuer, authority, hex(statement.id));
       if (event === "plan") {
         plan = statement.payload;
+        declarations.plan(index, order.onBoard);
         custody.push([authority, statement.payload.get("carrier"), index]);
       }
+      if (event === "take_back") declarations.takeBack(order.onBoard);
       if (order.passes) {
         if (plan === null) throw new Untrue(`no statement plans movement ${certificate.mrn}`);
         const other = certificate.genesis.authorities.map(({ name }) => name).filter((name) => name !== custody[0][0]);
@@ -1129,7 +1140,8 @@ function story(certificate, times, report) {
       }
     } else if (contract === "declaration") {
       declared.push([index, statement]);
-    } else if (!isOfMovement || event === "position") {
+      if (!listed.has(index)) declarations.take(index, statement);
+    } else if (!isOfMovement) {
       throw new Untrue(`entry ${index}: ${statement.kind} about ${statement.subject} does not belong`);
     }
     report.told.push({
@@ -1154,7 +1166,6 @@ function story(certificate, times, report) {
     liable,
   });
   if (partial) report.summary = said("says.partial", { index: until, says: report.summary });
-  report.notChecked.push(said("not.order"));
   const incidents =
     certificate.statements.filter(
       ({ statement }) => statement.kind === "escort.incident" && statement.subject === certificate.mrn,

@@ -160,7 +160,7 @@ export class Order {
   #vehicleChanged = false;
   #incidentVehicle = "";
   #plan = new Map();
-  #onBoard = []; // declarations
+  onBoard = []; // declarations
   /** @type {[string, () => void] | null} */
   #before = null; // the last decision and the state before it
 
@@ -184,7 +184,7 @@ export class Order {
         payload.get("vehicle"),
         payload.get("containers"),
       ];
-      [this.#plan, this.#onBoard] = [payload, payload.get("declarations")];
+      [this.#plan, this.onBoard] = [payload, payload.get("declarations")];
     }
     if (event === "resume") this.#resume(payload);
     if (event === "send_back")
@@ -218,7 +218,7 @@ export class Order {
       new Map(this.#decisions),
       this.#vehicleChanged,
       this.#incidentVehicle,
-      this.#onBoard,
+      this.onBoard,
     ];
     return () => {
       [
@@ -233,7 +233,7 @@ export class Order {
         this.#decisions,
         this.#vehicleChanged,
         this.#incidentVehicle,
-        this.#onBoard,
+        this.onBoard,
       ] = now;
     };
   }
@@ -272,7 +272,7 @@ export class Order {
       this.#decisions.clear();
     }
     const takenOff = payload.get("taken_off") ?? [];
-    this.#onBoard = this.#onBoard.filter((ucr) => !takenOff.includes(ucr));
+    this.onBoard = this.onBoard.filter((ucr) => !takenOff.includes(ucr));
     this.vehicle = vehicle;
     this.containers = payload.get("containers") ?? this.containers;
     this.#vehicleChanged = false;
@@ -291,8 +291,8 @@ export class Order {
 
   // Return the declarations that remain on board after an unloading.
   #notUnloaded(payload) {
-    const unloaded = payload.get("declarations") ?? this.#onBoard;
-    return this.#onBoard.filter((ucr) => !unloaded.includes(ucr));
+    const unloaded = payload.get("declarations") ?? this.onBoard;
+    return this.onBoard.filter((ucr) => !unloaded.includes(ucr));
   }
 
   // Update the seal states. A seal listed with a class is new; one without is a reading.
@@ -340,7 +340,7 @@ export class Order {
     if (event === "unload") {
       const rest = this.#notUnloaded(payload);
       if (rest.length) {
-        this.#onBoard = rest;
+        this.onBoard = rest;
         return "handed_over";
       }
       return payload.get("as_declared") ? "discharged" : "unloaded";

@@ -514,6 +514,273 @@ export const ROWS = {
   ]
 };
 
+export const DECLARATION_REPLAY = {
+  "statuses": {
+    "- lodge": [
+      "lodged"
+    ],
+    "lodged register": [
+      "registered"
+    ],
+    "lodged reject": [
+      "rejected"
+    ],
+    "registered reject": [
+      "rejected"
+    ],
+    "registered accept": [
+      "accepted"
+    ],
+    "accepted control": [
+      "under_control"
+    ],
+    "under_control control_result": [
+      "accepted"
+    ],
+    "under_control refuse": [
+      "refused"
+    ],
+    "accepted refuse": [
+      "refused"
+    ],
+    "registered request_amendment": [
+      "registered"
+    ],
+    "accepted request_amendment": [
+      "accepted"
+    ],
+    "registered accept_amendment": [
+      "accepted"
+    ],
+    "accepted accept_amendment": [
+      "accepted"
+    ],
+    "registered refuse_amendment": [
+      "accepted"
+    ],
+    "accepted refuse_amendment": [
+      "accepted"
+    ],
+    "accepted release": [
+      "released"
+    ],
+    "released clear": [
+      "cleared"
+    ],
+    "lodged request_invalidation": [
+      "lodged"
+    ],
+    "registered request_invalidation": [
+      "registered"
+    ],
+    "accepted request_invalidation": [
+      "accepted"
+    ],
+    "under_control request_invalidation": [
+      "under_control"
+    ],
+    "lodged refuse_invalidation": [
+      "lodged"
+    ],
+    "registered refuse_invalidation": [
+      "registered"
+    ],
+    "accepted refuse_invalidation": [
+      "accepted"
+    ],
+    "under_control refuse_invalidation": [
+      "under_control"
+    ],
+    "lodged invalidate": [
+      "invalidated"
+    ],
+    "registered invalidate": [
+      "invalidated"
+    ],
+    "accepted invalidate": [
+      "invalidated"
+    ],
+    "under_control invalidate": [
+      "invalidated"
+    ],
+    "released invalidate": [
+      "invalidated"
+    ],
+    "released request_amendment": [
+      "released"
+    ],
+    "released accept_amendment": [
+      "released"
+    ],
+    "released refuse_amendment": [
+      "released"
+    ],
+    "released correct": [
+      "released"
+    ],
+    "cleared request_amendment": [
+      "cleared"
+    ],
+    "cleared accept_amendment": [
+      "cleared",
+      "released"
+    ],
+    "cleared refuse_amendment": [
+      "cleared"
+    ],
+    "cleared correct": [
+      "cleared",
+      "released"
+    ],
+    "released request_invalidation": [
+      "released"
+    ],
+    "released refuse_invalidation": [
+      "released"
+    ],
+    "released reopen": [
+      "accepted"
+    ],
+    "rejected reopen": [
+      "lodged",
+      "registered"
+    ],
+    "refused reopen": [
+      "accepted",
+      "under_control",
+      "registered"
+    ],
+    "invalidated reopen": [
+      "lodged",
+      "registered",
+      "accepted",
+      "under_control",
+      "released"
+    ],
+    "cleared reopen": [
+      "released"
+    ],
+    "lodged name_carrier": [
+      "lodged"
+    ],
+    "registered name_carrier": [
+      "registered"
+    ],
+    "accepted name_carrier": [
+      "accepted"
+    ],
+    "under_control name_carrier": [
+      "under_control"
+    ],
+    "released name_carrier": [
+      "released"
+    ],
+    "cleared name_carrier": [
+      "cleared"
+    ],
+    "rejected name_carrier": [
+      "rejected"
+    ],
+    "refused name_carrier": [
+      "refused"
+    ],
+    "invalidated name_carrier": [
+      "invalidated"
+    ],
+    "registered correct_number": [
+      "registered"
+    ],
+    "accepted correct_number": [
+      "accepted"
+    ],
+    "under_control correct_number": [
+      "under_control"
+    ],
+    "released correct_number": [
+      "released"
+    ],
+    "cleared correct_number": [
+      "cleared"
+    ],
+    "refused correct_number": [
+      "refused"
+    ],
+    "invalidated correct_number": [
+      "invalidated"
+    ],
+    "lodged attach": [
+      "lodged"
+    ],
+    "registered attach": [
+      "registered"
+    ],
+    "accepted attach": [
+      "accepted"
+    ],
+    "under_control attach": [
+      "under_control"
+    ],
+    "released attach": [
+      "released"
+    ],
+    "cleared attach": [
+      "cleared"
+    ],
+    "rejected attach": [
+      "rejected"
+    ],
+    "refused attach": [
+      "refused"
+    ],
+    "invalidated attach": [
+      "invalidated"
+    ]
+  },
+  "recognitions": {
+    "none recognise": [
+      "recognised"
+    ],
+    "none refuse_recognition": [
+      "refused"
+    ],
+    "recognised suspend_recognition": [
+      "suspended"
+    ],
+    "suspended resume_recognition": [
+      "recognised"
+    ],
+    "recognised withdraw_recognition": [
+      "withdrawn"
+    ],
+    "suspended withdraw_recognition": [
+      "withdrawn"
+    ],
+    "refused recognise": [
+      "recognised"
+    ],
+    "withdrawn recognise": [
+      "recognised"
+    ],
+    "recognised recognise": [
+      "recognised"
+    ]
+  },
+  "ended": [
+    "rejected",
+    "refused",
+    "invalidated",
+    "cleared"
+  ],
+  "imports": [
+    "declare_import",
+    "amend_import",
+    "control_import",
+    "release_import",
+    "clear_import",
+    "cancel_import"
+  ]
+};
+
 export const DEADLINES = {
   "started": "overdue",
   "handed_over": "overdue",

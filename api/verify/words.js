@@ -276,7 +276,6 @@ export const WORDS = {
   "check.not.later": ["what happened after the checkpoint: a later entry may have changed what this one says", "что было после контрольной точки: более поздняя запись могла это изменить", "бақылау нүктесінен кейін не болғаны: кейінгі жазба мұны өзгертуі мүмкін", "检查点之后发生的事件：后续记录可能已更改此内容"],
   "check.not.after": ["what happened after the checkpoint", "что было после контрольной точки", "бақылау нүктесінен кейін не болғаны", "检查点之后发生的事件"],
   "check.not.attached": ["positions of the truck, photos and other attachments: they are not in a certificate", "координаты машины, фотографии и другие вложения: в подтверждении их нет", "көліктің координаттары, фотосуреттер және басқа тіркемелер: олар растамада жоқ", "车辆位置、照片及其他附件：证明中不包含"],
-  "check.not.order": ["that the declarations were decided in the order of their contract: comity verify checks it", "порядок решений по декларациям: его проверяет команда comity verify", "декларациялар бойынша шешімдердің реті: оны comity verify командасы тексереді", "报关单处理是否符合规定顺序：由命令 comity verify 核验"],
   "check.not.declarations": ["declarations {names}: what they say and how they were decided is not in this certificate", "декларации {names}: их содержания и решений по ним в этом подтверждении нет", "{names} декларациялары: олардың мазмұны мен шешімдері бұл растамада жоқ", "报关单{names}：其内容及处理决定不在本证明中"],
   "journey.file": ["Journey", "Сквозная перевозка", "Толассыз тасымал", "全程运输"],
   "journey.leg": ["leg {leg}", "участок {leg}", "{leg}-учаске", "第{leg}段"],

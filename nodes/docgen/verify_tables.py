@@ -12,6 +12,7 @@ from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGI
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.declaration import additions, import_coverage
+from comity._contracts.declaration.newest import IMPORT_SCHEMAS
 from comity._contracts.declaration.record import Recognition
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.proposals import REPORTED_STEPS
@@ -48,6 +49,9 @@ from comity._contracts.official_documents.standing import _CHANGES_KEPT
 from comity._contracts.proofs import record_shapes
 from comity._contracts.proofs.assessment.result import Severity
 from comity._contracts.proofs.crossing_history import (
+    _ENDED,
+    _RECOGNITION,
+    _STATUS,
     ESCORT,
     IRREVERSIBLE_EVENTS,
     LAST_REPLAYED_VERSION,
@@ -76,6 +80,12 @@ def tables_js() -> str:
     """Return the source of the JavaScript module."""
     tables: dict[str, Any] = {
         "ROWS": _rows(),
+        "DECLARATION_REPLAY": {
+            "statuses": {" ".join(key): list(to) for key, to in _STATUS.items()},
+            "recognitions": {" ".join(key): list(to) for key, to in _RECOGNITION.items()},
+            "ended": list(_ENDED),
+            "imports": list(IMPORT_SCHEMAS),
+        },
         "DEADLINES": {state: rule.to for state, rule in DEADLINES.items()},
         "INCIDENT_CONSEQUENCES": {code: incident.consequence for code, incident in INCIDENTS.items()},
         "VEHICLE_CHANGES": [code for code, incident in INCIDENTS.items() if incident.changes_vehicle],

@@ -24,7 +24,8 @@ from tests.contracts.escort.v5.certificate_support import certificates
 from tests.contracts.escort.v6.certificate_support import certificates as certificates_6
 from tests.contracts.escort.v8.certificate_support import certificates as certificates_8
 from tests.contracts.proofs.assessment_support import SEED, crossings, cuts
-from tests.contracts.timelines_support import eventful_day, forged_certificates
+from tests.contracts.proofs.forgery_support import forged_certificates
+from tests.contracts.timelines_support import eventful_day
 
 
 def test_valid_files_pass_with_the_same_checks_and_wording(node: str, tmp_path: Path) -> None:

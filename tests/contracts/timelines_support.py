@@ -11,7 +11,6 @@ from comity._contracts.escort.views import movement_view
 from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.official_documents.ids import document_id
-from comity._contracts.proofs.certificate import make_certificate, parse_certificate
 from comity._nodes.validator.execution.log_index import LogIndex
 from tests.contracts.crossings import BLOCK_MS, RealLedger, check_signature
 from tests.contracts.escort.v4.post_support import (
@@ -120,27 +119,6 @@ def eventful_day(escort=4):
     post.do("undo", CN, undone, {"statement": post.last.id, **WHY})
     names = {"plain": plain, "light": light, "waived": waived, "paper": paper, "listed": listed}
     return post, SimpleNamespace(**names, breached=breached, undone=undone, scan=scan, reached_ms=reached_ms)
-
-
-def forged_certificates(book, raw, escort=4):
-    """Return forgeries of a disputed movement's certificate, each with the check that must fail."""
-    good = parse_certificate(raw)
-
-    def remade(entries=good.raw_entries, record=good.record, states=good.states):
-        return make_certificate(good.mrn, book.note(), book.size, dict(entries), book.read_tile, record, None, states)
-
-    accept = next(index for index, each in good.statements if each.kind == "escort.accept")
-    without_accept = [each for each in good.raw_entries if each[0] not in (accept, accept + 1)]
-    foreign = [(index, book.chain.entry(index)) for index in (accept + 2, accept + 3)]
-    key, value, proof = good.states[0]
-    return {
-        "read by the rules of version 3": (remade(good.raw_entries[:-1], None, None), "story"),
-        "without the statement that found the loss": (remade(without_accept), "story"),
-        "with a statement about other goods": (remade([*good.raw_entries, *foreign]), "story"),
-        "with another movement's record": (remade(record=book.record(eventful_day(escort)[1].plain)), "record"),
-        "with a changed declaration": (remade(states=((key, value + b"\x00", proof), *good.states[1:])), "record"),
-        "with a declaration denied": (remade(states=((key, None, proof), *good.states[1:])), "record"),
-    }
 
 
 def use_released_contracts(monkeypatch):

@@ -33,7 +33,8 @@ from tests.api.access.network import both_gateways
 from tests.api.documents.formats.epcis.document_support import OUR_SCHEMA
 from tests.contracts.crossings import POLICY
 from tests.contracts.escort.v4.post_support import AGRO, CN, FAR, GATE, KZ
-from tests.contracts.timelines_support import HOUR_MS, ChainedPost, eventful_day, forged_certificates
+from tests.contracts.proofs.forgery_support import forged_certificates
+from tests.contracts.timelines_support import HOUR_MS, ChainedPost, eventful_day
 from tests.nodes.everything_support import Playing
 
 
