@@ -1,0 +1,57 @@
+"""What a valid certificate from before `escort` 4 says, with and without the movement's record."""
+
+from dataclasses import replace
+
+import pytest
+
+from comity._contracts.escort.record import decode_movement
+from comity._contracts.proofs.assessment.certificate import assess_certificate
+from comity._contracts.proofs.certificate import Abridgement
+from comity._contracts.proofs.certificate_check import time_text_ms
+from tests.contracts.crossings import RealLedger
+from tests.contracts.proofs.certificate_support import parts_of
+from tests.contracts.proofs.replay_support import move, until
+
+
+@pytest.mark.parametrize(("has_record", "custodian"), [(True, "cn-gacc"), (False, "kz-kgd")])
+def test_a_partial_history_says_where_it_stops_and_the_record_tells_the_rest(genuine, has_record, custodian):
+    parts = genuine["replayed"] if has_record else genuine["replayed"].without_record()
+    listed = tuple(map(parts.index_of, ("escort.accept", "escort.arrive", "escort.seen", "declaration.name_carrier")))
+    report = parts.but(abridgement=Abridgement((), listed, True)).check()
+    offer = report.story.told[-5]
+    where = f"entry {offer.index}"
+    assert report.replayed_until == parts.index_of("escort.offer")
+    assert where in report.omissions[1]
+    assert where in report.checks[7].detail
+    assert time_text_ms(offer.block_time_ms) in report.checks[7].detail
+    assert custodian in report.summary
+    assert (where in report.summary) is not has_record
+
+
+def test_without_the_record_the_end_of_the_history_is_not_proven(genuine):
+    report = genuine["replayed"].without_record().check()
+    assessment = assess_certificate(report)
+    assert "not proven" in report.summary
+    assert set(report.not_checked) > set(genuine["replayed"].check().not_checked)
+    assert ("not_shown", "record") in [(each.topic, each.value) for each in assessment.remarks]
+    assert assessment.crossings == ()
+
+
+def test_a_truck_that_is_not_unloaded_is_not_closed_and_an_old_record_has_no_account(genuine):
+    [overview] = assess_certificate(genuine["replayed"].check()).crossings
+    assert (overview.is_closed, overview.masses_g) == (False, {})
+
+
+def test_a_truck_that_was_turned_back_and_discharged_has_not_crossed():
+    steps = [*until("at_border"), move("turn_back", reason="refused"), move("discharge", reason="unloaded at home")]
+    assessment = assess_certificate(parts_of(RealLedger(3).send(*steps)).check())
+    assert not assessment.crossings[0].is_closed
+    assert ("movement", "returned") in [(each.topic, each.value) for each in assessment.remarks]
+
+
+def test_a_post_that_the_corridor_does_not_describe_is_shown_by_its_code(genuine):
+    parts = genuine["replayed"]
+    record = decode_movement(parts.record[0])
+    moved = record.amended(plan=replace(record.plan, entry_post="CNXYZ"))
+    [overview] = assess_certificate(parts.with_record(moved.encode()).check()).crossings
+    assert (overview.entry_post.code, overview.entry_post.names) == ("CNXYZ", {})
