@@ -311,3 +311,22 @@ async def test_repeating_a_garbled_no_does_not_free_the_truck_that_it_stopped(la
         lane.leave()
         await after(lane, 20)
     assert not await drives_in(lane, first, 15)
+
+
+async def test_repeating_an_older_no_does_not_revive_the_stand_in_for_it(lane):
+    mrn = empty(lane.ledger, PLATE)
+    await drives_in(lane, mrn, 15)
+    lane.hear("portal", answer="no", plate="KZ/713A8C10")
+    lane.ledger.do("read", KZ, mrn, {"lane": lane.who, "stands_in_for": ["portal"]})
+    for garbled in ("KZ/555XYZ55", "KZ/713A8C10"):
+        lane.hear("portal", answer="no", plate=garbled)
+        assert not await opens(lane)
+
+
+async def test_a_garbled_alarm_whose_truck_an_officer_has_named_spares_the_next(lane):
+    named, following = (empty(lane.ledger, plate) for plate in (PLATE, BEHIND))
+    lane.hear("portal", answer="alarm", plate="KZ/713A8C10")
+    await after(lane, 10)
+    await close_alarm(lane, named)
+    lane.hear("portal", answer="yes", plate=BEHIND)
+    assert await drives_in(lane, following, 15)

@@ -10,7 +10,7 @@ reader has `required = true`, the lane signs no step and opens no barrier before
 - Of `yes` and `no`, the latest counts, but a `no` with a plate yields only to a `yes` with that truck's plate. A `no`
   without a plate takes back every earlier `yes` of its system. An unknown answer counts as `no`.
 - A `no` whose plate fits no open movement stops the truck in the lane, or else the next one, until a `yes` names that
-  truck or an officer then stands in.
+  truck or an officer then stands in. If it is repeated after that truck has gone, it stops the next one too.
 - A `yes` opens the barrier once, and must fit this truck alone. Without a plate, it ends at any [gap](#a-visit). It is
   discarded if its reader has `yes_needs_plate`, or if the last truck has not been gone for ten seconds and the next has
   not stopped on the scale.
@@ -51,6 +51,10 @@ def is_unrecorded(notice: Notice) -> bool:
     return notice.kind == "seal" or (notice.what == ALARM and not notice.claimed_by)
 
 
+def _first_heard_ms(notice: Notice) -> int:
+    return notice.first_heard_ms or notice.heard_ms
+
+
 def add(lane: LaneContext, notice: Notice) -> None:
     """Keep a notice. It replaces an earlier one that says the same, unless that is still on its way to a record."""
     notices = lane.state.notices
@@ -63,7 +67,7 @@ def add(lane: LaneContext, notice: Notice) -> None:
         if is_unrecorded(earlier):
             earlier.heard_during = notice.heard_during or earlier.heard_during
             return
-        notice.first_heard_ms = earlier.first_heard_ms or earlier.heard_ms
+        notice.first_heard_ms = _first_heard_ms(earlier)
         notices.remove(earlier)
     notices.append(notice)
     if len(notices) > MAX_NOTICES:
@@ -188,6 +192,9 @@ def close_alarm(lane: LaneContext, heard_ms: int, mrn: str) -> bool:
     if mrn:
         guesses = (("next", heard_ms), ("visit", heard_ms))
         state.notices = [notice for notice in state.notices if (notice.kind, notice.alarm_ms) not in guesses]
+        for notice in state.notices:
+            if notice.alarm_ms == heard_ms:
+                notice.heard_during = ""
         is_on_its_way = any((notice.subject, notice.alarm_ms) == (mrn, heard_ms) for notice in state.notices)
         if not is_on_its_way:
             add(lane, Notice("mrn", mrn, ALARM, alarm.source, was_reported=mrn in alarm.movements))
@@ -296,11 +303,11 @@ def _may_be_about(lane: LaneContext, alarm: Notice, visit: Visit) -> bool:
 
 
 def _unmatched_refusals(lane: LaneContext, visit: Visit) -> dict[str, Notice]:
-    """Return, by system, the latest no that fits no movement and still stops this truck."""
-    refusals = {}
+    """Return, by system, the newest no that fits no movement and still stops this truck."""
+    refusals: dict[str, Notice] = {}
     for notice in lane.state.notices:
         if _is_no_during(notice, visit) and _may_be_misread_for(lane, notice, visit):
-            refusals[notice.source] = notice
+            refusals[notice.source] = max(notice, refusals.get(notice.source, notice), key=_first_heard_ms)
         elif notice.what == YES and notice.had_plate and lane.concerns(notice.subject, visit) is Relation.SAME:
             refusals.pop(notice.source, None)
     return refusals
@@ -308,7 +315,7 @@ def _unmatched_refusals(lane: LaneContext, visit: Visit) -> dict[str, Notice]:
 
 def unmatched_since_ms(lane: LaneContext, visit: Visit) -> dict[str, int]:
     """Return when each such no was first heard. An officer who stood in before that has not seen it."""
-    return {system: no.first_heard_ms or no.heard_ms for system, no in _unmatched_refusals(lane, visit).items()}
+    return {system: _first_heard_ms(no) for system, no in _unmatched_refusals(lane, visit).items()}
 
 
 def systems_saying(lane: LaneContext, visit: Visit, what: str) -> list[str]:
