@@ -76,7 +76,7 @@ function isPartOfLoad(record, declared, mrns) {
   const others = record.imports.filter((each) => each !== declared && isReleased(each));
   const ofSameTrucks = others.filter(({ movements }) => movements?.every((mrn) => mrns.includes(mrn)));
   const released_g = sum([declared, ...ofSameTrucks].map(massOf));
-  const lacksHalfALoad = 2 * mrns.length * (load_g - released_g) > load_g;
+  const lacksHalfALoad = exported_g !== null && 2 * mrns.length * (load_g - released_g) > load_g;
   return lacksHalfALoad || isFarBeyond(load_g, released_g);
 }
 

@@ -127,7 +127,8 @@ def _is_part_of_load(record: Declaration, declared: ImportDeclaration, trucks: C
     others = (each for each in record.imports if each is not declared and each.state in RELEASED_STATES)
     of_same_trucks = (each for each in others if each.movements and set(each.movements) <= set(trucks))
     released_g = sum(map(stated_mass_g, (declared, *of_same_trucks)))
-    lacks_half_a_load = 2 * len(trucks) * (load_g - released_g) > load_g
+    # Without a net mass, the difference may be packaging.
+    lacks_half_a_load = exported_g is not None and 2 * len(trucks) * (load_g - released_g) > load_g
     return lacks_half_a_load or is_far_beyond(load_g, released_g)
 
 

@@ -145,3 +145,24 @@ EXCESS = "version 1 declares 5 g less than has left or is under way"
 def test_only_the_contracts_note_on_an_excess_ends_by_itself(noted, version, shipped_t, expected):
     record = export(version=version, notes=(noted,)).amended(consignment=Consignment(gone=((TRUCK, shipped_t * T),)))
     assert remarks(record) == {expected}
+
+
+@pytest.mark.parametrize(("net_t", "expected"), [(30, "import:cancelled"), (None, "(import:cancelled)")])
+def test_without_a_net_mass_many_trucks_may_have_half_a_load_of_packaging(net_t, expected):
+    release = imported("released", 340, number="1", follows_refusal=True, movements=(TRUCK, *"abcdefghijk"))
+    assert remarks(export(REFUSED, release, trucks=12, net_t=net_t)) == {expected}
+
+
+@pytest.mark.parametrize(
+    ("state", "movements", "is_freed"),
+    [
+        ("released", (TRUCK,), True),
+        ("declared", (TRUCK,), False),
+        ("released", (OTHER_TRUCK,), False),
+        ("released", None, False),
+    ],
+)
+def test_only_releases_for_the_same_truck_make_up_its_load(state, movements, is_freed):
+    part = imported("released", 20, number="1", follows_refusal=True, movements=(TRUCK,))
+    record = export(REFUSED, part, imported(state, 10, movements=movements), trucks=2)
+    assert (remarks(record) == {"(import:cancelled)"}) is is_freed
