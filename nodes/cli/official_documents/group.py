@@ -5,6 +5,7 @@ from __future__ import annotations
 from comity._nodes.cli.files.documents import document as document
 from comity._nodes.cli.official_documents import deciding, issuing, reading
 from comity._nodes.cli.questions.records import history_command
+from comity._nodes.cli.statements.commands import event_command
 
 for _command in (
     issuing.issue,
@@ -18,6 +19,7 @@ for _command in (
     deciding.resume,
     deciding.withdraw,
     deciding.acknowledge,
+    event_command("document.note"),
     deciding.present,
     deciding.authorise,
     reading.kinds,

@@ -97,6 +97,9 @@ def _document_lines(view: _View) -> Iterator[str]:
     for each in view["write_offs"]:
         amount = "" if unit == "none" else f"  {_amount(each['amount'], unit)}"
         yield f"    {each['mrn']}{amount}{'  under way' if each['under_way'] else ''}"
+    for note in view.get("notes", ()):
+        if note["pending"]:
+            yield f"  {note['authority']} awaits a result: give it with `note --settles {note['statement']}`"
 
 
 @click.command()

@@ -126,6 +126,11 @@ def decide_and_misuse(desk):
     assert "recognition suspended" in desk.run(f"document suspend {CERTIFICATE} --reason pests $CN_OFFICER")
     assert "reason of cn-gacc: pests" in desk.run("document show phytosanitary/kz/0702/4711 $CN_OFFICER")
     assert "recognition resumed" in desk.run(f"document resume {CERTIFICATE} --reason clean $CN_OFFICER")
+    note = f"document note {CERTIFICATE} --kind laboratory $CN_OFFICER"
+    desk.run(f"{note} --pending")
+    announcement = desk.run(f"document show {CERTIFICATE} $CN_OFFICER").partition("--settles ")[2][:64]
+    desk.run(f"{note} --result satisfactory --settles {announcement}")
+    assert "--settles" not in desk.run(f"document show {CERTIFICATE} $CN_OFFICER")
     for line, status, message in (
         ("document issue veterinary 1 --holder kz/agro --mass 5t $AGENCY", 1, "issued by an agency that is enrolled"),
         ("document issue phytosanitary 1 --holder kz/agro $AGENCY", 1, "mass_g"),
