@@ -10,7 +10,7 @@ from comity._contracts.proofs.certificate import MAX_CERTIFICATE_BYTES, parse_ce
 from comity._contracts.proofs.certificate_selection import StatementSelector, TimelineSelector
 from comity._contracts.proofs.crossing_history import replay_history
 from tests.contracts import corridor as c
-from tests.contracts.crossings import DECLARED
+from tests.contracts.crossings import DECLARED, OTHER
 from tests.contracts.escort.v4.post_support import CN, GATE, T1
 from tests.contracts.proofs.replay_support import (
     AMENDMENT,
@@ -150,3 +150,33 @@ def test_nothing_that_names_another_movement_is_selected(genuine):
     selection = selected([*own, *others], selector)
     assert [each.statement for each in selection.statements] == own
     assert selection.abridgement is None
+
+
+@pytest.mark.parametrize(
+    "steps",
+    [
+        pytest.param([move("reach_border", GATE), reroute("CNBKA"), HOLD], id="of another kind"),
+        pytest.param([*[CORRECT] * 3, AMENDMENT], id="of a new version"),
+        pytest.param([reroute("CNBKA"), reroute("CNBKB"), move("reach_border", GATE)], id="that can be undone"),
+    ],
+)
+def test_only_a_mere_repetition_overwrites_the_statement_before_it(steps):
+    selection = selected(statements_of([*STARTED, *steps, *FLOOD]))
+    replayed_indexes = {each.index for each in selection.statements} - set(selection.abridgement.listed)
+    assert replayed_indexes == set(range(len(STARTED) + len(steps)))
+
+
+def test_a_route_that_was_undone_after_a_report_gives_way_to_the_one_before_it():
+    steps = undoing([*STARTED, reroute("CNBKA"), reroute("CNBKB")], move("reach_border", GATE))
+    selection = selected(statements_of([*steps, *FLOOD]))
+    assert not selection.abridgement.is_partial
+    assert history_of(selection).plan["entry_post"] == "CNBKA"
+
+
+def test_a_declaration_with_too_long_a_history_does_not_displace_a_larger_one():
+    lodged = [(kind, by, OTHER, payload) for kind, by, _, payload in (*DECLARED, *[CORRECT] * ROOM)]
+    steps = until("started", declarations=[c.UCR, OTHER])
+    statements = statements_of([*lodged[: len(DECLARED)], *steps, *lodged[len(DECLARED) :]])
+    statements[len(DECLARED)] = replace(statements[len(DECLARED)], raw=bytes(50_000))
+    selection = selected(statements, StatementSelector(c.MRN, (c.UCR, OTHER), c.genesis(), 1000))
+    assert history_of(selection).not_told() == (OTHER,)

@@ -178,3 +178,15 @@ def test_an_exported_lot_of_an_uncounted_declaration_has_no_limit():
 def test_goods_that_were_taken_off_are_returned_and_in_no_container():
     record = with_plan(movement("started", lots=(EXPORTED._replace(place="taken_off"),)), containers=(BOX,))
     assert [(each.status, each.container) for each in account_of(record)] == [("returned", "")]
+
+
+def test_a_lighter_weighing_that_version_3_let_pass_at_home_is_no_loss():
+    lighter_g = 30 * T - 200_000  # within the tolerance of the whole vehicle, but not of its goods
+    record = movement("at_border", measures=(Measure("g", lighter_g, lighter_g, 0),))
+    assert after_rule(mass.take_over_account, record).on_vehicle_g() == 30 * T
+
+
+def test_an_account_does_not_balance_if_more_has_left_the_vehicle_than_it_had():
+    draft = draft_of(movement("handed_over"))
+    draft.amend_supplement(removed=(removal(31),))
+    assert mass.imbalance(draft) is not None

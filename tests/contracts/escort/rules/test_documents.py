@@ -5,13 +5,23 @@ from functools import cache
 
 import pytest
 
+from comity._contracts.declaration.record import content_of
 from comity._contracts.escort.rules import documents, queries, settlement, wrong_declarations
+from comity._contracts.escort.timeline import Part
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.allocation import load_allocation, store_allocation
 from comity._contracts.official_documents.overdrafts import mark_overdrawn
 from comity._contracts.official_documents.record import load_document
-from tests.contracts.escort.rules.drafts_support import SECOND_UCR, draft_of, lot, removal, unanswered, with_plan
-from tests.contracts.escort.summary.records_support import BEFORE, OTHER_UCR, UCR, finding
+from tests.contracts.escort.rules.drafts_support import (
+    SECOND_UCR,
+    draft_of,
+    lot,
+    removal,
+    store_declaration,
+    unanswered,
+    with_plan,
+)
+from tests.contracts.escort.summary.records_support import BEFORE, OTHER_UCR, UCR, finding, note
 from tests.contracts.escort.v4.post_support import T
 from tests.contracts.escort.v5.border_support import WHEAT, Border
 from tests.contracts.today import NEWEST_ESCORT
@@ -117,3 +127,48 @@ def test_only_its_own_withdrawn_document_keeps_a_declaration_on_a_truck(of_ucr, 
     held = {share._replace(ucr=of_ucr): 30 * T for share in load_allocation(draft.working, draft.plan.mrn)}
     store_allocation(draft.working, draft.plan.mrn, held, under_way=True)
     assert (wrong_declarations.dropped_objection(draft) is not None) is objects
+
+
+def test_a_ruled_crossing_has_no_right_to_any_line_of_an_overdrawn_document():
+    draft = wheat_draft(at_home(), "rule", truck(lots=(lot(10),)), used=200 * T)
+    (total,) = load_allocation(draft.working, draft.plan.mrn)
+    held = {total: 30 * T, total._replace(part="1001"): 15 * T, total._replace(part="1003"): 15 * T}
+    store_allocation(draft.working, draft.plan.mrn, held, under_way=True)
+    mark_overdrawn(draft.working, [total.document], 1)
+    assert not all(each.complete for each in match_of(draft).coverage)
+
+
+def written_off_g(draft):
+    settlement.write_off(draft)
+    return sum(load_allocation(draft.working, draft.plan.mrn).values())
+
+
+def test_naming_goods_abroad_gives_nothing_back_to_a_document():
+    draft = wheat_draft(truck(), "amend")
+    draft.amend_supplement(removed=(removal(5, hs=WHEAT), removal(3, undeclared="2402")))
+    assert written_off_g(draft) == 30 * T
+
+
+def test_a_second_crossing_gives_nothing_back_if_goods_of_the_first_stayed_abroad():
+    home, abroad = truck().timeline.custody
+    supplement = truck().timeline.supplement._replace(removed=(removal(5),))
+    before = replace(put_back(), course=replace(put_back().timeline, supplement=supplement))
+    again = truck(custody=(home, abroad, home, abroad._replace(happened_ms=BEFORE)), supplement=supplement)
+    draft = wheat_draft(before, "accept", again)
+    goods = [{"hs": WHEAT, "description": "wheat", "mass_g": T}]
+    store_declaration(
+        draft, draft.declaration(UCR).amended(content=content_of(wheat_post()[0].content(60, goods=goods)))
+    )
+    assert written_off_g(draft) >= 5 * T
+
+
+def test_findings_on_its_document_keep_a_declaration_on_a_truck():
+    replaced = with_plan(at_home(), declarations=((OTHER_UCR, 1),))
+    assert wrong_declarations.dropped_objection(wheat_draft(at_home(), "amend", replaced)) is None
+    assert wrong_declarations.dropped_objection(wheat_draft(at_home(), "amend", replaced, notes=(note("findings"),)))
+
+
+def test_goods_that_are_no_longer_named_give_back_their_write_off_in_proportion():
+    named = truck().timeline.supplement._replace(items=(Part(UCR, WHEAT, 15 * T), Part(UCR, "1003", 15 * T)))
+    draft = wheat_draft(truck(supplement=named), "amend", truck(lots=(lot(10),)), codes=(WHEAT,))
+    assert written_off_g(draft) == 10 * T

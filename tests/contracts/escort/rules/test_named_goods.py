@@ -4,15 +4,21 @@ from collections import Counter
 
 import pytest
 
-from comity._contracts.escort.rules import documents, items, ruled_account
+from comity._contracts.declaration.consignment import record_loading
+from comity._contracts.declaration.record import content_of
+from comity._contracts.escort.rules import documents, invariants, items, ruled_account
 from comity._contracts.escort.timeline import Part
 from tests.contracts import corridor as c
 from tests.contracts.escort.rules.drafts_support import (
+    OTHER_MRN,
     SECOND_UCR,
+    change_declaration,
     customs_post,
     draft_of,
     lot,
     removal,
+    store_declaration,
+    store_other_movement,
     two_lots,
     with_plan,
 )
@@ -168,3 +174,13 @@ def test_a_ruled_removal_at_home_is_not_given_back_as_a_negative_loss():
     draft = ruled(movement("handed_over"), goods_g=25 * T, removed=removed)
     assert draft.timeline.supplement.removed == (removal(5, "destroyed", abroad=0),)
     assert not draft.timeline.findings
+
+
+@pytest.mark.parametrize(("codes", "named_ucr"), [([MACHINES], UCR), ([MACHINES, "720449"], SECOND_UCR)])
+def test_goods_that_have_crossed_come_before_those_of_a_truck_at_home(codes, named_ucr):
+    draft = draft_of(two_lots("handed_over", items=(Part(named_ucr, MACHINES, 10 * T),)))
+    goods = [{"hs": code, "description": "goods", "mass_g": 10 * T} for code in codes]
+    change_declaration(draft, content=content_of(customs_post().content(30, goods=goods)))
+    store_declaration(draft, record_loading(draft.declaration(UCR), OTHER_MRN, 15 * T))
+    store_other_movement(draft, movement("started", lots=(lot(15),)))
+    assert not list(invariants.excesses(draft, draft.carried()))

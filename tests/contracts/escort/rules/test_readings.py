@@ -10,12 +10,14 @@ from comity._contracts.escort.rules.findings import STATED_TARE
 from comity._contracts.escort.timeline import Measure
 from tests.contracts.escort.rules.drafts_support import (
     BOX,
+    SEAL,
     SECOND_UCR,
     YARD,
     after_event,
     change_declaration,
     context_of,
     draft_of,
+    empty_truck,
     lot,
     open_kinds,
     passage,
@@ -211,3 +213,20 @@ def test_an_amount_that_no_record_could_hold_is_refused():
 def test_a_truck_that_weighs_in_loaded_has_no_tare_that_an_officer_could_confirm():
     (found,) = read(movement("planned"), tare_g=45 * T, **passage("weigh_in")).timeline.findings
     assert (found.kind, found.seen) == ("tare", None)
+
+
+@pytest.mark.parametrize(("version", "is_final", "found"), [(NEWEST_ESCORT, 0, []), (5, 1, []), (5, 0, ["excess"])])
+def test_a_weighing_that_agrees_exceeds_the_declaration_only_if_it_becomes_the_count(version, is_final, found):
+    loaded_g = 30 * T + 140_000  # just within the tolerance of the declaration
+    measures = (Measure("g", loaded_g, loaded_g, 0),)
+    record = movement("handed_over", lots=(lot(mass_g=loaded_g),), measures=measures, count_is_final=is_final)
+    assert open_kinds(read(record, FAR, version=version, mass_g=15 * T + loaded_g + 140_000)) == found
+
+
+def test_an_empty_truck_within_the_tolerance_of_its_whole_mass_is_forgiven_a_poor_plate():
+    record = empty_truck("handed_over", measures=(Measure("g", 0, 0, 0),), vehicle="KZ/778ABC18")
+    seals = [{"id": SEAL, "state": "intact"}]
+    draft = draft_of(record, "read", FAR, mass_g=15 * T + 250_000, vehicle="KZ/778A8C18", seals=seals)
+    draft.parameters = replace(draft.parameters, mass_tolerance_permille=20, empty_tolerance_g=200_000)
+    readings.compare(draft)
+    assert open_kinds(draft) == []

@@ -17,6 +17,7 @@ from tests.contracts.escort.rules.drafts_support import (
     empty_truck,
     lot,
     new_steps,
+    removal,
     store_other_movement,
     two_lots,
     unanswered,
@@ -214,3 +215,34 @@ def test_a_ruled_crossing_ends_only_an_empty_trip_to_the_border(truck, limit_s, 
 def test_a_ruling_on_a_list_is_forgotten_once_the_timeline_no_longer_names_it():
     draft = ruled(movement("started", list_rulings=(OTHER_STATEMENT,)), "departing", list_sha256=bytes(32))
     assert OTHER_STATEMENT not in draft.timeline.supplement.list_rulings
+
+
+def test_a_ruling_on_the_delivery_does_not_judge_a_lawful_crossing_by_the_present_status():
+    draft = draft_of(movement("handed_over"), "rule", result="delivered")
+    change_declaration(draft, status="invalidated")
+    rulings.apply_entry(draft, {"happened_ms": NOW}, SIGNATURES, draft.plan.mrn)
+    assert draft.timeline.breaches == ()
+
+
+def test_under_version_5_a_ruled_mass_replaces_the_count_of_a_truck_at_home():
+    draft = ruled(movement("started"), "departing", version=5, goods_g=30 * T - 1000)
+    assert (draft.on_vehicle_g(), draft.timeline.count_is_final) == (30 * T - 1000, 0)
+
+
+def test_under_version_5_ruled_removals_lower_the_mass_that_the_next_scale_expects():
+    removed = [{"ucr": UCR, "mass_g": 5 * T, "fate": "seized", "abroad": True}]
+    shares = [{"ucr": UCR, "mass_g": 30 * T}]
+    draft = ruled(movement("handed_over"), "handed_over", version=5, removed=removed, shares=shares)
+    assert draft.timeline.measure("g").latest == 25 * T
+
+
+def test_a_ruling_that_answers_a_finding_cannot_make_delivered_goods_vanish():
+    record = two_lots(
+        "handed_over",
+        lots=(lot(20), lot(10, SECOND_UCR, place="missing")),
+        removed=(removal(5, ucr=SECOND_UCR),),
+        findings=(unanswered("reported"),),
+        custody=(period(HOME, GATE, EARLIER), period(ABROAD, SILK, AFTER)),
+    )
+    guard = ruling_guards.ruled_account_balances(draft_of(record).rules)
+    assert guard(signed(record, "departing")) is Outcome.ACCOUNT_UNBALANCED

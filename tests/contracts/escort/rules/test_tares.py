@@ -12,10 +12,12 @@ from comity._contracts.escort.rules.tares import (
     premature_tares,
     take_tare,
     tare_of_weighing,
+    weighed_g,
 )
+from comity._contracts.escort.rules.vehicle_mass import _last_weighing
 from comity._contracts.escort.timeline import BY_RULE
-from tests.contracts.escort.rules.drafts_support import SCALE, SIGNED_MS, draft_of, passage, with_plan
-from tests.contracts.escort.summary.records_support import BEFORE, HOME, NOW, UCR, finding, movement, step
+from tests.contracts.escort.rules.drafts_support import SCALE, SIGNED_MS, draft_of, empty_truck, passage, with_plan
+from tests.contracts.escort.summary.records_support import BEFORE, HOME, NOW, UCR, finding, movement, reading, step
 from tests.contracts.escort.v4.post_support import CN, GATE, KZ, KZ_SYSTEM, T, box, grams
 
 NO_TARE = {"tare_g": None}
@@ -137,3 +139,21 @@ def test_only_a_whole_undisputed_crossing_lowers_the_lightest_tare(changes, gain
     assert history.gain_over_lightest_g(first) == gain_t * T
     first.amend_extension(**NO_TARE)
     assert history.gain_over_lightest_g(first) == 0
+
+
+@pytest.mark.parametrize(("version", "goods_t"), [(5, 20), (6, 18)])
+def test_from_version_6_a_confirmed_tare_applies_to_an_earlier_weighing(version, goods_t):
+    weighed = finding("mass", "", recorded_ms=BEFORE)
+    record = movement(
+        "started",
+        findings=(weighed, finding("tare", subject=STATED_TARE)),
+        readings=(reading(mass_g=35 * T, goods_g=20 * T, statement=weighed.statement),),
+        extension={"tare_g": 17 * T},
+    )
+    assert weighed_g(draft_of(record, version=version), weighed) == goods_t * T
+
+
+def test_a_reading_without_a_mass_is_not_the_last_weighing_of_an_empty_truck():
+    weighing = reading(mass_g=15 * T, goods_g=0)
+    record = empty_truck("started", readings=(weighing, reading(mass_g=None, goods_g=None)))
+    assert _last_weighing(draft_of(record)) == weighing
