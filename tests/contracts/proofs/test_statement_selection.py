@@ -180,3 +180,9 @@ def test_a_declaration_with_too_long_a_history_does_not_displace_a_larger_one():
     statements[len(DECLARED)] = replace(statements[len(DECLARED)], raw=bytes(50_000))
     selection = selected(statements, StatementSelector(c.MRN, (c.UCR, OTHER), c.genesis(), 1000))
     assert history_of(selection).not_told() == (OTHER,)
+
+
+def test_the_condition_of_a_movement_that_lost_a_consignment_is_hashable():
+    steps = [*until("started", declarations=[c.UCR, OTHER]), HOLD, move("resume", taken_off=[OTHER])]
+    for subject in (c.MRN, c.UCR):
+        assert set(replayed(steps).snapshot(subject).items()) == set(replayed(steps).snapshot(subject).items())

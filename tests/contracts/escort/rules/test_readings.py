@@ -5,9 +5,10 @@ from dataclasses import replace
 import pytest
 
 from comity._contracts.escort.additions import Clearance
-from comity._contracts.escort.rules import quantities, readings, reports
+from comity._contracts.escort.rules import payloads, quantities, readings, reports
 from comity._contracts.escort.rules.findings import STATED_TARE
 from comity._contracts.escort.timeline import Measure
+from comity._contracts.kernel.identifiers import IdentifierError
 from tests.contracts.escort.rules.drafts_support import (
     BOX,
     SEAL,
@@ -230,3 +231,9 @@ def test_an_empty_truck_within_the_tolerance_of_its_whole_mass_is_forgiven_a_poo
     draft.parameters = replace(draft.parameters, mass_tolerance_permille=20, empty_tolerance_g=200_000)
     readings.compare(draft)
     assert open_kinds(draft) == []
+
+
+def test_an_amount_has_at_most_twelve_digits_before_the_point():
+    assert payloads._parse_amount("999999999999.5") == "999999999999.5"
+    with pytest.raises(IdentifierError):
+        payloads._parse_amount("1000000000000")
