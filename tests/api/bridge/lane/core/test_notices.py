@@ -341,3 +341,45 @@ def test_a_broken_seal_and_an_alarm_that_is_on_record_are_left_to_the_contract(l
     notices.add(lane, Notice("seal", SEAL, "broken"))
     notices.add(lane, Notice("plate", READING + PLATE, "alarm", "portal", claimed_by=(own_mrn(),)))
     assert why(lane, enter(lane), "portal") is None
+
+
+def test_a_yes_is_spent_on_its_visit_and_still_counts_behind_a_stuck_arm(lane):
+    hear(lane, "yes", PLATE)
+    visit = enter(lane)
+    let_through(lane, visit)
+    assert why(lane, visit) is None
+
+
+def test_a_misread_no_that_is_repeated_after_the_arrival_needs_no_second_stand_in(lane):
+    first_ms = lane.now_ms
+    hear(lane, "no", GARBLED)
+    visit = enter(lane)
+    wait(lane, 10)
+    hear(lane, "no", GARBLED)
+    assert notices.unmatched_since_ms(lane, visit) == {"portal": first_ms}
+
+
+def test_an_alarm_on_its_way_to_the_record_still_stops_the_truck(lane):
+    notices.add(lane, Notice("mrn", own_mrn(), "alarm", "portal", is_signed=True, was_reported=True))
+    before = [replace(notice) for notice in lane.state.notices]
+    assert why(lane, enter(lane)) == Reason.OBJECTION
+    assert lane.state.notices == before
+
+
+def test_another_movements_alarm_spares_a_truck_that_returns_after_that_has_closed(lane):
+    visit = enter(lane)
+    hear(lane, "alarm", BEHIND)
+    notices.claim(lane, lane.state.notices[0], OTHER_MRN)
+    leave(lane, visit)
+    under_way(lane, PLATE)
+    enter(lane)
+    assert to_report(lane) == [OTHER_MRN]
+
+
+def test_the_same_misread_no_for_a_second_truck_does_not_free_the_first(lane):
+    first = enter(lane)
+    hear(lane, "no", GARBLED)
+    leave(lane, first)
+    second = arrive(lane, vehicle=BEHIND, **ONLY_PLATE)
+    hear(lane, "no", GARBLED)
+    assert (why(lane, first), why(lane, second)) == (Reason.OBJECTION, Reason.OBJECTION)

@@ -231,3 +231,12 @@ def test_seals_are_signed_if_they_were_read_or_should_have_been(devices, seals, 
     arrive(lane, seals=seals)
     show(lane, "started")
     assert ("seals" in statements(lane)[0].payload) == is_signed
+
+
+@pytest.mark.parametrize(("signs", "expected"), [(EXIT, Reason.USED_PASS), (ENTRY, "accept")])
+def test_a_pass_that_another_exit_has_cleared_opens_only_the_entry(signs, expected):
+    lane = empty_lane(signs)
+    arrive(lane)
+    baseline = facts("offered").baseline._replace(clearances=(("offer", "kz/lane/2", 1),))
+    used = KnownPass(replace(facts("offered"), baseline=baseline), "", bytes(32), ())
+    assert outcome(judge(lane, used)) == expected
