@@ -241,29 +241,28 @@ def remove_an_officer(post):
     post.follow(revoke)
 
 
-CHANGES = (
-    add_a_lane,
-    rotate_its_key,
-    renew_certificates,
-    turn_on_https_at_two_gateways,
-    introduce_a_new_ca,
-    renew_certificates_from_the_new_ca,
-    remove_the_old_ca,
-    move_a_machine,
-    lose_the_first_gateway_and_the_desk,
-    replace_a_validator,
-    remove_an_officer,
-)
+FIRST_CHANGES = (add_a_lane, rotate_its_key, renew_certificates, turn_on_https_at_two_gateways)
 
 
-def live_through_a_year(folder, bundle):
+def live_through(folder, bundle, changes):
     post = Post(*found_post(folder, bundle))
-    for change in CHANGES:
+    for change in (*FIRST_CHANGES, *changes):
         change(post)
         post.check()
 
 
+def year_with_a_new_ca(folder, bundle):
+    live_through(folder, bundle, (introduce_a_new_ca, renew_certificates_from_the_new_ca, remove_the_old_ca))
+
+
+def year_with_new_machines(folder, bundle):
+    changes = (move_a_machine, lose_the_first_gateway_and_the_desk, replace_a_validator, remove_an_officer)
+    live_through(folder, bundle, changes)
+
+
+# All changes in one test would come close to the time limit for a test.
+@pytest.mark.parametrize("year", [year_with_a_new_ca, year_with_new_machines])
 @pytest.mark.on_disk
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can install services")
-def test_trucks_cross_after_every_change_of_a_posts_second_year(tmp_path, bundle):
-    run_isolated(live_through_a_year, tmp_path, bundle)
+def test_trucks_cross_after_every_change_of_a_posts_second_year(tmp_path, bundle, year):
+    run_isolated(year, tmp_path, bundle)
