@@ -29,7 +29,7 @@ from collections.abc import Iterator
 from comity._contracts.declaration import consignment
 from comity._contracts.declaration.record import CLEARED, RELEASED, Declaration
 from comity._contracts.escort.finding_kinds import FindingKind
-from comity._contracts.escort.record import load_movement
+from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.escort.rules.bookings import available_g
 from comity._contracts.escort.rules.claims import other_holder, unsecured_claims
 from comity._contracts.escort.rules.draft import MovementDraft, Violation
@@ -112,7 +112,9 @@ def excesses(draft: MovementDraft, lots: list[Lot], *, are_abroad: bool = False)
             continue
         detail = None if 0 < lot.mass_g <= left_g else _excess(draft, lot, lots, left_g, are_abroad=are_abroad)
         if detail is None and draft.rules.shares_name_items:
-            detail = exceeded_item(draft, lot, left_g)
+            comes_first = draft.rules.crossed_items_come_first and (are_abroad or draft.has_crossed)
+            yielding = _still_at_home(draft, draft.declaration(lot.ucr)) if comes_first else ()
+            detail = exceeded_item(draft, lot, left_g, yielding)
         if detail is not None:
             yield Violation(FindingKind.EXCESS, lot.ucr, Outcome.DECLARED_MASS_EXCEEDED, detail)
 
@@ -120,7 +122,7 @@ def excesses(draft: MovementDraft, lots: list[Lot], *, are_abroad: bool = False)
 def _excess(draft: MovementDraft, lot: Lot, lots: list[Lot], left_g: int, *, are_abroad: bool) -> str | None:
     parameters, declaration = draft.parameters, draft.declaration(lot.ucr)
     if are_abroad or draft.has_crossed:
-        left_g += _still_at_home_g(draft, declaration)
+        left_g += sum(mass_g for _, mass_g in _still_at_home(draft, declaration))
         left_g += yielded_g(draft, declaration) if draft.has_precedence else 0
     allowed_g = consignment.goods_tolerance_g(declaration, declaration.may_carry_g(), parameters)
     if not draft.rules.one_tolerance:
@@ -133,9 +135,11 @@ def _excess(draft: MovementDraft, lot: Lot, lots: list[Lot], left_g: int, *, are
     return None
 
 
-def _still_at_home_g(draft: MovementDraft, declaration: Declaration) -> int:
-    """Return what other trucks have loaded and not taken across. Goods that have crossed come before those."""
+def _still_at_home(draft: MovementDraft, declaration: Declaration) -> Iterator[tuple[Movement, int]]:
+    """Yield the other trucks with what they have loaded and not taken across. Goods that have crossed come first."""
     count = declaration.consignment
     loads = [each for each in (count.under_way if count else ()) if each[0] != draft.plan.mrn]
     others = [(load_movement(draft.working, mrn), mass_g) for mrn, mass_g in loads]
-    return sum(mass_g for other, mass_g in others if other and other.custody.authority == other.plan.departure)
+    for other, mass_g in others:
+        if other and other.custody.authority == other.plan.departure:
+            yield other, mass_g

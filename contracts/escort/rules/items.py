@@ -14,7 +14,8 @@ from comity._contracts.declaration.consignment import goods_tolerance_g
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.declaration.required_documents import declared_goods
 from comity._contracts.escort.account import apportion
-from comity._contracts.escort.record import Plan
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import Movement, Plan
 from comity._contracts.escort.rules.bookings import booked_as_undeclared_g
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.payloads import MAX_SHARES
@@ -169,14 +170,22 @@ def book_items(draft: MovementDraft) -> None:
         draft.working.put(_key(ucr), tuple(value for each in sorted(named.items()) for value in each) or None)
 
 
-def exceeded_item(draft: MovementDraft, lot: Lot, left_g: int) -> str | None:
-    """Describe the goods of which this lot would take more than was declared. `left_g` is what others have left."""
+def exceeded_item(
+    draft: MovementDraft, lot: Lot, left_g: int, yielding: Iterable[tuple[Movement, int]] = ()
+) -> str | None:
+    """Describe the goods of which this lot would take more than was declared. `left_g` is what others have left.
+
+    `yielding` has the other movements that give way to this one, each with the mass that it has booked.
+    """
     if not draft.timeline.supplement.items and draft.working.row(_key(lot.ucr)) is None:
         return None
     declaration, own = draft.declaration(lot.ucr), by_item(draft.timeline, lot.ucr, lot.mass_g)
     lines, named = _lines(declaration), _named_by_others(draft, lot.ucr) + own
     if not named or len(lines) < 2:  # the limit of the whole declaration is checked already
         return None
+    for other, booked_g in yielding:
+        named -= _booked(other.plan, timeline_of(other), lot.ucr)
+        left_g += booked_g
     whole_g, weights = declaration.may_carry_g(), [line.mass_g for line in lines]
     unnamed = apportion(max(0, whole_g - left_g + lot.mass_g - named.total()), weights)
     masses = zip(by_line(lines, named), unnamed, apportion(whole_g, weights), by_line(lines, own), strict=True)

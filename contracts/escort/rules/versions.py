@@ -35,6 +35,8 @@ class Rules:
     accounts_for_undeclared_goods: bool = False
     # A share can name its goods item, and then uses only the documents of that item (`items`).
     shares_name_items: bool = False
+    # Goods that have crossed come before those at home on each item of a declaration, as they do on the whole.
+    crossed_items_come_first: bool = False
     # A certificate that names its truck covers only that truck, which then uses no other for those goods.
     certificate_names_truck: bool = False
     # Goods that come back for reasons of health keep their documents used until an officer frees them.
@@ -230,6 +232,7 @@ VERSION_9 = replace(
     write_offs_follow_rulings=True,
     each_side_lifts_own_stop=True,
     lists_every_outcome=True,
+    crossed_items_come_first=True,
 )
 _NEWEST_FIRST = (VERSION_9, VERSION_8, VERSION_7, VERSION_6, VERSION_5, VERSION_4)
 _Item = TypeVar("_Item")

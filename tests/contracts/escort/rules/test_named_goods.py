@@ -8,6 +8,7 @@ from comity._contracts.declaration.consignment import record_loading
 from comity._contracts.declaration.record import content_of
 from comity._contracts.escort.rules import documents, invariants, items, ruled_account
 from comity._contracts.escort.timeline import Part
+from comity._contracts.kernel.working_set import WorkingSet
 from tests.contracts import corridor as c
 from tests.contracts.escort.rules.drafts_support import (
     OTHER_MRN,
@@ -24,6 +25,7 @@ from tests.contracts.escort.rules.drafts_support import (
 )
 from tests.contracts.escort.summary.records_support import UCR, movement
 from tests.contracts.escort.v4.post_support import MACHINES, T
+from tests.contracts.escort.v5.border_support import Border
 
 TOBACCO = "2402"
 FIRST, SECOND = f"{MACHINES}01", f"{MACHINES}02"  # both are declared goods
@@ -178,9 +180,55 @@ def test_a_ruled_removal_at_home_is_not_given_back_as_a_negative_loss():
 
 @pytest.mark.parametrize(("codes", "named_ucr"), [([MACHINES], UCR), ([MACHINES, "720449"], SECOND_UCR)])
 def test_goods_that_have_crossed_come_before_those_of_a_truck_at_home(codes, named_ucr):
-    draft = draft_of(two_lots("handed_over", items=(Part(named_ucr, MACHINES, 10 * T),)))
+    draft = draft_of(two_lots("handed_over", items=(Part(named_ucr, MACHINES, 10 * T),)), version=8)
     goods = [{"hs": code, "description": "goods", "mass_g": 10 * T} for code in codes]
     change_declaration(draft, content=content_of(customs_post().content(30, goods=goods)))
     store_declaration(draft, record_loading(draft.declaration(UCR), OTHER_MRN, 15 * T))
     store_other_movement(draft, movement("started", lots=(lot(15),)))
     assert not list(invariants.excesses(draft, draft.carried()))
+
+
+@pytest.mark.parametrize(("version", "tonnes", "breaches"), [(8, 20, ["excess"]), (9, 20, []), (9, 32, ["excess"])])
+def test_named_goods_that_are_still_at_home_make_no_breach_of_a_crossing(version, tonnes, breaches):
+    post = Border(version)
+    codes = (MACHINES, "720449")
+    ucr = post.declare(30, goods=[{"hs": code, "description": "goods", "mass_g": 15 * T} for code in codes])
+
+    def load(each_t):
+        return {"shares": [{"ucr": ucr, "hs": code, "mass_g": each_t * T} for code in codes]}
+
+    crossed = post.trip(ucr, "handed_over", mass=25, load=load(5))
+    at_home = post.trip(ucr, "started", mass=35, load=load(10))
+    post.rule(crossed, "handed_over", goods_g=tonnes * T)
+    assert [each.kind for each in post.movement(crossed).timeline.breaches] == breaches
+    assert excess_subjects(post, at_home) == [ucr]
+
+
+def test_a_crossing_takes_its_named_goods_from_the_truck_at_home():
+    post = Border(9)
+    codes = (MACHINES, "720449")
+    ucr = post.declare(60, goods=[{"hs": code, "description": "goods", "mass_g": 30 * T} for code in codes])
+    load = {"shares": [{"ucr": ucr, "hs": MACHINES, "mass_g": 15 * T}]}
+    crossed = post.trip(ucr, "handed_over", mass=30, load=load)
+    at_home = post.trip(ucr, "started", mass=30, load=load)
+    post.rule(crossed, "handed_over", goods_g=20 * T)
+    assert not post.movement(crossed).timeline.breaches
+    assert excess_subjects(post, at_home) == [ucr]
+    post.rule(crossed, "handed_over", goods_g=35 * T)
+    assert [each.kind for each in post.movement(crossed).timeline.breaches] == ["excess"]
+
+
+def excess_subjects(post, mrn):
+    draft = draft_of(post.movement(mrn))
+    draft.working = WorkingSet(post.state)
+    return [each.subject for each in invariants.excesses(draft, draft.carried())]
+
+
+def test_named_goods_that_stayed_abroad_come_before_those_of_a_truck_at_home():
+    draft = draft_of(movement("started", lots=(lot(14),), items=(Part(UCR, MACHINES, 14 * T),)))
+    goods = [{"hs": code, "description": "goods", "mass_g": 15 * T} for code in (MACHINES, "720449")]
+    change_declaration(draft, content=content_of(customs_post().content(30, goods=goods)))
+    store_declaration(draft, record_loading(draft.declaration(UCR), OTHER_MRN, 15 * T))
+    store_other_movement(draft, movement("started", lots=(lot(15),)))
+    assert list(invariants.excesses(draft, draft.carried()))
+    assert not list(invariants.excesses(draft, draft.carried(), are_abroad=True))
