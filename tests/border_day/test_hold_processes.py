@@ -20,7 +20,7 @@ from tests.commands import run_command
 from tests.nodes.network import Processes, Signer, start_gateway, wait_ready
 from tests.nodes.releases_support import network_made_by
 from tests.ports import free_base_port
-from tests.waiting import PATIENCE_S
+from tests.waiting import PATIENCE_S, until
 
 OFFICER = f"{KZ}/officer"
 
@@ -34,7 +34,7 @@ class GatewayProcess:
 
     async def start(self):
         self._process = start_gateway(self.config)
-        await eventually("a ready gateway", self.readiness)
+        await until(self.readiness, "a ready gateway")
 
     def kill(self):
         if self._process is not None:

@@ -253,9 +253,9 @@ def the_margins_of_many_trucks_do_not_add_up_to_most_of_a_load(post):
     lot.assign(1, *range(6))
     lot.declare(1, "release", tonnes=164)
     lot.assign(1, *range(6))
-    yield lot.trucks[:1], "no"
+    yield lot.trucks, "no " * 6
     lot.do("amend", 1, figures={"goods": [{"hs": MACHINES, "mass_g": 165 * T}]})
-    yield lot.trucks[:1], "yes"
+    yield lot.trucks, "yes " * 6
 
 
 @story
