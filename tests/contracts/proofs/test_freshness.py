@@ -8,6 +8,9 @@ from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.proofs.freshness.check import AFTERWARDS, NO_TREE
 from comity._contracts.proofs.freshness.records import proven_records
 from comity._ledger.evidence.bundle import Claim
+from comity._ledger.tlog.checkpoint import checkpoint_body, log_signature
+from comity._ledger.tlog.cosignature import cosign
+from comity._ledger.tlog.note import Note, format_note
 from comity.verify import Context, SourceUnavailable, verify_file
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY
@@ -148,3 +151,16 @@ def test_the_absence_of_other_records_is_not_asked_about():
         parse_certificate(day.book.certificate(mrn, ())), states=((absent, None, state.prove(absent).encode()),)
     )
     assert list(proven_records(padded.encode()).values) == [f"escort/{mrn}"]
+
+
+def test_a_source_is_only_as_fresh_as_its_oldest_cosignature():
+    ledger = Periods()
+    proof = next(each for each in ledger.documents() if each.name.endswith(".tlog-proof"))
+    keys = ledger.keys()
+    lines = [log_signature(key, ledger.head) for key in keys.logs]
+    for delay_s, (name, key) in enumerate(keys.validators.items()):
+        lines.append(cosign(key, name, ledger.head, ledger.now_s + delay_s))
+    source = Showing(ledger.book, format_note(Note(checkpoint_body(ledger.head), tuple(lines))))
+    context = Context(ledger.trust().encode(), proof.at_s, proof.statement, sources=(source,))
+    (comparison,) = verify_file(proof.file, proof.name, context).assessment.comparisons
+    assert comparison.as_of_ms == 1000 * ledger.now_s

@@ -156,3 +156,10 @@ def test_an_open_finding_shows_no_ended_trip_to_other_lanes(post):
     mrn = post.trip(post.declare(), "offered")
     post.do("accept", FAR, mrn, post.weighed(mrn, 35))
     assert named_by_movement(replace(post.movement(mrn), state="discharged")).terminals_of == frozenset()
+
+
+@pytest.mark.parametrize("role", ["truck", "eseal"])
+def test_the_buyer_of_a_device_does_not_see_its_earlier_trips(post, role):
+    viewers = Viewers(ids=frozenset([T1]), parted={T1: 1000})
+    assert viewers.include(caller(post, T1, roles=frozenset([role]), since_ms=1000))
+    assert not viewers.include(caller(post, T1, roles=frozenset([role]), since_ms=1001))

@@ -246,3 +246,9 @@ def test_a_ruling_that_answers_a_finding_cannot_make_delivered_goods_vanish():
     )
     guard = ruling_guards.ruled_account_balances(draft_of(record).rules)
     assert guard(signed(record, "departing")) is Outcome.ACCOUNT_UNBALANCED
+
+
+def test_an_earlier_weighing_at_home_does_not_excuse_a_later_one():
+    record = movement("started", readings=(reading("read", happened_ms=1), reading("read")))
+    outcome = ruling_guards.ruling_agrees_with_the_record(signed(record, handed_over_ms=EARLIER))
+    assert outcome is Outcome.RULING_CONTRADICTS_RECORD
