@@ -8,6 +8,7 @@ class Journal:
     def __init__(self, path):
         self.path = path
         self.killers = defaultdict(list)  # the tests that failed, by mutant
+        self.confirmations = {}  # whether the test also fails in a new process, by mutant and test
         self.survivals = Counter()  # the number of tests that passed, by mutant
         self.reached_on_import = set()
         self.unusable = set()  # the tests that do not pass repeatedly without any mutant
@@ -34,6 +35,10 @@ class Journal:
                 self.reached_on_import.update(row["reached_on_import"])
             case "killed":
                 self.killers[row["mutant"]].append(row["test"])
+            case "checked":
+                self.confirmations[row["mutant"], row["test"]] = row["fails"]
+                if not row["fails"]:
+                    self.killers[row["mutant"]] = [test for test in self.killers[row["mutant"]] if test != row["test"]]
             case "unusable":
                 self.unusable.add(row["test"])
             case "finished":

@@ -4,6 +4,9 @@ A mutant is killed only if the test fails with that mutant alone, and passes aga
 survived are switched on together, and separated only if the test fails. So a survivor costs little, however many tests
 reach it, but one may hide another. The tests run in a child process, which is replaced if a mutant has damaged what
 they share.
+
+A shared fixture was built without the mutant, and may disagree with it although no assertion would. So each kill is
+confirmed at the end, in a new process that has the mutant from its start.
 """
 
 import math
@@ -26,7 +29,8 @@ SURVIVALS_BEFORE_GROUPING = 2
 TIMEOUT_FACTOR = 6
 TIMEOUT_MARGIN_S = 2
 UNMUTATED_TIMEOUT_S = 600
-PROGRESS_EVERY_TESTS = 500
+CONFIRMATION_TIMEOUT_S = 30
+PROGRESS_EVERY = 500
 
 
 class UnmutatedFailure(Exception):
@@ -38,6 +42,11 @@ class Timeout(SystemExit, pytest.fail.Exception):
 
     msg = "the test has timed out"
     pytrace = False
+
+
+def _show_progress(done, total, what):
+    if done % PROGRESS_EVERY == 0:
+        print(f"{done} of {total} {what} are done", file=sys.stderr, flush=True)  # noqa: T201
 
 
 class Search:
@@ -95,6 +104,8 @@ class Search:
 
     def _is_wanted(self, name, test):
         """A quick test also meets the mutants that only a costly test has killed."""
+        if (name, test) in self.journal.confirmations:
+            return False
         killers = self.journal.killers[name]
         return not any(map(self.is_quick, killers)) if self.is_quick(test) else not killers
 
@@ -130,8 +141,7 @@ class Search:
         signal.signal(signal.SIGALRM, self._interrupt)
         try:
             for item in items[position.value :]:
-                if position.value % PROGRESS_EVERY_TESTS == 0:
-                    print(f"{position.value} of {len(items)} tests are done", file=sys.stderr, flush=True)  # noqa: T201
+                _show_progress(position.value, len(items), "tests")
                 self._try_test(item)
                 position.value += 1
         except UnmutatedFailure:
@@ -139,6 +149,24 @@ class Search:
         signal.alarm(TIMEOUT_MARGIN_S * TIMEOUT_FACTOR)
         items[0].session._setupstate.teardown_exact(None)
         os._exit(0)  # a failed test may have left threads behind
+
+    def _exit_with_result(self, item, name):
+        signal.signal(signal.SIGALRM, self._interrupt)
+        has_passed = self._passes(item, [name], CONFIRMATION_TIMEOUT_S)
+        signal.alarm(CONFIRMATION_TIMEOUT_S)
+        item.session._setupstate.teardown_exact(None)
+        os._exit(0 if has_passed else 1)
+
+    def _confirm_kills(self, items, context):
+        by_id = {item.nodeid: item for item in items}
+        kills = [(mutant.name, test) for mutant in self.switches.mutants for test in self.journal.killers[mutant.name]]
+        due = [(name, test) for name, test in kills if test in by_id and (name, test) not in self.journal.confirmations]
+        for done, (name, test) in enumerate(due):
+            _show_progress(done, len(due), "confirmations")
+            worker = context.Process(target=self._exit_with_result, args=(by_id[test], name))
+            worker.start()
+            worker.join()
+            self.journal.add("checked", mutant=name, test=test, fails=worker.exitcode != 0)
 
     def _order(self, item):
         names = enclosing_names(item.nodeid)
@@ -167,4 +195,5 @@ class Search:
             if position.value == first:
                 self.journal.add("unusable", test=items[first].nodeid)
                 position.value += 1
+        self._confirm_kills(session.items, context)
         return True

@@ -78,6 +78,13 @@ def test_passes_only_once():
 def test_notices_nothing(number):
     admits(-1), admits(41), admits(13)
 
+@pytest.fixture(scope="module")
+def earlier_answer():
+    return admits(-1)
+
+def test_only_compares_the_rule_with_itself(earlier_answer):
+    assert admits(-1) == earlier_answer
+
 def test_limit():
     admits(-1), admits(13)
     assert not admits(41)
@@ -102,9 +109,11 @@ def test_only_the_mutant_that_fails_a_test_by_itself_is_killed(tmp_path):
     subprocess.run([sys.executable, "-c", SEARCH], cwd=tmp_path, env=environment, check=True, timeout=PATIENCE_S)
 
     journal = Journal(tmp_path / "journal")
-    assert journal.killers == {"rule.py admits: mass > 40 -> False": ["test_rule.py::test_limit"]}
+    assert {name: tests for name, tests in journal.killers.items() if tests} == {
+        "rule.py admits: mass > 40 -> False": ["test_rule.py::test_limit"]
+    }
     assert journal.unusable == {"test_rule.py::test_passes_only_once"}
     assert journal.survivals["rule.py admits: mass < 0 -> False"] > 0
     assert journal.survivals["rule.py admits: mass > 100 -> False"] == 0
-    assert len(journal.finished_tests(["rule.py admits: mass < 0 -> False"])) == 5
+    assert len(journal.finished_tests(["rule.py admits: mass < 0 -> False"])) == 6
     assert journal.finished_tests(["a condition that was added later"]) == set()
