@@ -68,7 +68,9 @@ def test_the_first_page_is_translated(language):
 
 def test_the_sides_are_named_by_their_countries_in_a_period_too():
     body = report(*SAMPLE, "--from", 30, "--language", "ru")
-    assert {row[1] for row in rows_of(part(body, "trade"))} == {"Казахстан", "Китай"}
+    *main_goods, rest = rows_of(part(body, "trade"))
+    assert rest[0] == "Прочие товары"
+    assert {row[1] for row in main_goods} == {"Казахстан", "Китай"}
     assert "Казахстан" in text_of(part(body, "traffic"))
 
 
