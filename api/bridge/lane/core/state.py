@@ -24,7 +24,6 @@ class Notice:
     what: str  # a seal's state, an answer, or one of `notices.FOR_FIGURES`
     source: str = ""  # the system that has answered, or why a person was called
     heard_ms: int = 0
-    first_heard_ms: int = 0  # if this notice repeats an earlier one
     blocked_s: int = 0
     claimed_by: tuple[str, ...] = ()  # the movements that have got a copy of this alarm
     heard_during: str = ""  # the visit or movement that an alarm or a no stops if its plate fits no open movement
@@ -34,6 +33,7 @@ class Notice:
     is_signed: bool = False
     looked_up_ms: int = 0
     unrecorded_ms: int = 0  # since when the officers are told that it is on no record
+    first_heard_ms: int = 0  # if this notice repeats an earlier one
 
     def __post_init__(self) -> None:
         if self.had_plate is None:
