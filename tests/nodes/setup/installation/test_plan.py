@@ -274,6 +274,8 @@ comity(["install", "machine", "ru-fts/machines/post"])
 
 
 def test_an_installation_of_0_7_0_keeps_what_was_changed_on_its_machine(tmp_path):
+    for site_file in tmp_path.glob("*.toml"):  # that release does not know this setting of the examples
+        site_file.write_bytes(site_file.read_bytes().replace(b"zero_between_trucks = true\n", b""))
     script = EARLIER_INSTALLATION.format(host=inspect.getsource(RecordingHost))
     Checkout(RELEASES["0.7.0"], tmp_path / "earlier").python("-c", script)
     validator = HOME / "validators/ru-fts-1"
