@@ -91,7 +91,7 @@ def test_an_append_is_examined_only_after_a_matching_entry_from_the_commit_index
     assert not node.can_append_after(3, 2)
 
 
-def test_entries_that_are_still_to_come_are_told_from_compacted_ones():
+def test_entries_that_are_still_to_come_are_distinguished_from_compacted_ones():
     node = Member(entries=ENTRIES, applied=2).node
     node.compact(2)
     assert node.entries_up_to(3, 3, 1) == ENTRIES[2:]

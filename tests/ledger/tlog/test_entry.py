@@ -314,7 +314,7 @@ def test_a_proposer_that_is_shorter_than_its_stated_length_is_refused():
 @pytest.mark.parametrize(
     ("kind", "expected"), [("comity.block.v2", LaterBlockRecord), ("comity.other.v2", Malformed), (2, Malformed)]
 )
-def test_only_a_later_block_record_is_told_from_other_unknown_entries(kind, expected):
+def test_only_a_later_block_record_is_distinguished_from_other_unknown_entries(kind, expected):
     with pytest.raises(Malformed) as raised:
         parse_entry(cbor.encode({"type": kind}))
     assert (raised.type, raised.value.code) == (expected, "unknown_entry")

@@ -117,7 +117,7 @@ def test_an_oversized_file_is_not_read():
     assert refused(lambda: parse_trust_file(bytes(MAX_TRUST_BYTES + 1))) == "too_large"
 
 
-def test_a_file_that_is_cut_short_is_told_from_a_change_that_no_history_confirms(ledger):
+def test_a_file_that_is_cut_short_is_distinguished_from_a_change_that_no_history_confirms(ledger):
     ledger.change(remove("kz-kgd-2"))
     trust = ledger.trust()
     assert refused(lambda: parse_trust_file(trust.encode().removesuffix(trust.history_note))) == "bad_trust_file"
