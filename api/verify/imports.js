@@ -55,22 +55,22 @@ export function* ofImports(record, mrn) {
   if (isIncomplete && !isCovered) yield* notShown("imports", ucr);
 }
 
-// Return the trucks that a cancelled import names, without those released under its number since.
-function stillRefused(record, { number, movements }) {
+// Return whether a refused truck has not been released under that number since, or null if the record cannot tell.
+function isStillRefused(record, { number }, mrn) {
   const namesakes = record.imports.filter((each) => each.number === number);
   const latest = namesakes.at(-1);
-  if (!latest.follows_refusal || !isReleased(latest)) return movements;
+  if (!latest.follows_refusal || !isReleased(latest)) return true;
   const released = latest.movements ?? [...new Set(namesakes.flatMap((each) => each.movements ?? []))];
   const isUnclear = latest.movements === null && released.length > 1;
-  if (isUnclear || isPartOfLoad(record, latest, released)) return movements;
-  return movements.filter((mrn) => !released.includes(mrn));
+  return isUnclear || !released.includes(mrn) || isPartOfLoad(record, latest, released);
 }
 
 // Return whether an import, with those trucks' other releases, states far less than their net mass.
 function isPartOfLoad(record, declared, mrns) {
   if (!massOf(declared)) return false;
-  const average_g = Math.floor(record.shipped_g / Math.max(1, record.trucks));
-  const gross_g = sum(mrns.map((mrn) => record.loads_g.get(mrn) || average_g));
+  const loads_g = mrns.map((mrn) => record.loads_g.get(mrn));
+  if (!loads_g.every(Boolean)) return null;
+  const gross_g = sum(loads_g);
   const exported_g = exportedMasses(record);
   const load_g = exported_g ? share(gross_g, sum(exported_g.values()), record.content.gross_mass_g) : gross_g;
   const others = record.imports.filter((each) => each !== declared && isReleased(each));
@@ -84,8 +84,10 @@ function ofState(record, declared, mrn, isCovered) {
   const { state, number, movements } = declared;
   const isCancelled = state === "cancelled";
   if (isCancelled && movements !== null) {
-    const refused = stillRefused(record, declared);
-    const stands = mrn === null ? refused.length > 0 : refused.includes(mrn);
+    const trucks = movements.filter((each) => mrn === null || each === mrn);
+    const answers = trucks.map((each) => isStillRefused(record, declared, each));
+    const stands = answers.includes(true);
+    if (!stands && answers.includes(null)) return notShown("release", number);
     return classified("import", state, number, { resolved: !stands });
   }
   if (movements !== null || !(isCancelled || state === "under_control")) return classified("import", state, number);

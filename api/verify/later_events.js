@@ -17,7 +17,8 @@ export function* judgeLaterEvents(movement, declarations, states) {
   const crossed_ms = crossedAt(movement.timeline);
   for (const [ucr, value] of declarations) {
     if (!value) continue;
-    yield* ofDeclaration(value, movement.mrn, crossed_ms);
+    const own_g = movement.timeline?.lots.find((lot) => lot.ucr === ucr)?.mass_g;
+    yield* ofDeclaration(value, movement.mrn, crossed_ms, own_g);
     yield* ofExcess(movement.timeline, ucr, value);
     yield* ofSuspension(movement.timeline, ucr, value);
   }
@@ -25,8 +26,9 @@ export function* judgeLaterEvents(movement, declarations, states) {
 }
 
 // Yield the remarks on a declaration for one truck, or for all its goods if `mrn` is null.
-export function* ofDeclaration(value, mrn = null, crossed_ms = null) {
+export function* ofDeclaration(value, mrn = null, crossed_ms = null, own_g = 0) {
   const record = readDeclaration(value);
+  if (own_g) record.loads_g.set(mrn, own_g); // the export keeps only the loads of its latest trucks
   const { ucr, status, recognition, notes } = record;
   yield* classified("declaration", status, ucr);
   const isLater = crossed_ms !== null && recognition.since_ms > crossed_ms;

@@ -3239,6 +3239,7 @@ export const TOPICS = {
       "entries": "not_shown",
       "declaration": "not_shown",
       "imports": "not_shown",
+      "release": "not_shown",
       "documents": "not_shown",
       "document": "not_shown",
       "approval": "not_shown",

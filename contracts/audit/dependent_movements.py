@@ -7,8 +7,8 @@ from collections.abc import Hashable, Iterable, Iterator
 from typing import Protocol
 
 from comity._contracts.declaration.additions import CANCELLED
-from comity._contracts.declaration.import_coverage import is_far_beyond, is_lot, still_refused
-from comity._contracts.declaration.record import declaration_key, decode_declaration
+from comity._contracts.declaration.import_coverage import is_far_beyond, is_lot, is_still_refused
+from comity._contracts.declaration.record import Declaration, declaration_key, decode_declaration
 from comity._contracts.escort.record import movement_key
 from comity._contracts.escort.summary import remarks
 from comity._contracts.escort.summary.documents import of_inspection, of_used_document
@@ -44,8 +44,19 @@ def faults_of(state: AuditState, key: str) -> frozenset[Hashable]:
     subjects = {each.subject for each in found}
     assigned = (each for each in record.all_imports if each.number in subjects or record.ucr in subjects)
     assignments = ((each.number, mrn) for each in assigned for mrn in each.movements or ())
-    refused = (mrn for each in record.all_imports if each.state == CANCELLED for mrn in still_refused(record, each))
-    return frozenset((*((each, is_lot(record)) for each in found), *assignments, *refused))
+    return frozenset((*((each, is_lot(record)) for each in found), *assignments, *_refused_trucks(record)))
+
+
+def _refused_trucks(record: Declaration) -> Iterator[Hashable]:
+    """If only a truck's own record can tell whether it is still refused, every change of its imports counts."""
+    for refusal in (each for each in record.all_imports if each.state == CANCELLED):
+        for mrn in refusal.movements or ():
+            is_refused = is_still_refused(record, refusal, mrn)
+            if is_refused:
+                yield mrn
+            elif is_refused is None:
+                namesakes = (each for each in record.imports if each.number == refusal.number)
+                yield mrn, *namesakes, *(each for each in record.imports if mrn in (each.movements or ()))
 
 
 def dependent_movements(state: SearchableState, keys: Iterable[str]) -> Iterator[str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection
+from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any, NamedTuple, cast
 
@@ -93,42 +93,55 @@ def _has_surplus_truck(record: Declaration, net_g: int) -> bool:
     return 2 * trucks * (mass_g - declared_g) > mass_g
 
 
-def still_refused(record: Declaration, refusal: ImportDeclaration) -> set[str]:
-    """Return the trucks that a cancelled import names, without those released under its number since."""
-    trucks = set(refusal.movements or ())
+def is_still_refused(record: Declaration, refusal: ImportDeclaration, mrn: str, own_g: int = 0) -> bool | None:
+    """Return whether a refused truck has not been released under that number since, or None if the record cannot tell.
+
+    `own_g` is its load by its own record, because the export keeps only the loads of its latest trucks.
+    """
     latest = next(each for each in reversed(record.all_imports) if each.number == refusal.number)
     if not latest.follows_refusal or latest.state not in RELEASED_STATES:
-        return trucks
-    if latest.movements is not None:
-        return trucks if _is_part_of_load(record, latest, latest.movements) else trucks - set(latest.movements)
-    return trucks if _is_unclear_release(record, latest) else set()
+        return True
+    loads_g = _released_loads_g(record, latest)
+    if mrn not in loads_g:
+        return True
+    return _is_part_of_load(record, latest, loads_g | {mrn: own_g or loads_g[mrn]})
+
+
+def _released_loads_g(record: Declaration, release: ImportDeclaration) -> dict[str, int]:
+    """Return the loads of the trucks that a release names, or else of the only one refused under its number."""
+    namesakes = (each for each in record.all_imports if each.number == release.number)
+    trucks = release.movements or {mrn for each in namesakes for mrn in each.movements or ()}
+    if not release.movements and len(trucks) > 1:
+        return {}
+    return {mrn: counted_g(record, mrn) for mrn in trucks}
 
 
 def _is_unclear_release(record: Declaration, declared: ImportDeclaration) -> bool:
     """Return whether an unassigned release may free only a part of what was refused under its number."""
     if not declared.follows_refusal or declared.state not in RELEASED_STATES:
         return False
-    namesakes = (each for each in record.all_imports if each.number == declared.number)
-    trucks = {mrn for each in namesakes for mrn in each.movements or ()}
-    return len(trucks) > 1 or _is_part_of_load(record, declared, trucks)
+    loads_g = _released_loads_g(record, declared)
+    return not loads_g or _is_part_of_load(record, declared, loads_g) is not False
 
 
-def _is_part_of_load(record: Declaration, declared: ImportDeclaration, trucks: Collection[str]) -> bool:
+def _is_part_of_load(record: Declaration, declared: ImportDeclaration, loads_g: Mapping[str, int]) -> bool | None:
     """Return whether an import, with those trucks' other releases, states far less than their net mass.
 
     A cancellation keeps no figures. The margin of many trucks together must not have room for a whole load.
+    The result is None if a load is not known.
     """
     if not stated_mass_g(declared):
         return False
-    average_g = shipped_g(record) // max(1, truck_count(record))
-    load_g = sum(counted_g(record, mrn) or average_g for mrn in trucks)
+    if not all(loads_g.values()):
+        return None
+    load_g = sum(loads_g.values())
     if exported_g := _exported_g(record):
         load_g = load_g * exported_g.total() // record.content.gross_mass_g
     others = (each for each in record.imports if each is not declared and each.state in RELEASED_STATES)
-    of_same_trucks = (each for each in others if each.movements and set(each.movements) <= set(trucks))
+    of_same_trucks = (each for each in others if each.movements and set(each.movements) <= loads_g.keys())
     released_g = sum(map(stated_mass_g, (declared, *of_same_trucks)))
     # Without a net mass, the difference may be packaging.
-    lacks_half_a_load = exported_g is not None and 2 * len(trucks) * (load_g - released_g) > load_g
+    lacks_half_a_load = exported_g is not None and 2 * len(loads_g) * (load_g - released_g) > load_g
     return lacks_half_a_load or is_far_beyond(load_g, released_g)
 
 

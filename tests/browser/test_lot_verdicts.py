@@ -15,7 +15,7 @@ from tests.contracts.crossings import POLICY, RealLedger
 from tests.contracts.lots.checks import play, verdict
 from tests.contracts.lots.lot_support import Lot
 from tests.contracts.lots.readers_support import readers_of
-from tests.contracts.lots.stories import STORIES
+from tests.contracts.lots.stories import FEW_LOADS_KEPT, STORIES
 from tests.contracts.lots.year import Year
 from tests.figures.ledger_support import ChainedBorder
 from tests.releases import RELEASES, Checkout
@@ -76,7 +76,8 @@ class Comparison:
 
 
 @pytest.mark.parametrize("story", STORIES)
-def test_all_readers_agree_after_each_step_of_a_story(story, readers, node, tmp_path):
+def test_all_readers_agree_after_each_step_of_a_story(story, readers, node, tmp_path, monkeypatch):
+    monkeypatch.setattr(*FEW_LOADS_KEPT)
     comparison = Comparison(readers)
     for trucks, _ in story(readers.post):
         comparison.after_event(trucks)

@@ -16,6 +16,8 @@ A cancellation that names nothing is resolved once released imports cover the ex
 unless the trucks have carried half a load more than that declares, or the releases name only other trucks.
 Figures that contradict the export count against the trucks that their import names, or else against all. So do released
 imports that add up to far more than the export. A full list of imports gives `not_shown`, until they cover the export.
+So does a refusal whose release is shared with a truck that is not among the export's latest 64, until the partner
+empties that refusal's list.
 """
 
 from __future__ import annotations
@@ -31,7 +33,7 @@ from comity._contracts.escort.summary.remarks import declared_items, not_shown
 from comity._contracts.escort.summary.table import classified
 
 
-def of_imports(record: Declaration, mrn: str | None) -> Iterator[Remark]:
+def of_imports(record: Declaration, mrn: str | None, own_g: int = 0) -> Iterator[Remark]:
     """Yield the remarks on the imports that may concern a truck, or on all of them if `mrn` is None."""
     if not record.all_imports:
         return
@@ -40,17 +42,22 @@ def of_imports(record: Declaration, mrn: str | None) -> Iterator[Remark]:
     needs_cover = is_incomplete or any(each.state == CANCELLED for each in relevant)
     is_covered = needs_cover and coverage.is_wholly_released(record)
     for declared in relevant:
-        yield from _of_state(record, declared, mrn, is_covered=is_covered)
+        yield from _of_state(record, declared, mrn, own_g, is_covered=is_covered)
     yield from _of_figures(record, relevant)
     if is_incomplete and not is_covered:
         yield from not_shown("imports", record.ucr)
 
 
-def _of_state(record: Declaration, declared: ImportDeclaration, mrn: str | None, *, is_covered: bool) -> list[Remark]:
+def _of_state(
+    record: Declaration, declared: ImportDeclaration, mrn: str | None, own_g: int, *, is_covered: bool
+) -> list[Remark]:
     is_cancelled = declared.state == CANCELLED
     if is_cancelled and declared.movements is not None:
-        refused = coverage.still_refused(record, declared)
-        stands = bool(refused) if mrn is None else mrn in refused
+        trucks = (each for each in declared.movements if mrn in (None, each))
+        answers = {coverage.is_still_refused(record, declared, each, own_g) for each in trucks}
+        stands = True in answers
+        if not stands and None in answers:
+            return not_shown("release", declared.number)
         return classified("import", CANCELLED, declared.number, resolved=not stands)
     if declared.movements is not None or declared.state not in (CANCELLED, UNDER_CONTROL):
         return classified("import", declared.state, declared.number)

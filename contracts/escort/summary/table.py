@@ -172,7 +172,10 @@ TOPICS: Mapping[str, Topic] = {
     "file": Topic("remark.file", _values((CRITICAL, "evidence"), (MAJOR, "no_record no_key may_not_pass"))),
     "not_shown": Topic(
         "remark.not_shown",
-        _values((NOT_SHOWN, "record history entries declaration imports documents document approval movements others")),
+        _values(
+            (NOT_SHOWN, "record history entries declaration imports release"),
+            (NOT_SHOWN, "documents document approval movements others"),
+        ),
     ),
 }
 

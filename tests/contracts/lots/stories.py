@@ -11,6 +11,8 @@ from tests.contracts.lots.lot_support import Lot
 
 REASON = {"reason": "as decided"}
 STORIES = []
+# Tests set this limit, so that an export forgets its first loads without 64 further trips.
+FEW_LOADS_KEPT = ("comity._contracts.declaration.consignment.MAX_GONE_KEPT", 6)
 
 
 def story(function):
@@ -268,3 +270,26 @@ def an_awaited_result_on_a_certificate_leaves_the_verdict_open(post):
     yield trucks, "not_yet"
     note(post, CN, document, "satisfactory", settles=last_note(post, document))
     yield trucks, "yes"
+
+
+@story
+def later_trucks_reverse_no_verdict_when_the_export_forgets_earlier_loads(post):
+    lot = Lot(0, 200, post)
+
+    def ship(*loads):
+        lot.trucks += [post.trip(lot.ucr, "discharged", mass=15 + tonnes) for tonnes in loads]
+
+    ship(30, 5, 10, 10, 10, 10)
+    for serial, (trucks, tonnes) in enumerate((([0], 14), ([1], 5), ([2, 3], 20))):
+        lot.declare(serial, "cancel")
+        lot.assign(serial, *trucks)
+        lot.declare(serial, "release", tonnes=tonnes)
+        lot.assign(serial, *trucks)
+    yield lot.trucks, "no yes yes yes yes yes"
+    ship(10, 10)
+    yield lot.trucks, "no yes yes yes yes yes yes yes"
+    # The fourth truck shares its release with one whose load is no longer on record.
+    ship(10)
+    yield lot.trucks, "no yes yes not_shown yes yes yes yes yes"
+    lot.assign(2)
+    yield lot.trucks, "no yes yes yes yes yes yes yes yes"

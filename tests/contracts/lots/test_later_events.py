@@ -7,11 +7,12 @@ from tests.contracts.escort.v4.post_support import DAY
 from tests.contracts.escort.v5.border_support import Border
 from tests.contracts.lots.checks import routine_obstacle, verdict
 from tests.contracts.lots.lot_support import Lot
-from tests.contracts.lots.stories import STORIES
+from tests.contracts.lots.stories import FEW_LOADS_KEPT, STORIES
 
 
 @pytest.mark.parametrize("story", STORIES)
-def test_each_truck_gets_the_verdict_of_its_story(story):
+def test_each_truck_gets_the_verdict_of_its_story(story, monkeypatch):
+    monkeypatch.setattr(*FEW_LOADS_KEPT)
     post = Border(9, phytosanitary="10")
     for step, (trucks, expected) in enumerate(story(post)):
         assert [verdict(post, mrn) for mrn in trucks] == expected.split(), step

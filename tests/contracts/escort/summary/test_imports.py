@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from comity._contracts.audit.dependent_movements import faults_of
 from comity._contracts.declaration import import_coverage as coverage
 from comity._contracts.declaration.additions import MAX_IMPORTS, MAX_IMPORTS_KEPT, ImportDeclaration
 from comity._contracts.declaration.consignment_record import Consignment
@@ -14,6 +15,7 @@ from tests.contracts.escort.summary.records_support import AFTER, BEFORE, NOW, S
 from tests.contracts.escort.v4.post_support import CN, MACHINES, T, present
 
 TRUCK, OTHER_TRUCK = "first", "second"
+FLEET = (TRUCK, OTHER_TRUCK, *"abcdefghij")
 
 
 def export(*imports, trucks=1, net_t=30, version=1, **additions):
@@ -21,7 +23,7 @@ def export(*imports, trucks=1, net_t=30, version=1, **additions):
     post, _ = crossing()
     item = present({"hs": MACHINES, "description": "goods", "mass_g": net_t and net_t * trucks * T})
     content = content_of(post.content(30 * trucks, goods=[item]))
-    gone = tuple((mrn, 30 * T) for mrn in (TRUCK, OTHER_TRUCK)[:trucks])
+    gone = tuple((mrn, 30 * T) for mrn in FLEET[:trucks])
     record = post.declaration(UCR).amended(content=content, consignment=Consignment(gone=gone), version=version)
     return record.with_additions(imports=imports, **additions)
 
@@ -149,7 +151,7 @@ def test_only_the_contracts_note_on_an_excess_ends_by_itself(noted, version, shi
 
 @pytest.mark.parametrize(("net_t", "expected"), [(30, "import:cancelled"), (None, "(import:cancelled)")])
 def test_without_a_net_mass_many_trucks_may_have_half_a_load_of_packaging(net_t, expected):
-    release = imported("released", 340, number="1", follows_refusal=True, movements=(TRUCK, *"abcdefghijk"))
+    release = imported("released", 340, number="1", follows_refusal=True, movements=FLEET)
     assert remarks(export(REFUSED, release, trucks=12, net_t=net_t)) == {expected}
 
 
@@ -166,3 +168,21 @@ def test_only_releases_for_the_same_truck_make_up_its_load(state, movements, is_
     part = imported("released", 20, number="1", follows_refusal=True, movements=(TRUCK,))
     record = export(REFUSED, part, imported(state, 10, movements=movements), trucks=2)
     assert (remarks(record) == {"(import:cancelled)"}) is is_freed
+
+
+def with_forgotten_load(released_t):
+    release = imported("released", released_t, number="1", follows_refusal=True)
+    return export(REFUSED, release).amended(consignment=Consignment(gone_earlier=(1, 30 * T)))
+
+
+@pytest.mark.parametrize(
+    ("own_t", "expected"), [(30, "import:cancelled"), (10, "(import:cancelled)"), (0, "not_shown:release")]
+)
+def test_a_load_that_the_export_has_forgotten_is_never_guessed(own_t, expected):
+    assert names(of_declaration(with_forgotten_load(10), TRUCK, NOW, own_t * T)) == {expected}
+
+
+def test_the_audit_looks_at_such_a_truck_again_when_its_release_changes():
+    key = f"declaration/{UCR}"
+    before, after = (faults_of({key: with_forgotten_load(tonnes).encode()}, key) for tonnes in (30, 10))
+    assert after - before
