@@ -15,6 +15,7 @@ import pytest
 
 from tests.mutation.areas import AREAS, chosen_files, read_harmless
 from tests.mutation.journal import Journal
+from tests.mutation.on_import import try_on_import
 from tests.mutation.search import Search
 from tests.mutation.switches import Switches
 from tests.selection.costs import read_costs
@@ -37,15 +38,19 @@ def is_quick(test):
     return RUNS["quick"].includes(test, COSTS)
 
 
+@cache
+def exists(test):
+    path, *names = test.partition("[")[0].split("::")
+    if not Path(path).exists():
+        return False
+    # A module may import its tests from another, so any mention counts.
+    return not names or names[-1] in Path(path).read_text(encoding="utf-8")
+
+
 def outcome_of(name, journal, harmless):
-    if journal.killers[name]:
-        return "quick" if any(map(is_quick, journal.killers[name])) else "costly"
-    if name in harmless:
-        return "harmless"
-    # Such a condition builds a table before any test runs. The frozen records and the generated pages guard the tables.
-    if name in journal.reached_on_import and not journal.survivals[name]:
-        return "on import"
-    return "survived"
+    if killers := journal.confirmed_killers(name):
+        return "quick" if any(map(is_quick, killers)) else "costly"
+    return "harmless" if name in harmless else "survived"
 
 
 def problems(mutants, journal, harmless):
@@ -54,19 +59,20 @@ def problems(mutants, journal, harmless):
         described = mutant.name.replace(" ", f":{mutant.node.lineno} ", 1)
         if killers and mutant.name in harmless:
             yield f"listed as harmless, but killed by {killers[0]}: {described}"
+        elif killers and not journal.confirmed_killers(mutant.name):
+            yield f"killed by {killers[0]}, but not yet confirmed: {described}"
         elif outcome_of(mutant.name, journal, harmless) == "survived":
             yield f"{'survived' if journal.survivals[mutant.name] else 'unreached'} {described}"
 
 
 def table(counts_by_area):
-    yield "| area | conditions | only on import | harmless | caught by `make test` | caught by `.ci/run` | not caught |"
-    yield "| --- | --: | --: | --: | --: | --: | --: |"
+    yield "| area | conditions | harmless | caught by `make test` | caught by `.ci/run` | not caught |"
+    yield "| --- | --: | --: | --: | --: | --: |"
     for area, counts in (counts_by_area | {"all": sum(counts_by_area.values(), Counter())}).items():
         relevant = max(counts["quick"] + counts["costly"] + counts["survived"], 1)
         caught = (counts["quick"], counts["quick"] + counts["costly"])
         shares = " | ".join(f"{count:,} ({100 * count / relevant:.1f} %)" for count in caught)
-        left_out = f"{counts['on import']:,} | {counts['harmless']:,}"
-        yield f"| {area} | {counts.total():,} | {left_out} | {shares} | {counts['survived']:,} |"
+        yield f"| {area} | {counts.total():,} | {counts['harmless']:,} | {shares} | {counts['survived']:,} |"
 
 
 def main():
@@ -83,12 +89,15 @@ def main():
         areas = chosen_files(options.targets or AREAS)
     except LookupError as error:
         parser.error(str(error))
-    if not options.resume and not options.report:
-        options.journal.unlink(missing_ok=True)
-    elif not options.journal.exists():
+    needs_journal = options.resume or options.report
+    if not needs_journal and options.journal.exists():
+        parser.error(f"{options.journal} has an earlier search; add --resume, or delete it to start again")
+    if needs_journal and not options.journal.exists():
         parser.error(f"{options.journal} does not exist; start a search without --resume and --report")
 
     journal = Journal(options.journal)
+    journal.withdraw_missing_tests(exists)
+    harmless = read_harmless()
     switches = Switches(areas)
     if not options.report:
         folders = options.tests or list(dict.fromkeys(path for area in areas.values() for path in AREAS[area]["tests"]))
@@ -98,8 +107,10 @@ def main():
         search = Search(switches, journal, folders, is_quick, finished, options.singly)
         if pytest.main([*folders, *PYTEST_OPTIONS], [search]):
             return 2
+        names = journal.reached_on_import - harmless.keys()
+        mutants = [mutant for mutant in switches.mutants if mutant.name in names]
+        try_on_import({each: options.tests or AREAS[areas[Path(each.path)]]["tests"][:1] for each in mutants}, journal)
 
-    harmless = read_harmless()
     counts = defaultdict(Counter)
     for mutant in switches.mutants:
         counts[areas[Path(mutant.path)]][outcome_of(mutant.name, journal, harmless)] += 1

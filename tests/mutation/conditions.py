@@ -41,6 +41,10 @@ def _conditions(function):
     for node in ast.walk(function):
         if isinstance(node, ast.If):
             yield from _terms(node.test, False)
+        elif isinstance(node, ast.match_case) and node.guard is not None:
+            yield from _terms(node.guard, True)
+        elif isinstance(node, ast.Return) and isinstance(node.value, ast.Compare):
+            yield node.value, True
         elif isinstance(node, ast.IfExp):
             # In `None if is_allowed else refusal`, it is the constant True that removes the refusal.
             yield from _terms(node.test, ast.unparse(node.body) == "None")

@@ -2,6 +2,7 @@
 
 import json
 from collections import Counter, defaultdict
+from contextlib import suppress
 
 
 class Journal:
@@ -26,7 +27,8 @@ class Journal:
             for line in file:
                 if line.endswith(b"\n"):
                     self._offset += len(line)
-                    self._apply(json.loads(line))
+                    with suppress(json.JSONDecodeError):  # an empty line, or one that a crash has torn
+                        self._apply(json.loads(line))
 
     def _apply(self, row):
         match row["event"]:
@@ -38,16 +40,38 @@ class Journal:
             case "checked":
                 self.confirmations[row["mutant"], row["test"]] = row["fails"]
                 if not row["fails"]:
-                    self.killers[row["mutant"]] = [test for test in self.killers[row["mutant"]] if test != row["test"]]
+                    self._withdraw(row["mutant"], row["test"])
+            case "imported" if row["fails"]:
+                self.killers[row["mutant"]].append(row["test"])
+                self.confirmations[row["mutant"], row["test"]] = True
+            case "imported":
+                self.survivals[row["mutant"]] += 1
+                self.confirmations[row["mutant"], row["test"]] = False
             case "unusable":
                 self.unusable.add(row["test"])
             case "finished":
                 self._finished[row["search"]].add(row["test"])
                 self.survivals.update(row["survivors"])
 
+    def _withdraw(self, name, test):
+        self.killers[name] = [each for each in self.killers[name] if each != test]
+        # The tests after that one have skipped the mutant, so no search has finished with it.
+        for names in self._searches.values():
+            names.discard(name)
+
+    def withdraw_missing_tests(self, exists):
+        for name, tests in self.killers.items():
+            for test in tests:
+                if not exists(test):
+                    self._withdraw(name, test)
+
+    def confirmed_killers(self, name):
+        return [test for test in self.killers[name] if self.confirmations.get((name, test))]
+
     def add(self, event, **fields):
         with self.path.open("ab", buffering=0) as file:
-            file.write(json.dumps({"event": event, **fields}).encode() + b"\n")
+            # The first line break ends a torn line.
+            file.write(b"\n" + json.dumps({"event": event, **fields}).encode() + b"\n")
         self.refresh()
 
     def finished_tests(self, names):

@@ -150,23 +150,30 @@ class Search:
         items[0].session._setupstate.teardown_exact(None)
         os._exit(0)  # a failed test may have left threads behind
 
-    def _exit_with_result(self, item, name):
+    def _exit_with_result(self, item, names):
         signal.signal(signal.SIGALRM, self._interrupt)
-        has_passed = self._passes(item, [name], CONFIRMATION_TIMEOUT_S)
+        has_passed = self._passes(item, names, CONFIRMATION_TIMEOUT_S)
         signal.alarm(CONFIRMATION_TIMEOUT_S)
         item.session._setupstate.teardown_exact(None)
         os._exit(0 if has_passed else 1)
+
+    def _passes_in_new_process(self, context, item, names):
+        worker = context.Process(target=self._exit_with_result, args=(item, names))
+        worker.start()
+        worker.join()
+        return worker.exitcode == 0
 
     def _confirm_kills(self, items, context):
         by_id = {item.nodeid: item for item in items}
         kills = [(mutant.name, test) for mutant in self.switches.mutants for test in self.journal.killers[mutant.name]]
         due = [(name, test) for name, test in kills if test in by_id and (name, test) not in self.journal.confirmations]
+        passes_alone = {}
         for done, (name, test) in enumerate(due):
             _show_progress(done, len(due), "confirmations")
-            worker = context.Process(target=self._exit_with_result, args=(by_id[test], name))
-            worker.start()
-            worker.join()
-            self.journal.add("checked", mutant=name, test=test, fails=worker.exitcode != 0)
+            if test not in passes_alone:
+                passes_alone[test] = self._passes_in_new_process(context, by_id[test], [])
+            fails = passes_alone[test] and not self._passes_in_new_process(context, by_id[test], [name])
+            self.journal.add("checked", mutant=name, test=test, fails=fails)
 
     def _order(self, item):
         names = enclosing_names(item.nodeid)

@@ -8,9 +8,11 @@ from pathlib import Path
 
 import pytest
 
+from tests.mutation.__main__ import exists, main
 from tests.mutation.areas import AREAS, chosen_files, read_harmless
 from tests.mutation.conditions import mutants_of
 from tests.mutation.journal import Journal
+from tests.mutation.on_import import try_on_import
 from tests.selection.runs import ROOT
 from tests.waiting import PATIENCE_S
 
@@ -25,6 +27,8 @@ from tests.waiting import PATIENCE_S
         ("return refusal if a else None", ["a -> False"]),
         ("return a or b", ["a -> False", "b -> False"]),
         ("kept = [a for a in b if a]", ["a -> True"]),
+        ("return a == b", ["a == b -> True"]),
+        ("match a:\n      case 1 if b: pass", ["b -> True"]),
         ("mass = a or 0", []),
     ],
 )
@@ -86,8 +90,13 @@ def test_only_compares_the_rule_with_itself(earlier_answer):
     assert admits(-1) == earlier_answer
 
 def test_limit():
+    calls.append("limit")
     admits(-1), admits(13)
     assert not admits(41)
+
+def test_needs_the_test_before_it():
+    assert "limit" in calls
+    assert not admits(13)
 """
 SEARCH = """
 from pathlib import Path
@@ -115,5 +124,45 @@ def test_only_the_mutant_that_fails_a_test_by_itself_is_killed(tmp_path):
     assert journal.unusable == {"test_rule.py::test_passes_only_once"}
     assert journal.survivals["rule.py admits: mass < 0 -> False"] > 0
     assert journal.survivals["rule.py admits: mass > 100 -> False"] == 0
-    assert len(journal.finished_tests(["rule.py admits: mass < 0 -> False"])) == 6
+    assert len(journal.finished_tests(["rule.py admits: mass > 100 -> False"])) == 7
+    assert journal.finished_tests(["rule.py admits: mass < 0 -> False"]) == set()  # its kill was withdrawn
     assert journal.finished_tests(["a condition that was added later"]) == set()
+
+
+def test_a_condition_that_builds_a_table_is_tried_from_the_import_on(tmp_path, monkeypatch):
+    source = "def build():\n    return [n for n in range(4) if n > 0 if n < 3]\nTABLE = build()"
+    (tmp_path / "rule.py").write_text(source, encoding="utf-8")
+    (tmp_path / "test_rule.py").write_text("import rule\ndef test(): assert 0 not in rule.TABLE", encoding="utf-8")
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("PYTHONPATH", str(ROOT))
+    monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
+    mutants = mutants_of("rule.py", ast.parse(source))
+    journal = Journal(tmp_path / "journal")
+
+    try_on_import({mutant: ["test_missing.py", "test_rule.py"] for mutant in mutants}, journal, options=())
+
+    assert [journal.confirmed_killers(mutant.name) for mutant in mutants] == [["test_rule.py"], []]
+    assert journal.unusable == {"test_missing.py"}
+
+
+def test_a_kill_counts_once_it_is_confirmed_and_while_its_test_exists(tmp_path, request):
+    (tmp_path / "journal").write_bytes(b'{"event": "torn by a cra')
+    journal = Journal(tmp_path / "journal")
+    tests = [request.node.nodeid, f"{request.node.nodeid}_renamed", "tests/test_deleted.py::test"]
+    for test in tests:
+        journal.add("killed", mutant="m", test=test)
+    assert journal.confirmed_killers("m") == []
+    for test in tests:
+        journal.add("checked", mutant="m", test=test, fails=True)
+    journal.withdraw_missing_tests(exists)
+    assert journal.confirmed_killers("m") == tests[:1]
+
+
+def test_a_new_search_does_not_delete_an_earlier_one(tmp_path, monkeypatch, capsys):
+    journal = tmp_path / "journal"
+    journal.touch()
+    monkeypatch.setattr(sys, "argv", ["mutation", "access", "--journal", str(journal)])
+    with pytest.raises(SystemExit):
+        main()
+    assert "add --resume" in capsys.readouterr().err
+    assert journal.exists()
