@@ -28,7 +28,7 @@ function isWhollyReleased(record) {
   const left_g = exportedMasses(record);
   if (left_g === null) return false;
   const declared_g = record.version > 1 && trucks > 1 ? sum(left_g.values()) : content.gross_mass_g;
-  const hasSurplusTruck = 2 * trucks * (shipped_g - declared_g) > shipped_g;
+  const hasSurplusTruck = 2 * (shipped_g - declared_g) > record.lightest_g;
   const lists = imports.filter(isReleased).map(({ movements }) => movements);
   const leavesOutATruck = lists.every(Boolean) && new Set(lists.flat()).size < trucks;
   if (hasSurplusTruck || leavesOutATruck) return false;
@@ -62,22 +62,32 @@ function isStillRefused(record, { number }, mrn) {
   if (!latest.follows_refusal || !isReleased(latest)) return true;
   const released = latest.movements ?? [...new Set(namesakes.flatMap((each) => each.movements ?? []))];
   const isUnclear = latest.movements === null && released.length > 1;
-  return isUnclear || !released.includes(mrn) || isPartOfLoad(record, latest, released);
+  return isUnclear || !released.includes(mrn) || isPartOfLoad(record, latest, released, mrn);
 }
 
 // Return whether an import, with those trucks' other releases, states far less than their net mass.
-function isPartOfLoad(record, declared, mrns) {
+// The result is null if the masses cannot tell.
+function isPartOfLoad(record, declared, mrns, mrn) {
   if (!massOf(declared)) return false;
-  const loads_g = mrns.map((mrn) => record.loads_g.get(mrn));
-  if (!loads_g.every(Boolean)) return null;
-  const gross_g = sum(loads_g);
+  const loads_g = mrns.map((each) => record.loads_g.get(each) ?? 0);
   const exported_g = exportedMasses(record);
-  const load_g = exported_g ? share(gross_g, sum(exported_g.values()), record.content.gross_mass_g) : gross_g;
+  const netOf = (mass_g) =>
+    exported_g ? share(mass_g, sum(exported_g.values()), record.content.gross_mass_g) : mass_g;
+  const load_g = netOf(sum(loads_g));
+  const own_g = netOf(record.loads_g.get(mrn) ?? 0);
   const others = record.imports.filter((each) => each !== declared && isReleased(each));
-  const ofSameTrucks = others.filter(({ movements }) => movements?.every((mrn) => mrns.includes(mrn)));
-  const released_g = sum([declared, ...ofSameTrucks].map(massOf));
-  const lacksHalfALoad = exported_g !== null && 2 * mrns.length * (load_g - released_g) > load_g;
-  return lacksHalfALoad || isFarBeyond(load_g, released_g);
+  const ofSameTrucks = others.filter(({ movements }) => movements?.every((each) => mrns.includes(each)));
+  const ownReleases = ofSameTrucks.filter(({ movements }) => movements.includes(mrn));
+  const comparisons = [
+    [load_g, sum([declared, ...ofSameTrucks].map(massOf))],
+    [own_g, sum([declared, ...ownReleases].map(massOf))],
+  ];
+  let isUnclear = !loads_g.every(Boolean);
+  for (const [expected_g, released_g] of comparisons) {
+    if (isFarBeyond(exported_g ? expected_g : Math.floor(expected_g / 2), released_g)) return true;
+    if (isFarBeyond(expected_g, released_g) || 2 * (expected_g - released_g) > own_g) isUnclear = true;
+  }
+  return isUnclear ? null : false;
 }
 
 function ofState(record, declared, mrn, isCovered) {

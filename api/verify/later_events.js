@@ -68,12 +68,15 @@ function readDeclaration(value) {
 function shipmentsOf({ exits, movements_open }, consignment, { gross_mass_g }) {
   if (consignment === null) {
     const trucks = exits + movements_open;
-    return { trucks, shipped_g: trucks ? gross_mass_g : 0, loads_g: new Map() };
+    return { trucks, shipped_g: trucks ? gross_mass_g : 0, loads_g: new Map(), lightest_g: 0 };
   }
   const [underWay, gone, ...totals] = consignment;
+  const loads_g = new Map([...underWay, ...gone]);
+  const trucks = underWay.length + gone.length + sum(totals.map(([count]) => count));
   return {
-    loads_g: new Map([...underWay, ...gone]),
-    trucks: underWay.length + gone.length + sum(totals.map(([count]) => count)),
+    loads_g,
+    trucks,
+    lightest_g: trucks && loads_g.size === trucks ? Math.min(...loads_g.values()) : 0,
     shipped_g: sum([...underWay, ...gone, ...totals].map(([, mass_g]) => mass_g)),
   };
 }

@@ -7,7 +7,7 @@ from collections.abc import Hashable, Iterable, Iterator
 from typing import Protocol
 
 from comity._contracts.declaration.additions import CANCELLED
-from comity._contracts.declaration.import_coverage import is_far_beyond, is_lot, is_still_refused
+from comity._contracts.declaration.import_coverage import is_far_beyond, is_lot, is_still_refused, release_evidence
 from comity._contracts.declaration.record import Declaration, declaration_key, decode_declaration
 from comity._contracts.escort.record import movement_key
 from comity._contracts.escort.summary import remarks
@@ -48,15 +48,14 @@ def faults_of(state: AuditState, key: str) -> frozenset[Hashable]:
 
 
 def _refused_trucks(record: Declaration) -> Iterator[Hashable]:
-    """If only a truck's own record can tell whether it is still refused, every change of its imports counts."""
+    """If only a truck's own record can tell whether it is still refused, every change of the evidence counts."""
     for refusal in (each for each in record.all_imports if each.state == CANCELLED):
         for mrn in refusal.movements or ():
             is_refused = is_still_refused(record, refusal, mrn)
             if is_refused:
                 yield mrn
             elif is_refused is None:
-                namesakes = (each for each in record.imports if each.number == refusal.number)
-                yield mrn, *namesakes, *(each for each in record.imports if mrn in (each.movements or ()))
+                yield mrn, record.version, release_evidence(record, refusal)
 
 
 def dependent_movements(state: SearchableState, keys: Iterable[str]) -> Iterator[str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Hashable, Mapping, Set
 from functools import lru_cache
 from typing import Any, NamedTuple, cast
 
@@ -82,15 +82,21 @@ def _exported_g(record: Declaration) -> Counter[str] | None:
     return masses_g or None
 
 
+def _lightest_load_g(record: Declaration) -> int:
+    """Return the lightest truck's load, or 0 unless the export has every load."""
+    count = record.consignment
+    loads_g = [] if count is None else [mass_g for _, mass_g in (*count.under_way, *count.gone)]
+    return min(loads_g, default=0) if len(loads_g) == truck_count(record) else 0
+
+
 def _has_surplus_truck(record: Declaration, net_g: int) -> bool:
     """Return whether a truck could be refused without leaving a shortfall.
 
     A large lot's tolerance has room for whole trucks. A new version can make room too, by lowering only the net mass.
     """
-    mass_g = shipped_g(record)
     trucks = truck_count(record)
     declared_g = net_g if record.version > 1 and trucks > 1 else record.content.gross_mass_g
-    return 2 * trucks * (mass_g - declared_g) > mass_g
+    return 2 * (shipped_g(record) - declared_g) > _lightest_load_g(record)
 
 
 def is_still_refused(record: Declaration, refusal: ImportDeclaration, mrn: str, own_g: int = 0) -> bool | None:
@@ -98,13 +104,17 @@ def is_still_refused(record: Declaration, refusal: ImportDeclaration, mrn: str, 
 
     `own_g` is its load by its own record, because the export keeps only the loads of its latest trucks.
     """
-    latest = next(each for each in reversed(record.all_imports) if each.number == refusal.number)
+    latest = _latest_namesake(record, refusal)
     if not latest.follows_refusal or latest.state not in RELEASED_STATES:
         return True
     loads_g = _released_loads_g(record, latest)
     if mrn not in loads_g:
         return True
-    return _is_part_of_load(record, latest, loads_g | {mrn: own_g or loads_g[mrn]})
+    return _is_part_of_load(record, latest, loads_g | {mrn: own_g or loads_g[mrn]}, mrn)
+
+
+def _latest_namesake(record: Declaration, refusal: ImportDeclaration) -> ImportDeclaration:
+    return next(each for each in reversed(record.all_imports) if each.number == refusal.number)
 
 
 def _released_loads_g(record: Declaration, release: ImportDeclaration) -> dict[str, int]:
@@ -116,33 +126,65 @@ def _released_loads_g(record: Declaration, release: ImportDeclaration) -> dict[s
     return {mrn: counted_g(record, mrn) for mrn in trucks}
 
 
+def _other_releases(record: Declaration, release: ImportDeclaration, trucks: Set[str]) -> list[ImportDeclaration]:
+    """Return the other releases that name only trucks among these."""
+    others = (each for each in record.imports if each is not release and each.state in RELEASED_STATES)
+    return [each for each in others if each.movements and set(each.movements) <= trucks]
+
+
+def release_evidence(record: Declaration, refusal: ImportDeclaration) -> Hashable:
+    """Return the known loads and the releases that `is_still_refused` compares."""
+    release = _latest_namesake(record, refusal)
+    loads_g = _released_loads_g(record, release)
+    return sum(loads_g.values()), release, *_other_releases(record, release, loads_g.keys())
+
+
 def _is_unclear_release(record: Declaration, declared: ImportDeclaration) -> bool:
     """Return whether an unassigned release may free only a part of what was refused under its number."""
     if not declared.follows_refusal or declared.state not in RELEASED_STATES:
         return False
     loads_g = _released_loads_g(record, declared)
-    return not loads_g or _is_part_of_load(record, declared, loads_g) is not False
+    return not loads_g or any(_is_part_of_load(record, declared, loads_g, mrn) is not False for mrn in loads_g)
 
 
-def _is_part_of_load(record: Declaration, declared: ImportDeclaration, loads_g: Mapping[str, int]) -> bool | None:
+def _is_unclear_refusal(record: Declaration, refusal: ImportDeclaration) -> bool:
+    """Return whether a later release may or may not have freed one of its trucks."""
+    if all(is_still_refused(record, refusal, mrn) is not None for mrn in refusal.movements or ()):
+        return False
+    # If the release is for one truck whose load the export has forgotten, that truck's own record decides.
+    return list(_released_loads_g(record, _latest_namesake(record, refusal)).values()) != [0]
+
+
+def _is_part_of_load(
+    record: Declaration, declared: ImportDeclaration, loads_g: Mapping[str, int], mrn: str
+) -> bool | None:
     """Return whether an import, with those trucks' other releases, states far less than their net mass.
 
-    A cancellation keeps no figures. The margin of many trucks together must not have room for a whole load.
-    The result is None if a load is not known.
+    The result is None if the difference may be packaging, if it has room for half of this truck's load, or if it
+    depends on a load that is not known. A cancellation keeps no figures that could settle it.
     """
     if not stated_mass_g(declared):
         return False
-    if not all(loads_g.values()):
-        return None
     load_g = sum(loads_g.values())
+    own_g = loads_g[mrn]
     if exported_g := _exported_g(record):
         load_g = load_g * exported_g.total() // record.content.gross_mass_g
-    others = (each for each in record.imports if each is not declared and each.state in RELEASED_STATES)
-    of_same_trucks = (each for each in others if each.movements and set(each.movements) <= loads_g.keys())
-    released_g = sum(map(stated_mass_g, (declared, *of_same_trucks)))
-    # Without a net mass, the difference may be packaging.
-    lacks_half_a_load = exported_g is not None and 2 * len(loads_g) * (load_g - released_g) > load_g
-    return lacks_half_a_load or is_far_beyond(load_g, released_g)
+        own_g = own_g * exported_g.total() // record.content.gross_mass_g
+    others = _other_releases(record, declared, loads_g.keys())
+    own_releases = (each for each in others if mrn in (each.movements or ()))
+    # What is released only for other trucks cannot make up this one's load.
+    comparisons = (
+        (load_g, sum(map(stated_mass_g, (declared, *others)))),
+        (own_g, sum(map(stated_mass_g, (declared, *own_releases)))),
+    )
+    is_unclear = not all(loads_g.values())
+    for expected_g, released_g in comparisons:
+        # Without a net mass, up to half of a load may be packaging.
+        if is_far_beyond(expected_g if exported_g else expected_g // 2, released_g):
+            return True
+        if is_far_beyond(expected_g, released_g) or 2 * (expected_g - released_g) > own_g:
+            is_unclear = True
+    return None if is_unclear else False
 
 
 def _leaves_out_a_truck(record: Declaration) -> bool:
@@ -188,4 +230,6 @@ def awaiting_assignment(record: Declaration) -> list[ImportDeclaration]:
         cancelled = []
     if examined and not is_lot(record):
         examined = []
-    return cancelled + examined + [each for each in unassigned if _is_unclear_release(record, each)]
+    releases = [each for each in unassigned if _is_unclear_release(record, each)]
+    refusals = [each for each in record.all_imports if each.state == CANCELLED and _is_unclear_refusal(record, each)]
+    return cancelled + examined + releases + refusals

@@ -255,7 +255,8 @@ def the_margins_of_many_trucks_do_not_add_up_to_most_of_a_load(post):
     lot.assign(1, *range(6))
     lot.declare(1, "release", tonnes=164)
     lot.assign(1, *range(6))
-    yield lot.trucks, "no " * 6
+    assert lot.partners_tasks() == ["assign_import"]
+    yield lot.trucks, "not_shown " * 6
     lot.do("amend", 1, figures={"goods": [{"hs": MACHINES, "mass_g": 165 * T}]})
     yield lot.trucks, "yes " * 6
 
@@ -293,3 +294,32 @@ def later_trucks_reverse_no_verdict_when_the_export_forgets_earlier_loads(post):
     yield lot.trucks, "no yes yes not_shown yes yes yes yes yes"
     lot.assign(2)
     yield lot.trucks, "no yes yes yes yes yes yes yes yes"
+
+
+@story
+def a_light_truck_hides_neither_in_a_lowered_net_mass_nor_in_the_release_of_others(post):
+    lot = Lot(0, 65, post)
+    lot.trucks = [post.trip(lot.ucr, "discharged", mass=15 + tonnes) for tonnes in (5, 30, 30)]
+    post.correct(lot.ucr, 65, item={"mass_g": 60 * T})
+    lot.declare(1, "cancel")
+    lot.declare(2, "release", tonnes=60)
+    yield lot.trucks, "not_yet not_yet not_yet"
+    lot.assign(1, 0)
+    lot.assign(2, 1, 2)
+    lot.declare(1, "release", tonnes=0.1)
+    lot.assign(1, 0, 1, 2)
+    yield lot.trucks, "no yes yes"
+
+
+@story
+def without_a_net_mass_a_short_release_may_lack_only_packaging(post):
+    lot = Lot(0, 1, post)
+    lot.ucr = post.declare(30, goods=[{"hs": MACHINES, "description": "machines"}])
+    lot.trucks.append(post.trip(lot.ucr, "discharged"))
+    lot.declare(1, "cancel")
+    lot.assign(1, 0)
+    lot.declare(1, "release", tonnes=1)
+    yield lot.trucks, "no"
+    for tonnes, verdict in ((27, "not_shown"), (29, "yes")):
+        lot.do("amend", 1, figures={"goods": [{"hs": MACHINES, "mass_g": tonnes * T}]})
+        yield lot.trucks, verdict

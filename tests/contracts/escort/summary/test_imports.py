@@ -149,10 +149,12 @@ def test_only_the_contracts_note_on_an_excess_ends_by_itself(noted, version, shi
     assert remarks(record) == {expected}
 
 
-@pytest.mark.parametrize(("net_t", "expected"), [(30, "import:cancelled"), (None, "(import:cancelled)")])
-def test_without_a_net_mass_many_trucks_may_have_half_a_load_of_packaging(net_t, expected):
-    release = imported("released", 340, number="1", follows_refusal=True, movements=FLEET)
-    assert remarks(export(REFUSED, release, trucks=12, net_t=net_t)) == {expected}
+@pytest.mark.parametrize(
+    ("released_t", "expected"), [(28, "(import:cancelled)"), (20, "not_shown:release"), (13, "import:cancelled")]
+)
+def test_without_a_net_mass_a_shortfall_of_up_to_half_may_be_packaging(released_t, expected):
+    release = imported("released", released_t, number="1", follows_refusal=True)
+    assert remarks(export(REFUSED, release, net_t=None)) == {expected}
 
 
 @pytest.mark.parametrize(
@@ -161,6 +163,7 @@ def test_without_a_net_mass_many_trucks_may_have_half_a_load_of_packaging(net_t,
         ("released", (TRUCK,), True),
         ("declared", (TRUCK,), False),
         ("released", (OTHER_TRUCK,), False),
+        ("released", (TRUCK, OTHER_TRUCK), False),
         ("released", None, False),
     ],
 )
@@ -186,3 +189,37 @@ def test_the_audit_looks_at_such_a_truck_again_when_its_release_changes():
     key = f"declaration/{UCR}"
     before, after = (faults_of({key: with_forgotten_load(tonnes).encode()}, key) for tonnes in (30, 10))
     assert after - before
+    assert faults_of({key: with_forgotten_load(30).amended(version=2).encode()}, key) - before
+
+
+def test_a_forgotten_load_does_not_soften_a_shortfall_that_the_trucks_own_load_proves():
+    sample = imported("released", 1, number="1", follows_refusal=True, movements=(TRUCK, OTHER_TRUCK))
+    record = export(REFUSED, sample, trucks=2).amended(consignment=Consignment(gone_earlier=(2, 60 * T)))
+    assert names(of_declaration(record, TRUCK, NOW, 30 * T)) == {"import:cancelled"}
+
+
+def test_the_partner_is_not_asked_what_a_trucks_own_record_decides():
+    release = imported("released", 30, number="1", follows_refusal=True, movements=(TRUCK,))
+    assert coverage.awaiting_assignment(with_forgotten_load(30).with_additions(imports=(REFUSED, release))) == []
+
+
+def test_a_small_excess_weight_does_not_keep_releases_from_covering_an_export():
+    heavy = Consignment(gone=((TRUCK, 31 * T), (OTHER_TRUCK, 30 * T)))
+    record = export(CANCELLED, imported("released", 60), trucks=2).amended(consignment=heavy)
+    assert remarks(record) == {"(import:cancelled)"}
+
+
+def test_releases_cover_an_export_from_before_masses_were_tracked():
+    record = export(CANCELLED, imported("released", 30)).amended(consignment=None, exits=1)
+    assert remarks(record) == {"(import:cancelled)"}
+
+
+def test_declaring_a_refused_truck_again_does_not_free_it():
+    assert remarks(export(REFUSED, imported("declared", 30, number="1", follows_refusal=True))) == {"import:cancelled"}
+
+
+def test_an_unclear_release_softens_no_other_trucks_refusal_and_is_settled_by_the_empty_list():
+    release = imported("released", 20, number="1", follows_refusal=True, movements=(TRUCK,))
+    both = replace(REFUSED, movements=(TRUCK, OTHER_TRUCK))
+    assert remarks(export(both, release, trucks=2, net_t=None), None) == {"import:cancelled"}
+    assert coverage.awaiting_assignment(export(replace(REFUSED, movements=()), release, net_t=None)) == []

@@ -1,5 +1,7 @@
 """A witness is named only for what the record shows that it saw."""
 
+from dataclasses import replace
+
 import pytest
 
 from comity._contracts.escort.summary.witnesses import (
@@ -87,3 +89,14 @@ def test_the_equipment_of_a_time_has_the_changes_before_it():
 )
 def test_only_the_contracts_placeholder_is_added_back(empty, containers_g, stored_g, shown_g):
     assert without_placeholder(movement(extension={"empty": empty, "containers_g": containers_g}), stored_g) == shown_g
+
+
+def test_a_reading_without_a_mass_does_not_witness_one():
+    assert witness_of("mass", readings=(reading(mass_g=None, goods_g=None),)) == "nobody"
+
+
+@pytest.mark.parametrize(("seen", "expected"), [("PLANNED", "departure"), ("OTHER", "nobody")])
+def test_a_container_is_witnessed_only_by_who_read_its_number(seen, expected):
+    plan = replace(movement().plan, containers=("PLANNED",))
+    record = replace(movement(readings=(reading(containers=(seen,)),)), plan=plan)
+    assert [fact.witness for fact in witnessed_facts(record) if fact.part == "container"] == [expected]
