@@ -48,10 +48,11 @@ class PayloadError(ValueError):
         self.identifier = identifier
         self.outcome = outcome
         self.path = path
+        self.detail = message
 
     def __reduce__(self) -> tuple[type[PayloadError], tuple[Outcome, str, str]]:
         # By default a process pool would call the constructor with only the message.
-        return type(self), (self.outcome, self.path, self.args[0].removeprefix(f"{self.path}: "))
+        return type(self), (self.outcome, self.path, self.detail)
 
 
 def _unknown_fit(value: object) -> bool:

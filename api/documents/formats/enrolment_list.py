@@ -184,7 +184,7 @@ def _fault(column: str, text: str, error: PayloadError) -> Message:
         return Message("enrol_list.bad_role", roles=tuple(Message(f"role.{role}") for role in ROLES), got=got)
     if column in _FAULT_CODES:
         return Message(_FAULT_CODES[column], got=got)
-    return message_of(str(error).removeprefix(f"{error.path}: "))
+    return message_of(error.detail)
 
 
 def settle_expiries(listed: Sequence[ListedParticipant], utc_offset_min: int, now_ms: int) -> None:

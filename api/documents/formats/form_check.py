@@ -30,7 +30,7 @@ def declaration_problems(kind: str, subject: str, payload: Mapping[str, Any]) ->
         errors.append(error)
     except LedgerError as error:
         return [Problem(Message("import.split_goods", detail=error.args[0]), _GOODS)]
-    return [Problem(message_of(str(error).removeprefix(f"{error.path}: ")), error.path) for error in errors]
+    return [Problem(message_of(error.detail), error.path) for error in errors]
 
 
 def _map_errors(schema: Schema, path: str, values: Mapping[str, Any]) -> Iterator[PayloadError]:

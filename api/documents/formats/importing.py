@@ -420,7 +420,7 @@ def _check_contract(kind: str, subject: str, payload: dict[str, Any], version: i
         folded, goods = fold_if_large(subject, payload["content"], bytes)
         validate_payload(kind, payload | {"content": folded})
     except PayloadError as error:
-        report.problem(message_of(str(error).removeprefix(f"{error.path}: ")), error.path)
+        report.problem(message_of(error.detail), error.path)
     except LedgerError as error:
         report.problem(Message("import.split_goods", detail=error.args[0]), "items")
     else:

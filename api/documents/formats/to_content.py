@@ -164,7 +164,7 @@ class ContentBuilder:
         try:
             schema.check(path, value)
         except PayloadError as error:
-            detail = str(error).removeprefix(f"{error.path}: ")
+            detail = error.detail
             is_missing = error.outcome is Outcome.PAYLOAD_FIELD_MISSING
             message = Message("import.missing_field", detail=detail) if is_missing else message_of(detail)
             self._problem(self.model_name(error.path), message)

@@ -385,7 +385,7 @@ class _Import:
             # The signer builds the real list with a fresh salt; nothing of this trial list goes into the report.
             folded, goods = fold_if_large(subject or "?", content, bytes)
         except PayloadError as error:
-            self._add_problem(error.path, message_of(str(error).removeprefix(f"{error.path}: ")))
+            self._add_problem(error.path, message_of(error.detail))
             return payload
         except LedgerError as error:
             self._add_problem("content.goods", message_of(error))
@@ -404,7 +404,7 @@ class _Import:
         try:
             SCHEMAS[kind].check("", payload)
         except PayloadError as error:
-            self._add_problem(error.path, message_of(str(error).removeprefix(f"{error.path}: ")))
+            self._add_problem(error.path, message_of(error.detail))
             return
         if kind == LODGE:
             self._check_sides(payload["home"], payload["partner"])
