@@ -70,24 +70,35 @@ function isStillRefused(record, { number }, mrn) {
 function isPartOfLoad(record, declared, mrns, mrn) {
   if (!massOf(declared)) return false;
   const loads_g = mrns.map((each) => record.loads_g.get(each) ?? 0);
-  const exported_g = exportedMasses(record);
-  const netOf = (mass_g) =>
-    exported_g ? share(mass_g, sum(exported_g.values()), record.content.gross_mass_g) : mass_g;
-  const load_g = netOf(sum(loads_g));
-  const own_g = netOf(record.loads_g.get(mrn) ?? 0);
-  const others = record.imports.filter((each) => each !== declared && isReleased(each));
-  const ofSameTrucks = others.filter(({ movements }) => movements?.every((each) => mrns.includes(each)));
-  const ownReleases = ofSameTrucks.filter(({ movements }) => movements.includes(mrn));
+  const own_g = record.loads_g.get(mrn) ?? 0;
+  const isAmongThem = (each) => mrns.includes(each);
+  const others = record.imports.filter(
+    (each) => each !== declared && isReleased(each) && each.movements?.some(isAmongThem),
+  );
+  const counted = others.filter((each) => massOf(each) && each.movements.every(isAmongThem));
   const comparisons = [
-    [load_g, sum([declared, ...ofSameTrucks].map(massOf))],
-    [own_g, sum([declared, ...ownReleases].map(massOf))],
+    { gross_g: sum(loads_g), releases: counted },
+    { gross_g: own_g, releases: counted.filter(({ movements }) => movements.includes(mrn)) },
   ];
+  const own = netMass(record, own_g);
   let isUnclear = !loads_g.every(Boolean);
-  for (const [expected_g, released_g] of comparisons) {
-    if (isFarBeyond(exported_g ? expected_g : Math.floor(expected_g / 2), released_g)) return true;
-    if (isFarBeyond(expected_g, released_g) || 2 * (expected_g - released_g) > own_g) isUnclear = true;
+  for (const { gross_g, releases } of comparisons) {
+    const { least_g, expected_g } = netMass(record, gross_g);
+    const released_g = sum([declared, ...releases].map(massOf));
+    if (counted.length === others.length && isFarBeyond(least_g, released_g)) return true;
+    if (isFarBeyond(expected_g, released_g) || 2 * (expected_g - released_g) > own.least_g) isUnclear = true;
   }
   return isUnclear ? null : false;
+}
+
+// Return the least net mass of a load and the expected one. Packaging may explain up to half of the latter.
+function netMass(record, gross_g) {
+  const exported_g = exportedMasses(record);
+  if (exported_g === null) return { least_g: Math.floor(gross_g / 2), expected_g: gross_g };
+  const net_g = sum(exported_g.values());
+  const expected_g = share(gross_g, net_g, record.content.gross_mass_g);
+  const packaging_g = record.content.gross_mass_g - net_g;
+  return { least_g: Math.max(gross_g - packaging_g, Math.floor(expected_g / 2)), expected_g };
 }
 
 function ofState(record, declared, mrn, isCovered) {

@@ -127,9 +127,9 @@ def _released_loads_g(record: Declaration, release: ImportDeclaration) -> dict[s
 
 
 def _other_releases(record: Declaration, release: ImportDeclaration, trucks: Set[str]) -> list[ImportDeclaration]:
-    """Return the other releases that name only trucks among these."""
+    """Return the other releases that name any of these trucks."""
     others = (each for each in record.imports if each is not release and each.state in RELEASED_STATES)
-    return [each for each in others if each.movements and set(each.movements) <= trucks]
+    return [each for each in others if not trucks.isdisjoint(each.movements or ())]
 
 
 def release_evidence(record: Declaration, refusal: ImportDeclaration) -> Hashable:
@@ -149,10 +149,17 @@ def _is_unclear_release(record: Declaration, declared: ImportDeclaration) -> boo
 
 def _is_unclear_refusal(record: Declaration, refusal: ImportDeclaration) -> bool:
     """Return whether a later release may or may not have freed one of its trucks."""
-    if all(is_still_refused(record, refusal, mrn) is not None for mrn in refusal.movements or ()):
-        return False
-    # If the release is for one truck whose load the export has forgotten, that truck's own record decides.
-    return list(_released_loads_g(record, _latest_namesake(record, refusal)).values()) != [0]
+    return any(is_still_refused(record, refusal, mrn) is None for mrn in refusal.movements or ())
+
+
+def _net_mass_g(record: Declaration, gross_g: int) -> tuple[int, int]:
+    """Return the least net mass of a load and the expected one. Packaging may explain up to half of the latter."""
+    exported_g = _exported_g(record)
+    if exported_g is None:
+        return gross_g // 2, gross_g
+    expected_g = gross_g * exported_g.total() // record.content.gross_mass_g
+    packaging_g = record.content.gross_mass_g - exported_g.total()
+    return max(gross_g - packaging_g, expected_g // 2), expected_g
 
 
 def _is_part_of_load(
@@ -161,28 +168,22 @@ def _is_part_of_load(
     """Return whether an import, with those trucks' other releases, states far less than their net mass.
 
     The result is None if the difference may be packaging, if it has room for half of this truck's load, or if it
-    depends on a load that is not known. A cancellation keeps no figures that could settle it.
+    depends on a load or a share of a release that is not known. A cancellation keeps no figures that could settle it.
     """
     if not stated_mass_g(declared):
         return False
-    load_g = sum(loads_g.values())
-    own_g = loads_g[mrn]
-    if exported_g := _exported_g(record):
-        load_g = load_g * exported_g.total() // record.content.gross_mass_g
-        own_g = own_g * exported_g.total() // record.content.gross_mass_g
     others = _other_releases(record, declared, loads_g.keys())
-    own_releases = (each for each in others if mrn in (each.movements or ()))
+    counted = [each for each in others if stated_mass_g(each) and set(each.movements or ()) <= loads_g.keys()]
     # What is released only for other trucks cannot make up this one's load.
-    comparisons = (
-        (load_g, sum(map(stated_mass_g, (declared, *others)))),
-        (own_g, sum(map(stated_mass_g, (declared, *own_releases)))),
-    )
+    own_releases = [each for each in counted if mrn in (each.movements or ())]
+    own_least_g, _ = _net_mass_g(record, loads_g[mrn])
     is_unclear = not all(loads_g.values())
-    for expected_g, released_g in comparisons:
-        # Without a net mass, up to half of a load may be packaging.
-        if is_far_beyond(expected_g if exported_g else expected_g // 2, released_g):
+    for gross_g, releases in ((sum(loads_g.values()), counted), (loads_g[mrn], own_releases)):
+        least_g, expected_g = _net_mass_g(record, gross_g)
+        released_g = sum(map(stated_mass_g, (declared, *releases)))
+        if len(counted) == len(others) and is_far_beyond(least_g, released_g):
             return True
-        if is_far_beyond(expected_g, released_g) or 2 * (expected_g - released_g) > own_g:
+        if is_far_beyond(expected_g, released_g) or 2 * (expected_g - released_g) > own_least_g:
             is_unclear = True
     return None if is_unclear else False
 

@@ -323,3 +323,23 @@ def without_a_net_mass_a_short_release_may_lack_only_packaging(post):
     for tonnes, verdict in ((27, "not_shown"), (29, "yes")):
         lot.do("amend", 1, figures={"goods": [{"hs": MACHINES, "mass_g": tonnes * T}]})
         yield lot.trucks, verdict
+
+
+@story
+def uneven_packaging_and_a_shared_release_leave_a_refusal_to_the_partner(post):
+    lot = Lot(post=post)
+    post.correct(lot.ucr, 60, item={"mass_g": 45 * T})
+    lot.declare(1, "cancel")
+    lot.assign(1, 0)
+    refusal = post.declaration(lot.ucr).imports[0].since_statement
+    lot.declare(1, "release", tonnes=18)
+    yield lot.trucks, "not_shown yes"
+    lot.do("amend", 1, figures={"goods": [{"hs": MACHINES, "mass_g": 10 * T}]})
+    yield lot.trucks, "no yes"
+    lot.declare(2, "release", tonnes=35)
+    lot.assign(2, 0, 1)
+    assert lot.partners_tasks() == ["assign_import"]
+    yield lot.trucks, "not_shown yes"
+    lot.assign(1, cancellation=refusal)
+    assert lot.partners_tasks() == []
+    yield lot.trucks, "yes yes"

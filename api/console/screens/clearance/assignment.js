@@ -13,12 +13,14 @@ const NO_TRUCK = "none";
 
 export const allImports = ({ imports = [], earlier_imports = [] }) => [...imports, ...earlier_imports];
 const isOpen = ({ state, movements }) => !movements && ["cancelled", "under_control"].includes(state);
+// A refusal that has its trucks needs a new answer if a later release leaves it unclear.
+const urgency = (declared) => (isOpen(declared) ? 2 : Number(declared.state === "cancelled"));
 // A number can be used again, but each statement is about one import.
 const chosenImport = ({ record, form }) => allImports(record).find(({ since }) => since.statement === form.get(IMPORT));
 
 function ImportChoice({ form, record }) {
   const options = allImports(record)
-    .toSorted((one, other) => Number(isOpen(other)) - Number(isOpen(one)))
+    .toSorted((one, other) => urgency(other) - urgency(one))
     .map(({ number, state, since }) => ({
       value: since.statement,
       label: [number, stateName("import", state), dateTime(since.time_ms)].join(" · "),

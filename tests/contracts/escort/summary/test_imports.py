@@ -163,14 +163,13 @@ def test_without_a_net_mass_a_shortfall_of_up_to_half_may_be_packaging(released_
         ("released", (TRUCK,), True),
         ("declared", (TRUCK,), False),
         ("released", (OTHER_TRUCK,), False),
-        ("released", (TRUCK, OTHER_TRUCK), False),
         ("released", None, False),
     ],
 )
 def test_only_releases_for_the_same_truck_make_up_its_load(state, movements, is_freed):
     part = imported("released", 20, number="1", follows_refusal=True, movements=(TRUCK,))
     record = export(REFUSED, part, imported(state, 10, movements=movements), trucks=2)
-    assert (remarks(record) == {"(import:cancelled)"}) is is_freed
+    assert remarks(record) == {"(import:cancelled)" if is_freed else "import:cancelled"}
 
 
 def with_forgotten_load(released_t):
@@ -198,9 +197,11 @@ def test_a_forgotten_load_does_not_soften_a_shortfall_that_the_trucks_own_load_p
     assert names(of_declaration(record, TRUCK, NOW, 30 * T)) == {"import:cancelled"}
 
 
-def test_the_partner_is_not_asked_what_a_trucks_own_record_decides():
-    release = imported("released", 30, number="1", follows_refusal=True, movements=(TRUCK,))
-    assert coverage.awaiting_assignment(with_forgotten_load(30).with_additions(imports=(REFUSED, release))) == []
+@pytest.mark.parametrize(("released_t", "movements"), [(10, (TRUCK, OTHER_TRUCK)), (None, (TRUCK,))])
+def test_a_release_whose_share_is_not_known_may_make_up_a_load(released_t, movements):
+    part = imported("released", 20, number="1", follows_refusal=True, movements=(TRUCK,))
+    record = export(REFUSED, part, imported("released", released_t, movements=movements), trucks=2)
+    assert remarks(record) == {"not_shown:release"}
 
 
 def test_a_small_excess_weight_does_not_keep_releases_from_covering_an_export():
