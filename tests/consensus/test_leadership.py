@@ -246,3 +246,14 @@ def test_reports_about_a_stranger_or_about_a_snapshot_that_is_not_in_flight_chan
     leader.node.report_snapshot("stranger", True)
     leader.node.report_snapshot("c1", False)
     assert leader.status == before
+
+
+@pytest.mark.parametrize(("index", "is_resumed"), [(1, False), (2, True)])
+def test_an_outdated_acknowledgement_does_not_end_the_probing_of_a_follower(index, is_resumed):
+    leader = leader_of()
+    leader.propose()
+    leader.acknowledge("c1")
+    leader.node.report_unreachable("c1")
+    leader.propose()
+    leader.hear(MessageType.APPEND_RESPONSE, "c1", index=index)
+    assert ("c1" in receivers(leader.propose(), MessageType.APPEND)) is is_resumed

@@ -490,3 +490,10 @@ def test_a_vote_is_persisted_before_it_is_sent(knows_the_term: bool) -> None:
 def test_an_invalid_config_is_a_usage_error(options: dict[str, Any]) -> None:
     with pytest.raises(Misuse):
         Config("k1", 1, **options)
+
+
+def test_committed_entries_that_exceed_one_ready_are_applied_without_further_input() -> None:
+    node, storage = lone_leader(max_committed_bytes_per_ready=1)
+    node.propose([b"lodge", b"accept", b"release"])
+    work(node, storage)
+    assert node.status().applied_index == 4

@@ -8,6 +8,7 @@ from comity._contracts.escort.record import decode_movement
 from comity._contracts.proofs.certificate import (
     MAX_CERTIFICATE_RECORD_BYTES,
     MAX_CERTIFICATE_STATES,
+    MAX_OMITTED_ROWS,
     Abridgement,
     make_certificate,
     parse_certificate,
@@ -169,6 +170,7 @@ _OF_COMPARED_RECORDS = {
     "an invented incident": lambda it: it.but(abridgement=Abridgement(((c.MRN, "escort.incident", 1),), (), True)),
     "another vehicle": lambda it: it.with_record(decode_movement(it.record[0]).amended(vehicle="fleet/X").encode()),
     "passed off as one with a recorded history": lambda it: it.but(states=()),
+    "passed off as one with a restated seal": lambda it: it.with_repeated("escort.seal").but(states=()),
 }
 _OF_THE_FORMAT = {
     "an overlong checkpoint": _edited("note", bytes(MAX_NOTE_BYTES + 1)),
@@ -186,6 +188,7 @@ _OF_THE_FORMAT = {
     "a key that is not ASCII": _edited("states", [["é", None, b""]]),
     "a listed statement": _listing(lambda index: [index]),
     "a partial replay": _edited("abridgement", [[], [], True]),
+    "too many omissions": _omitting(*([f"{n:04}", *_ROW[1:]] for n in range(MAX_OMITTED_ROWS + 1))),
     "an omission twice": _omitting(_ROW, _ROW),
     "an omission of none": _omitting([*_ROW[:2], 0]),
     "an omission without a number": _omitting([*_ROW[:2], True]),

@@ -14,7 +14,12 @@ from comity._ledger.tlog.note import Note, format_note
 from comity.verify import Context, SourceUnavailable, verify_file
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY
+from tests.contracts.escort.v4.post_support import CN_REGISTRAR, KZ_REGISTRAR, MACHINES
+from tests.contracts.official_documents.support import requirement
+from tests.contracts.proofs.certificate_support import parts_of
 from tests.contracts.proofs.freshness_support import Showing, false_answers, fork, later_day
+from tests.contracts.timelines_support import ChainedPost
+from tests.contracts.today import NEWEST_ESCORT
 from tests.ledger.evidence.bundles import BUNDLES, WORLD
 from tests.ledger.periods import Periods, three_periods
 
@@ -164,3 +169,17 @@ def test_a_source_is_only_as_fresh_as_its_oldest_cosignature():
     context = Context(ledger.trust().encode(), proof.at_s, proof.statement, sources=(source,))
     (comparison,) = verify_file(proof.file, proof.name, context).assessment.comparisons
     assert comparison.as_of_ms == 1000 * ledger.now_s
+
+
+def test_a_crossing_without_a_required_document_is_not_taken_for_a_record_that_was_left_out():
+    post = ChainedPost(NEWEST_ESCORT)
+    mrn = post.trip(post.declare(), "started")
+    proposal = {"title": "quotas", "changes": [requirement("quota", to=MACHINES[:4])]}
+    post.do("governance.propose", KZ_REGISTRAR, "kz-kgd/1", proposal)
+    post.do("governance.approve", CN_REGISTRAR, "kz-kgd/1", {"proposal": post.last.id})
+    while post.state.get("governed/approved") is not None:
+        post.book.block([])
+    post.rule(mrn, "handed_over")
+    assessment = compared(parts_of(post.book, mrn).encode(), Showing(post.book)).assessment
+    assert "document" in [each.value for each in assessment.remarks]
+    assert assessment.current == "yes"

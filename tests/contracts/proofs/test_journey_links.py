@@ -121,3 +121,8 @@ def test_a_journey_file_has_only_certificates():
     assert parse_journey(encode_journey([b"leg"])) == (b"leg",)
     with pytest.raises(Malformed):
         parse_journey(encode([TAG, [b"leg", 1]]))
+
+
+def test_a_file_with_another_tag_is_no_journey():
+    with pytest.raises(Malformed):
+        parse_journey(encode(["comity.other.v1", [b"leg"]]))

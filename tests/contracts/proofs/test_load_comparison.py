@@ -138,6 +138,11 @@ def test_only_real_trailers_are_listed():
     assert list(compared(**convoy(trailer="R1")).differences) == [Difference("trailer", "", "", "R1")]
 
 
+def test_trucks_with_new_seals_are_paired_by_their_load_space_in_any_order():
+    went = [leaving(10, vehicle="V2", seal="S3"), leaving(10, mrn="N2", started_ms=36, seal="S4")]
+    assert kinds(compared(came=convoy()["came"], went=went)) == {"seals"}
+
+
 def test_an_onward_truck_continues_only_one_that_arrived():
     came = [arriving(10), arriving(10, mrn="M2", seal="S2")]
     went = [leaving(10), leaving(10, mrn="N2", seal="S3", vehicle="V2")]

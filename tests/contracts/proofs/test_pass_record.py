@@ -187,3 +187,19 @@ def test_a_change_of_the_vehicle_counts_for_the_side_whose_officer_accepted_it()
     post.do("read", GATE, mrn, {"mass_g": 46 * T})
     assert post.answer(KZ, mrn, "vehicle") == "at_border"
     assert found_offline(post, mrn, "offer", mass_g=46 * T) == []
+
+
+def test_an_unread_seal_does_not_mark_a_container_of_the_same_number():
+    post = Post(NEWEST_ESCORT)
+    mrn = post.trip(post.declare(), "at_border", containers=[box(1)], seals=[bolt(box(1))], **PLATES)
+    post.do("offer", GATE, mrn, reading("offer", seals=[]))
+    post.do("read", FAR, mrn, reading("accept", seals=None, containers=[]))
+    marks = {part: is_still_unread for part, *_, is_still_unread in facts_of(post, mrn).baseline.poor_readings}
+    assert marks == {"seal": 1, "container": 0}
+
+
+@pytest.mark.parametrize(("escort", "is_obstacle"), [(4, False), (NEWEST_ESCORT, True)])
+def test_a_breach_is_an_obstacle_to_a_pass_only_under_the_rule_for_crossing(escort, is_obstacle):
+    post, mrn = truck("started", escort)
+    post.rule(mrn, "handed_over", breach="uncontrolled")
+    assert bool(facts_of(post, mrn).obstacles) is is_obstacle

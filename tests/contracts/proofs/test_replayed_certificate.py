@@ -8,9 +8,11 @@ from comity._contracts.escort.record import decode_movement
 from comity._contracts.proofs.assessment.certificate import assess_certificate
 from comity._contracts.proofs.certificate import Abridgement
 from comity._contracts.proofs.certificate_check import time_text_ms
+from comity._ledger.tlog.entry import parse_entry
+from tests.contracts import corridor as c
 from tests.contracts.crossings import RealLedger
 from tests.contracts.proofs.certificate_support import parts_of
-from tests.contracts.proofs.replay_support import move, until
+from tests.contracts.proofs.replay_support import REACHED, move, until
 
 
 @pytest.mark.parametrize(("has_record", "custodian"), [(True, "cn-gacc"), (False, "kz-kgd")])
@@ -55,3 +57,22 @@ def test_a_post_that_the_corridor_does_not_describe_is_shown_by_its_code(genuine
     moved = record.amended(plan=replace(record.plan, entry_post="CNXYZ"))
     [overview] = assess_certificate(parts.with_record(moved.encode()).check()).crossings
     assert (overview.entry_post.code, overview.entry_post.names) == ("CNXYZ", {})
+
+
+def test_the_check_of_the_blocks_names_the_times_of_the_first_and_the_last_statement(genuine):
+    report = genuine["replayed"].check()
+    [blocks] = [each for each in report.checks if each.name == "blocks"]
+    for told in (report.story.told[0], report.story.told[-1]):
+        assert time_text_ms(told.block_time_ms) in blocks.detail
+
+
+def test_a_new_route_after_an_undone_start_is_replayed_as_the_contract_recorded_it():
+    steps = until("started")
+    ledger = RealLedger(3).send(*steps)
+    start = parse_entry(ledger.chain.entry(ledger.size - 2))
+    posts = {name: c.plan()[name] for name in ("exit_post", "entry_post")}
+    ledger.send(REACHED[0], move("undo", statement=start.id, reason="wrong truck"))
+    ledger.send(move("reroute", **posts, limit_s=3600, reason="snow"), steps[-1], REACHED[1])
+    report = parts_of(ledger).check()
+    assert report.holds, report.checks
+    assert report.story.state == report.record.state

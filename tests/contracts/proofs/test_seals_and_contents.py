@@ -1,5 +1,7 @@
 """Which statement a certificate names for a seal or a content, and when it takes a format that old releases refuse."""
 
+from dataclasses import replace
+
 import pytest
 
 from comity._contracts.escort.record import movement_key
@@ -116,3 +118,14 @@ def test_a_correction_gives_an_older_declaration_its_content():
     mrn = post.trip(post.declare(), "discharged")
     post.correct(c.UCR, 31)
     assert post.history(mrn).declarations[c.UCR].content_of.kind == "declaration.correct"
+
+
+def test_goods_leave_with_their_unloading_and_not_with_a_decision_in_the_same_block():
+    post = RecordingPost(5)
+    first = post.declare(15)
+    mrn = post.trip([first, post.declare(15)], "arrived", seals=[bolt("A1")])
+    unloading = {"seals": intact("A1"), "as_declared": True, "declarations": [first], "new_seals": [bolt("A2")]}
+    post.do("unload", CN, mrn, unloading)
+    post.do("declaration.suspend_recognition", CN, first, c.decision())
+    post.events[-1] = replace(post.events[-1], block_time_ms=post.events[-2].block_time_ms)
+    assert post.history(mrn).parted[first].event == "unload"

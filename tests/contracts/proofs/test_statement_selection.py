@@ -1,6 +1,8 @@
 """Which statements an abridged certificate keeps. The limits are lowered, so that a few statements exceed them."""
 
+import weakref
 from dataclasses import replace
+from itertools import pairwise
 
 import pytest
 
@@ -186,3 +188,29 @@ def test_the_condition_of_a_movement_that_lost_a_consignment_is_hashable():
     steps = [*until("started", declarations=[c.UCR, OTHER]), HOLD, move("resume", taken_off=[OTHER])]
     for subject in (c.MRN, c.UCR):
         assert set(replayed(steps).snapshot(subject).items()) == set(replayed(steps).snapshot(subject).items())
+
+
+def test_only_the_declaration_whose_shortened_history_would_be_wrong_is_left_out():
+    numbers = [c.make_kz_number(each) for each in (1, 2, 3)]
+    renumbered = [decide("correct_number", wrong=old, number=new, reason="typo") for old, new in pairwise(numbers)]
+    lodged = [(kind, by, OTHER, payload) for kind, by, _, payload in DECLARED]
+    statements = statements_of([*lodged, *until("planned", declarations=[c.UCR, OTHER]), *renumbered, CORRECT, *FLOOD])
+    statements[0] = replace(statements[0], raw=bytes(50_000))  # the other declaration is the larger one
+    selection = selected(statements, StatementSelector(c.MRN, (c.UCR, OTHER), c.genesis(), 1000))
+    assert history_of(selection).not_told() == (c.UCR,)
+
+
+class Payload(dict):
+    """A dictionary that allows weak references."""
+
+
+@pytest.mark.parametrize(("size_bytes", "fitting"), [(100, ROOM), (MAX_CERTIFICATE_BYTES // 4, 4)])
+def test_the_selector_holds_on_to_little_more_than_fits_a_certificate(size_bytes, fitting):
+    selector = StatementSelector(c.MRN, (c.UCR,), c.genesis(), 1000)
+    raw = bytes(size_bytes)
+    payloads = weakref.WeakValueDictionary()
+    for index, statement in enumerate(statements_of([*DECLARED, *[CORRECT] * (fitting + 10)])):
+        payload = Payload(statement.payload)
+        payloads[index] = payload
+        selector.add(index, replace(statement, raw=raw, payload=payload))
+    assert fitting <= len(payloads) <= fitting + 3  # also the first that did not fit, and two samples

@@ -86,3 +86,8 @@ def test_a_freshness_proof_shows_the_changed_record_and_cannot_leave_it_out(ledg
 def test_a_short_hash_in_a_freshness_proof_is_refused(ledger, position, value):
     proof = with_item(ledger.freshness_proof(HELD), position, value)
     assert refused(lambda: parse_freshness_proof(proof)) == "bad_freshness_proof"
+
+
+def test_a_freshness_proof_with_another_tag_is_refused(ledger):
+    proof = with_item(ledger.freshness_proof(HELD), 0, "comity.other.v1")
+    assert refused(lambda: parse_freshness_proof(proof)) == "bad_freshness_proof"

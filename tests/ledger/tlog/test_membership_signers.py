@@ -139,3 +139,9 @@ def test_a_note_is_put_together_from_signatures_that_were_given_elsewhere(two: T
     assert refused(lambda: signed_change(two.genesis, notes, text, missing)) == "signature_missing"
     crossed = {"kz-kgd": signatures["cn-gacc"], "cn-gacc": signatures["kz-kgd"]}
     assert refused(lambda: signed_change(two.genesis, notes, text, crossed)) == "bad_signature"
+
+
+def test_the_register_text_keeps_a_new_signing_key_through_later_changes(two: Two) -> None:
+    trusting = after(two, two.add("kz-kgd-3"), trust())
+    later = after(two, two.add("kz-kgd-4", address="10.0.0.4:7000"), on=trusting)
+    assert "signer kz-kgd kz-kgd/deputy+" in later.text()

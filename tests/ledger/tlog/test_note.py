@@ -269,3 +269,9 @@ def test_a_signature_line_without_an_empty_line_before_it_is_no_note():
 def test_only_an_ed25519_key_signs_notes():
     with pytest.raises(Malformed):
         NoteSigner.of(PrivateKey.generate(ES256))
+
+
+def test_the_length_of_a_key_name_is_counted_in_bytes() -> None:
+    longest = "é" * (notes.MAX_KEY_NAME_BYTES // 2)
+    assert notes.is_key_name(longest)
+    assert not notes.is_key_name(longest + "é")

@@ -81,7 +81,7 @@ async def test_a_sold_truck_does_not_read_what_it_signed_for_its_former_owner(po
     assert not caller(post, STEPPE, since_ms=post.now_ms + 1).has_key_newer_than(post.now_ms)
 
 
-@pytest.mark.parametrize(("who", "kind"), [(GATE, "escort.offer"), (T1, "unknown.event")])
+@pytest.mark.parametrize(("who", "kind"), [(GATE, "escort.offer"), (T1, "unknown.event"), (T1, "registry.rotate")])
 async def test_a_signer_reads_its_own_statement_without_a_look_at_the_record(post, who, kind):
     asked = []
     access = AccessControl(ORIGIN, reader_of({}, asked))

@@ -183,6 +183,11 @@ def test_a_seal_that_was_heard_broken_stops_its_truck(lane, seal, expected):
     assert show(lane) == expected
 
 
+def test_a_notice_about_a_movement_is_not_taken_for_one_about_a_seal_of_that_name(lane):
+    notices.add(lane, Notice("mrn", SEAL, notices.CALLED))
+    assert show(lane) == Action.OPEN_BARRIER
+
+
 def test_a_pass_from_after_the_step_opens_only_for_the_visit_that_signed_it(lane):
     assert show(lane, "offered") == Reason.OTHER_STATE
     lane.state.waiting.signing.movement = own_mrn()
