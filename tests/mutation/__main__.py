@@ -71,7 +71,7 @@ def table(counts_by_area):
     for area, counts in (counts_by_area | {"all": sum(counts_by_area.values(), Counter())}).items():
         relevant = max(counts["quick"] + counts["costly"] + counts["survived"], 1)
         caught = (counts["quick"], counts["quick"] + counts["costly"])
-        shares = " | ".join(f"{count:,} ({100 * count / relevant:.1f} %)" for count in caught)
+        shares = " | ".join(f"{count:,} ({1000 * count // relevant / 10} %)" for count in caught)
         yield f"| {area} | {counts.total():,} | {counts['harmless']:,} | {shares} | {counts['survived']:,} |"
 
 

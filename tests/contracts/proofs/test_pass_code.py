@@ -38,6 +38,7 @@ def test_a_text_only_reader_delivers_the_complete_pass() -> None:
     assert CODE.isascii()
     assert CODE.startswith(CODE_START)
     saved = [CODE.decode().encode(codec) for codec in ("utf-8-sig", "utf-16")]
+    saved += [empty_line + CODE for empty_line in (b"\n", b"\r\n", b" \n", b"\t\n")]
     for typed in (
         CODE,
         CODE + b"\n",
@@ -89,3 +90,8 @@ def test_other_data_is_returned_unchanged() -> None:
     assert decode_pass_code(PASS) == PASS
     assert parse_pass(decode_pass_code(PASS)).facts == FACTS
     assert decode_pass_code(b"") == b""
+
+
+def test_a_binary_file_is_not_decoded_as_text(monkeypatch):
+    monkeypatch.setattr("comity._contracts.proofs.pass_code.decode_text", pytest.fail)
+    assert decode_pass_code(b"\xd8\x62") == b"\xd8\x62"
