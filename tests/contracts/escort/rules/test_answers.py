@@ -10,6 +10,8 @@ from comity._contracts.escort.rules.findings import STATED_TARE
 from comity._contracts.escort.timeline import Measure
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts.escort.rules.drafts_support import (
+    BOX,
+    OTHER_BOX,
     SEAL,
     after_event,
     after_rule,
@@ -18,6 +20,7 @@ from tests.contracts.escort.rules.drafts_support import (
     open_kinds,
     unanswered,
     with_findings,
+    with_plan,
 )
 from tests.contracts.escort.summary.records_support import ABROAD, BEFORE, HOME, UCR, amendment, movement
 from tests.contracts.escort.v4.post_support import CN, GATE, KZ, WHY, T
@@ -91,6 +94,7 @@ def test_the_receiving_sides_weighing_gives_way_only_to_its_own_or_to_an_amendme
     ("found", "at", "changes", "waits"),
     [
         (unanswered("seal_count"), "loaded", {}, True),
+        (unanswered("seal_count"), "started", {}, False),
         (unanswered("tare", seen=None), "planned", {}, True),
         (unanswered("tare", seen=None), "loaded", {}, False),
         (unanswered("tare", seen=None), "discharged", {"extension": {"tare_g": None}}, False),
@@ -109,3 +113,15 @@ def test_the_vehicle_explains_an_excess_only_together_with_its_difference_of_mas
     excess = unanswered("excess", expected=None, seen=31 * T)
     assert outcome(unanswered(seen=31 * T), excess) is None
     assert outcome(excess) is Outcome.OTHER_STATEMENT_NEEDED
+
+
+@pytest.mark.parametrize(
+    "found",
+    [
+        unanswered("trailer", seen="KZ/OTHER"),
+        unanswered("container_missing", subject=BOX),
+        unanswered("container_unknown", subject=OTHER_BOX),
+    ],
+)
+def test_other_equipment_cannot_be_confirmed_before_the_record_has_it(found):
+    assert verdicts.is_contradicted(draft_of(with_plan(movement("started"), containers=(BOX,))), found)

@@ -190,3 +190,20 @@ def test_an_account_does_not_balance_if_more_has_left_the_vehicle_than_it_had():
     draft = draft_of(movement("handed_over"))
     draft.amend_supplement(removed=(removal(31),))
     assert mass.imbalance(draft) is not None
+
+
+def test_under_version_4_a_cancelled_plan_books_nothing_despite_an_open_finding():
+    record = with_findings("loaded", unanswered(), phase="closed", milestone="refused")
+    assert after_rule(bookings.book_lots, record, version=4).timeline.lots[0].booked == "free"
+
+
+def test_nothing_is_stored_about_documents_while_none_exists_or_is_required():
+    assert not after_rule(settlement.write_off, movement("started")).working.changes()
+
+
+def test_under_version_4_a_mass_beyond_every_tolerance_does_not_agree():
+    assert not quantities.agrees(draft_of(movement("started"), version=4), "g", 20 * T, 30 * T)
+
+
+def test_preparing_a_plan_needs_no_check_of_the_balances():
+    assert not settlement.balances_may_have_changed(draft_of(movement("planned"), "load", now=movement("loaded")))

@@ -5,7 +5,7 @@ import pytest
 from comity._contracts.escort.rules import commit
 from comity._contracts.escort.timeline import MAX_STEPS_KEPT, Measure
 from tests.contracts.escort.rules.drafts_support import SIGNED_MS, after_rule, draft_of, unanswered
-from tests.contracts.escort.summary.records_support import movement, step
+from tests.contracts.escort.summary.records_support import amendment, movement, step
 from tests.contracts.escort.v4.post_support import CN, HOUR, T
 
 
@@ -66,3 +66,9 @@ def test_a_load_stays_the_same_until_a_weighing_differs():
         draft = draft_of(movement("loaded"), now=now)
         commit.number_the_load(draft, mass_g=20 * T)
         assert draft.timeline.supplement.load_number == 1
+
+
+@pytest.mark.parametrize(("at", "load_number"), [("at_border", 2), ("handed_over", 1)])
+def test_the_load_that_has_crossed_keeps_its_number(at, load_number):
+    draft = draft_of(movement(at), "amend", now=movement(at, amendments=(amendment("vehicle"),)))
+    assert commit.commit(draft).timeline.supplement.load_number == load_number

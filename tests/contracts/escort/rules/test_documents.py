@@ -12,8 +12,10 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.allocation import load_allocation, store_allocation
 from comity._contracts.official_documents.overdrafts import mark_overdrawn
 from comity._contracts.official_documents.record import load_document
+from comity._contracts.official_documents.requirements import put_requirement
 from tests.contracts.escort.rules.drafts_support import (
     SECOND_UCR,
+    context_of,
     draft_of,
     lot,
     removal,
@@ -21,7 +23,7 @@ from tests.contracts.escort.rules.drafts_support import (
     unanswered,
     with_plan,
 )
-from tests.contracts.escort.summary.records_support import BEFORE, OTHER_UCR, UCR, finding, note
+from tests.contracts.escort.summary.records_support import ABROAD, BEFORE, HOME, OTHER_UCR, UCR, crossing, finding, note
 from tests.contracts.escort.v4.post_support import T
 from tests.contracts.escort.v5.border_support import WHEAT, Border
 from tests.contracts.today import NEWEST_ESCORT
@@ -172,3 +174,13 @@ def test_goods_that_are_no_longer_named_give_back_their_write_off_in_proportion(
     named = truck().timeline.supplement._replace(items=(Part(UCR, WHEAT, 15 * T), Part(UCR, "1003", 15 * T)))
     draft = wheat_draft(truck(supplement=named), "amend", truck(lots=(lot(10),)), codes=(WHEAT,))
     assert written_off_g(draft) == 10 * T
+
+
+@pytest.mark.parametrize(("rule", "can_follow"), [(None, True), ("10", False)])
+def test_many_trucks_prevent_a_correction_only_where_documents_matter(monkeypatch, rule, can_follow):
+    monkeypatch.setattr(queries, "MAX_LINES_MATCHED", 1)
+    post = crossing()[0]
+    ctx = context_of(None)
+    ctx.working = WorkingSet(post.state)
+    put_requirement(ctx.working, HOME, ABROAD, "phytosanitary", rule)
+    assert queries.can_follow(ctx, post.declaration(UCR), content_of(post.content(31))) is can_follow

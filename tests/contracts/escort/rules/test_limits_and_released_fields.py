@@ -2,6 +2,7 @@
 
 import pytest
 
+from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.kernel.parameters import read_parameters
 from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, WHY, T
 from tests.contracts.escort.v5.border_support import Border
@@ -87,3 +88,8 @@ def test_a_prompt_weighing_is_dated_by_the_ledger_and_not_by_its_scale(post):
     post.do("read", GATE, mrn, post.weighed(mrn, 35), age_s=60)
     (found,) = post.movement(mrn).timeline.findings
     assert found.happened_ms == found.recorded_ms
+
+
+def test_the_fields_that_a_rulings_account_replaces_are_marked_as_superseded():
+    fields = CONTRACTS["escort", NEWEST_ESCORT].schemas["rule"].fields
+    assert {each.name for each in fields if each.superseded_by} == {"goods_g", "shares", "removed"}

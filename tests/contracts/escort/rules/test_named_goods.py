@@ -6,8 +6,8 @@ import pytest
 
 from comity._contracts.declaration.consignment import record_loading
 from comity._contracts.declaration.record import content_of
-from comity._contracts.escort.rules import documents, invariants, items, ruled_account
-from comity._contracts.escort.timeline import Part
+from comity._contracts.escort.rules import documents, invariants, items, load_parts, ruled_account
+from comity._contracts.escort.timeline import Measure, Part
 from comity._contracts.kernel.working_set import WorkingSet
 from tests.contracts import corridor as c
 from tests.contracts.escort.rules.drafts_support import (
@@ -232,3 +232,16 @@ def test_named_goods_that_stayed_abroad_come_before_those_of_a_truck_at_home():
     store_other_movement(draft, movement("started", lots=(lot(15),)))
     assert list(invariants.excesses(draft, draft.carried()))
     assert not list(invariants.excesses(draft, draft.carried(), are_abroad=True))
+
+
+@pytest.mark.parametrize(("terms", "goods_g"), [({}, None), ({"goods_g": 20 * T}, 20 * T)])
+def test_a_ruling_without_an_account_has_only_the_mass_that_it_states(terms, goods_g):
+    assert ruled_account.ruled_goods_g(draft_of(movement("handed_over"), "rule"), terms) == goods_g
+
+
+@pytest.mark.parametrize(("gross_t", "fates"), [(40, {"seized"}), (35, {"lost", "seized"})])
+def test_a_removal_explains_a_loss_unless_the_truck_has_become_lighter_again(gross_t, fates):
+    record = movement("handed_over", removed=(removal(5, "lost"),), measures=(Measure("g", 25 * T, 25 * T, 0),))
+    draft = draft_of(record, "amend")
+    load_parts.amend_parts(draft, {"removed": [{"ucr": UCR, "mass_g": 5 * T, "fate": "seized"}], "mass_g": gross_t * T})
+    assert {each.fate for each in draft.timeline.supplement.removed} == fates

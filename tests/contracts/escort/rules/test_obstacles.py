@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from comity._contracts.declaration import consignment
-from comity._contracts.escort.record import load_movement
+from comity._contracts.escort.record import load_movement, truck_key
 from comity._contracts.escort.rules import crossing, inspections, invariants, queries
 from comity._contracts.escort.timeline import Measure
 from comity._contracts.kernel.working_set import WorkingSet
@@ -16,6 +16,7 @@ from tests.contracts.escort.rules.drafts_support import (
     SIGNED_MS,
     change_declaration,
     context_of,
+    customs_post,
     draft_of,
     empty_truck,
     lot,
@@ -170,3 +171,13 @@ def test_an_inspection_opens_no_finding_under_version_3():
     store_other_movement(ctx, ctx.record)
     inspections.report_inspection(ctx, OTHER_MRN, {"load": 1, "method": "weighing", "result": "differs", "mass_g": T})
     assert not load_movement(ctx.working, OTHER_MRN).timeline.findings
+
+
+def test_a_revoked_carrier_is_an_obstacle_even_if_its_name_is_the_key_of_a_later_truck():
+    name = truck_key("steppe")
+    draft = draft_of(with_plan(movement("started"), carrier=name))
+    carrier = customs_post().participant(movement().plan.carrier)
+    revoked = tuple(replace(key, state="revoked") for key in carrier.keys)
+    draft.working.put(f"registry/{name}", replace(carrier, id=name, keys=revoked))
+    store_other_movement(draft, movement("started", truck="steppe"), name)
+    assert "liable" in [each.kind for each in crossing.obstacles(draft, draft.plan.planned_ms)]
