@@ -16,6 +16,8 @@ def run_isolated(function, *arguments):
     """Call a function in namespaces of its own. Every process that it starts ends with it."""
     code = f"import sys, pathlib, {function.__module__} as m; m.{function.__name__}(*map(pathlib.Path, sys.argv[1:]))"
     command = [
+        "setpriv",
+        "--pdeathsig=KILL",  # pytest ends a test that has timed out without cleaning up
         "unshare",
         "--net",
         "--pid",

@@ -241,22 +241,34 @@ def remove_an_officer(post):
     post.follow(revoke)
 
 
-FIRST_CHANGES = (add_a_lane, rotate_its_key, renew_certificates, turn_on_https_at_two_gateways)
-
-
 def live_through(folder, bundle, changes):
     post = Post(*found_post(folder, bundle))
-    for change in (*FIRST_CHANGES, *changes):
+    for change in changes:
         change(post)
         post.check()
 
 
 def year_with_a_new_ca(folder, bundle):
-    live_through(folder, bundle, (introduce_a_new_ca, renew_certificates_from_the_new_ca, remove_the_old_ca))
+    changes = (
+        renew_certificates,
+        turn_on_https_at_two_gateways,
+        introduce_a_new_ca,
+        renew_certificates_from_the_new_ca,
+        remove_the_old_ca,
+    )
+    live_through(folder, bundle, changes)
 
 
 def year_with_new_machines(folder, bundle):
-    changes = (move_a_machine, lose_the_first_gateway_and_the_desk, replace_a_validator, remove_an_officer)
+    changes = (
+        add_a_lane,
+        rotate_its_key,
+        turn_on_https_at_two_gateways,
+        move_a_machine,
+        lose_the_first_gateway_and_the_desk,
+        replace_a_validator,
+        remove_an_officer,
+    )
     live_through(folder, bundle, changes)
 
 
