@@ -22,6 +22,7 @@ from tests.selection.costs import read_costs
 from tests.selection.runs import ROOT, RUNS
 
 COSTS = read_costs()
+FROZEN_TABLES = "tests/contracts/test_frozen.py"  # the quickest test that notices a changed table
 PYTEST_OPTIONS = (
     "-qq",
     f"--max-cost={RUNS['ci'].max_cost_s}",  # the long journeys are too costly to repeat
@@ -109,7 +110,8 @@ def main():
             return 2
         names = journal.reached_on_import - harmless.keys()
         mutants = [mutant for mutant in switches.mutants if mutant.name in names]
-        try_on_import({each: options.tests or AREAS[areas[Path(each.path)]]["tests"][:1] for each in mutants}, journal)
+        usual = {path: [FROZEN_TABLES, *AREAS[area]["tests"]] for path, area in areas.items()}
+        try_on_import({mutant: options.tests or usual[Path(mutant.path)] for mutant in mutants}, journal)
 
     counts = defaultdict(Counter)
     for mutant in switches.mutants:
