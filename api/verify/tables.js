@@ -777,7 +777,8 @@ export const DECLARATION_REPLAY = {
     "control_import",
     "release_import",
     "clear_import",
-    "cancel_import"
+    "cancel_import",
+    "assign_import"
   ]
 };
 

@@ -176,7 +176,7 @@ class CertificateReport:
         story, record, until = self.story, self.record, self.replayed_until
         last = story.custody[-1]
         vehicle, authority, liable, since_ms = story.vehicle, last.authority, last.liable, last.since.time_ms
-        if record is not None and until is not None:
+        if record is not None:
             vehicle, (authority, liable, since_ms, _) = record.vehicle, record.custody.fields()
         if record is not None and (crossed_on := summarise(record).vehicle) != record.vehicle:
             vehicle += f" (crossed with {crossed_on})"

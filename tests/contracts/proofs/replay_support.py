@@ -116,6 +116,10 @@ STATES = {
     ),
     "reopened before the plan": ([*DECLARED, INVALIDATE, REOPEN, PLAN], "planned"),
     "imported on the way": ([*STARTED, decide("declare_import", CN, number=c.make_cn_number(5))], "started"),
+    "an import is given its truck": (
+        [*STARTED, decide("assign_import", CN, number=c.make_cn_number(5), movements=[c.MRN])],
+        "started",
+    ),
     "cleared again after a return": ([*SENT_BACK, CLEAR, TAKE_BACK, CLEAR], "returned"),
     "an empty truck arrives": (until("arrived", empty=True), "discharged"),
     "a gate reports a truck without a computer": ([*until("started", truck=None), REACHED[1]], "at_border"),

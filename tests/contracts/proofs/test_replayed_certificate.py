@@ -76,3 +76,11 @@ def test_a_new_route_after_an_undone_start_is_replayed_as_the_contract_recorded_
     report = parts_of(ledger).check()
     assert report.holds, report.checks
     assert report.story.state == report.record.state
+
+
+def test_the_proven_record_dates_the_custody(genuine):
+    parts = genuine["replayed"]
+    record = decode_movement(parts.record[0])
+    custody = replace(record.custody, since_ms=record.custody.since_ms - 30_000)
+    report = parts.with_record(record.amended(custody=custody).encode()).check()
+    assert time_text_ms(custody.since_ms) in report.summary

@@ -215,3 +215,11 @@ def test_every_function_code_that_is_used_is_one_of_the_published_samples() -> N
     published = {path.name.split("_")[1]: path.stem.split("_")[2] for path in DATA.glob("notification_*.xml")}
     for row in ROWS.values():
         assert published[row.function] == row.name
+
+
+def test_naming_an_imports_trucks_does_not_change_the_partners_number():
+    name = "suspended, resumed and withdrawn"
+    *before, last = TALES[name]
+    assignment = steps(("assign_import", last[1], {"number": c.make_cn_number(77), "movements": [c.MRN]}))
+    root = ElementTree.fromstring(notifications_document(c.UCR, tales.history([*before, *assignment, last], c.UCR)))
+    assert texts(root[-1], "Declaration.ID") == texts(responses(name)[-1], "Declaration.ID")
