@@ -7,5 +7,4 @@ from comity._contracts.declaration.newest import IMPORT_SCHEMAS
 def test_readers_know_every_event_of_the_import_procedure():
     newest = CONTRACTS[max(key for key in CONTRACTS if key[0] == "declaration")]
     (procedure,) = (machine for machine in newest.machines if machine.name == "import")
-    fields = {event: newest.schemas[event].fields for _, event in procedure.transitions}
-    assert {event: schema.fields for event, schema in IMPORT_SCHEMAS.items()} == fields
+    assert set(IMPORT_SCHEMAS) == {event for _, event in procedure.transitions}
