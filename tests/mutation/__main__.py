@@ -1,7 +1,8 @@
 """Removes each condition of the safety code in turn, and looks for a test of `.ci/run` that then fails.
 
 The exit status is 0 if every mutant is killed or listed in tests/mutation/harmless, and 1 if one is left, or if a test
-kills one that is listed.
+kills one that is listed. A mutant is "unreached" if no usable test made its condition differ from the constant. A name
+ends in "again" if an equal condition precedes it. Through make, pass every argument in MUTATE="...".
 """
 
 import argparse
@@ -88,8 +89,11 @@ def main():
     os.chdir(ROOT)
     try:
         areas = chosen_files(options.targets or AREAS)
-    except LookupError as error:
+        harmless = read_harmless()
+    except (LookupError, ValueError) as error:
         parser.error(str(error))
+    if options.journal.is_dir():
+        parser.error(f"{options.journal} is a folder; name a file")
     needs_journal = options.resume or options.report
     if not needs_journal and options.journal.exists():
         parser.error(f"{options.journal} has an earlier search; add --resume, or delete it to start again")
@@ -98,7 +102,6 @@ def main():
 
     journal = Journal(options.journal)
     journal.withdraw_missing_tests(exists)
-    harmless = read_harmless()
     switches = Switches(areas)
     if not options.report:
         folders = options.tests or list(dict.fromkeys(path for area in areas.values() for path in AREAS[area]["tests"]))
@@ -108,10 +111,10 @@ def main():
         search = Search(switches, journal, folders, is_quick, finished, options.singly)
         if pytest.main([*folders, *PYTEST_OPTIONS], [search]):
             return 2
-        names = journal.reached_on_import - harmless.keys()
-        mutants = [mutant for mutant in switches.mutants if mutant.name in names]
+        mutants = [mutant for mutant in switches.mutants if mutant.name in journal.reached_on_import]
         usual = {path: [FROZEN_TABLES, *AREAS[area]["tests"]] for path, area in areas.items()}
-        try_on_import({mutant: options.tests or usual[Path(mutant.path)] for mutant in mutants}, journal)
+        tests = {mutant: options.tests or usual[Path(mutant.path)] for mutant in mutants}
+        try_on_import(tests, journal, repeat=bool(options.tests))
 
     counts = defaultdict(Counter)
     for mutant in switches.mutants:
@@ -119,7 +122,7 @@ def main():
     left = list(problems(switches.mutants, journal, harmless))
     print(*left, *table(counts), sep="\n")  # noqa: T201
     if journal.unusable:
-        print(f"{len(journal.unusable)} tests cannot be repeated; {options.journal} lists them as unusable.")  # noqa: T201
+        print("These do not always pass as they are:", *sorted(journal.unusable), sep="\n  ")  # noqa: T201
     return 1 if left else 0
 
 

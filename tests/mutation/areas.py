@@ -33,6 +33,10 @@ def read_harmless():
     """Return the reasons by the name of the mutant."""
     reasons = {}
     for file in sorted(HERE.glob("harmless/*.toml")):
-        for path, entries in tomllib.loads(file.read_text(encoding="utf-8")).items():
-            reasons |= {f"{path} {name}": reason for name, reason in entries.items()}
+        try:
+            listed = tomllib.loads(file.read_text(encoding="utf-8"))
+        except ValueError as error:
+            raise ValueError(f"{file}: {error}") from None
+        for path, entries in listed.items():
+            reasons |= {f"{path} {name}": reason for name, reason in entries.items() if reason}
     return reasons

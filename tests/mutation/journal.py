@@ -17,11 +17,12 @@ class Journal:
         self._finished = defaultdict(set)  # the tests that each search has finished
         self._offset = 0
         path.parent.mkdir(parents=True, exist_ok=True)
-        path.touch()
         self.refresh()
 
     def refresh(self):
         """Read what any process has added since the last call."""
+        if not self.path.exists():
+            return
         with self.path.open("rb") as file:
             file.seek(self._offset)
             for line in file:
@@ -45,6 +46,8 @@ class Journal:
                 self.killers[row["mutant"]].append(row["test"])
                 self.confirmations[row["mutant"], row["test"]] = True
             case "imported":
+                if row["test"] in self.killers[row["mutant"]]:
+                    self._withdraw(row["mutant"], row["test"])
                 self.survivals[row["mutant"]] += 1
                 self.confirmations[row["mutant"], row["test"]] = False
             case "unusable":

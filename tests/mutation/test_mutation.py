@@ -144,6 +144,10 @@ def test_a_condition_that_builds_a_table_is_tried_from_the_import_on(tmp_path, m
     assert [journal.confirmed_killers(mutant.name) for mutant in mutants] == [["test_rule.py"], []]
     assert journal.unusable == {"test_missing.py"}
 
+    (tmp_path / "test_rule.py").write_text("import rule\ndef test(): assert max(rule.TABLE) == 2", encoding="utf-8")
+    try_on_import({mutant: ["test_rule.py"] for mutant in mutants}, journal, repeat=True, options=())
+    assert [journal.confirmed_killers(mutant.name) for mutant in mutants] == [[], ["test_rule.py"]]
+
 
 def test_a_kill_counts_once_it_is_confirmed_and_while_its_test_exists(tmp_path, request):
     (tmp_path / "journal").write_bytes(b'{"event": "torn by a cra')
