@@ -75,17 +75,18 @@ function isPartOfLoad(record, declared, mrns, mrn) {
   const others = record.imports.filter(
     (each) => each !== declared && isReleased(each) && each.movements?.some(isAmongThem),
   );
-  const counted = others.filter((each) => massOf(each) && each.movements.every(isAmongThem));
   const comparisons = [
-    { gross_g: sum(loads_g), releases: counted },
-    { gross_g: own_g, releases: counted.filter(({ movements }) => movements.includes(mrn)) },
+    { gross_g: sum(loads_g), releases: others },
+    { gross_g: own_g, releases: others.filter(({ movements }) => movements.includes(mrn)) },
   ];
   const own = netMass(record, own_g);
   let isUnclear = !loads_g.every(Boolean);
   for (const { gross_g, releases } of comparisons) {
     const { least_g, expected_g } = netMass(record, gross_g);
-    const released_g = sum([declared, ...releases].map(massOf));
-    if (counted.length === others.length && isFarBeyond(least_g, released_g)) return true;
+    const masses_g = [declared, ...releases].map(massOf);
+    if (masses_g.every(Boolean) && isFarBeyond(least_g, sum(masses_g))) return true;
+    const unshared = releases.filter(({ movements }) => movements.every(isAmongThem));
+    const released_g = sum([declared, ...unshared].map(massOf));
     if (isFarBeyond(expected_g, released_g) || 2 * (expected_g - released_g) > own.least_g) isUnclear = true;
   }
   return isUnclear ? null : false;
@@ -98,7 +99,8 @@ function netMass(record, gross_g) {
   const net_g = sum(exported_g.values());
   const expected_g = share(gross_g, net_g, record.content.gross_mass_g);
   const packaging_g = record.content.gross_mass_g - net_g;
-  return { least_g: Math.max(gross_g - packaging_g, Math.floor(expected_g / 2)), expected_g };
+  const least_g = Math.max(gross_g - packaging_g, Math.floor(expected_g / 2));
+  return { least_g: Math.min(least_g, expected_g), expected_g };
 }
 
 function ofState(record, declared, mrn, isCovered) {

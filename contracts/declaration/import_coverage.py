@@ -159,7 +159,8 @@ def _net_mass_g(record: Declaration, gross_g: int) -> tuple[int, int]:
         return gross_g // 2, gross_g
     expected_g = gross_g * exported_g.total() // record.content.gross_mass_g
     packaging_g = record.content.gross_mass_g - exported_g.total()
-    return max(gross_g - packaging_g, expected_g // 2), expected_g
+    least_g = max(gross_g - packaging_g, expected_g // 2)
+    return min(least_g, expected_g), expected_g  # a load may be weighed above the whole declared mass
 
 
 def _is_part_of_load(
@@ -173,16 +174,17 @@ def _is_part_of_load(
     if not stated_mass_g(declared):
         return False
     others = _other_releases(record, declared, loads_g.keys())
-    counted = [each for each in others if stated_mass_g(each) and set(each.movements or ()) <= loads_g.keys()]
     # What is released only for other trucks cannot make up this one's load.
-    own_releases = [each for each in counted if mrn in (each.movements or ())]
+    own_releases = [each for each in others if mrn in (each.movements or ())]
     own_least_g, _ = _net_mass_g(record, loads_g[mrn])
     is_unclear = not all(loads_g.values())
-    for gross_g, releases in ((sum(loads_g.values()), counted), (loads_g[mrn], own_releases)):
+    for gross_g, releases in ((sum(loads_g.values()), others), (loads_g[mrn], own_releases)):
         least_g, expected_g = _net_mass_g(record, gross_g)
-        released_g = sum(map(stated_mass_g, (declared, *releases)))
-        if len(counted) == len(others) and is_far_beyond(least_g, released_g):
+        masses_g = [stated_mass_g(each) for each in (declared, *releases)]
+        if all(masses_g) and is_far_beyond(least_g, sum(masses_g)):
             return True
+        unshared = (each for each in releases if set(each.movements or ()) <= loads_g.keys())
+        released_g = sum(map(stated_mass_g, (declared, *unshared)))
         if is_far_beyond(expected_g, released_g) or 2 * (expected_g - released_g) > own_least_g:
             is_unclear = True
     return None if is_unclear else False

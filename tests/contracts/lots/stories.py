@@ -336,8 +336,10 @@ def uneven_packaging_and_a_shared_release_leave_a_refusal_to_the_partner(post):
     yield lot.trucks, "not_shown yes"
     lot.do("amend", 1, figures={"goods": [{"hs": MACHINES, "mass_g": 10 * T}]})
     yield lot.trucks, "no yes"
-    lot.declare(2, "release", tonnes=35)
+    lot.declare(2, "release", tonnes=1)
     lot.assign(2, 0, 1)
+    yield lot.trucks, "no yes"
+    lot.do("amend", 2, figures={"goods": [{"hs": MACHINES, "mass_g": 35 * T}]})
     assert lot.partners_tasks() == ["assign_import"]
     yield lot.trucks, "not_shown yes"
     lot.assign(1, cancellation=refusal)

@@ -13,14 +13,12 @@ const NO_TRUCK = "none";
 
 export const allImports = ({ imports = [], earlier_imports = [] }) => [...imports, ...earlier_imports];
 const isOpen = ({ state, movements }) => !movements && ["cancelled", "under_control"].includes(state);
-// A refusal that has its trucks needs a new answer if a later release leaves it unclear.
-const urgency = (declared) => (isOpen(declared) ? 2 : Number(declared.state === "cancelled"));
 // A number can be used again, but each statement is about one import.
 const chosenImport = ({ record, form }) => allImports(record).find(({ since }) => since.statement === form.get(IMPORT));
 
 function ImportChoice({ form, record }) {
   const options = allImports(record)
-    .toSorted((one, other) => urgency(other) - urgency(one))
+    .toSorted((one, other) => Number(isOpen(other)) - Number(isOpen(one)))
     .map(({ number, state, since }) => ({
       value: since.statement,
       label: [number, stateName("import", state), dateTime(since.time_ms)].join(" · "),
@@ -52,10 +50,11 @@ function TruckChoice({ form, record }) {
   const { data: trucks = [], error } = useData(`trucks-of/${record.ucr}`, { load: () => loadTrucks(record.ucr) });
   const chosen = chosenImport({ record, form });
   const options = truckOptions(trucks, chosen, allImports(record));
-  if (chosen?.state === "cancelled")
-    options.push({ value: NO_TRUCK, label: t("assignment.none"), hint: t("assignment.none.about") });
+  const isCancelled = chosen?.state === "cancelled";
+  if (isCancelled) options.push({ value: NO_TRUCK, label: t("assignment.none"), hint: t("assignment.none.about") });
   return html`
     ${error && html`<${Notice} tone="danger">${errorText(error)}<//>`}
+    ${isCancelled && html`<${Notice}>${t("assignment.cancelled")}<//>`}
     <${CheckboxesField} form=${form} name=${TRUCKS} label=${t("field.movements")} options=${options} />
   `;
 }

@@ -224,3 +224,18 @@ def test_an_unclear_release_softens_no_other_trucks_refusal_and_is_settled_by_th
     both = replace(REFUSED, movements=(TRUCK, OTHER_TRUCK))
     assert remarks(export(both, release, trucks=2, net_t=None), None) == {"import:cancelled"}
     assert coverage.awaiting_assignment(export(replace(REFUSED, movements=()), release, net_t=None)) == []
+
+
+def test_a_truck_that_is_weighed_a_little_heavier_is_freed_by_the_whole_net_mass():
+    release = imported("released", 9, number="1", follows_refusal=True)
+    record = export(REFUSED, release, net_t=9).amended(consignment=Consignment(gone=((TRUCK, 31 * T),)))
+    assert remarks(record) == {"(import:cancelled)"}
+
+
+@pytest.mark.parametrize(
+    ("named", "other_t", "other_named"), [(FLEET[:1], 1, FLEET[:2]), (FLEET[:2], None, FLEET[1:2])]
+)
+def test_a_release_that_cannot_make_up_the_load_softens_no_refusal(named, other_t, other_named):
+    sample = imported("released", 1, number="1", follows_refusal=True, movements=named)
+    record = export(REFUSED, sample, imported("released", other_t, movements=other_named), trucks=2)
+    assert remarks(record) == {"import:cancelled"}
