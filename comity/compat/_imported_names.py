@@ -173,6 +173,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "_api.documents.formats.wco.importer": {
         "GOODS_ITEM_3": "_contracts.declaration.v3.payloads:GOODS_ITEM_3",
     },
+    "_api.documents.formats.wco.notifications": {
+        "IMPORT_SCHEMAS": "_contracts.declaration.newest:IMPORT_SCHEMAS",
+    },
     "_api.documents.history": {
         "Course": "_contracts.escort.timeline:Course",
         "ENTRIES": "_ledger.tlog.tiles:ENTRIES",
@@ -367,6 +370,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "_contracts.proofs.certificate_facts": {
         "CourseHistory": "_contracts.proofs.recorded_history:RecordedHistory",
     },
+    "_contracts.proofs.crossing_history": {
+        "IMPORT_SCHEMAS": "_contracts.declaration.newest:IMPORT_SCHEMAS",
+    },
     "_contracts.proofs.crossing_pass": {
         "parse_vehicle": "_contracts.kernel.identifiers:parse_vehicle",
     },
@@ -512,6 +518,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "read_node_id": "_nodes.config.device_settings:read_node_id",
         "read_opcua_access": "_nodes.config.device_settings:read_opcua_access",
         "read_url": "_nodes.config.bridge:read_url",
+    },
+    "_nodes.demo.authoring.custom_stories": {
+        "IMPORT_SCHEMAS": "_contracts.declaration.newest:IMPORT_SCHEMAS",
     },
     "_nodes.demo.authoring.script": {
         "ACCEPTED": "_nodes.demo.authoring.story:ACCEPTED",

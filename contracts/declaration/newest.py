@@ -10,20 +10,20 @@ from comity._contracts.declaration.v3.payloads import DOCUMENT_3 as DOCUMENT
 from comity._contracts.declaration.v3.payloads import GOODS_ITEM_3 as GOODS_ITEM
 from comity._contracts.declaration.v3.payloads import (
     IMPORT_FIGURES,
+    IMPORT_SCHEMAS,
     MAX_DESCRIPTION_CHARS,
     MAX_DOCUMENTS,
     MAX_NATIONAL_FIELDS,
     MAX_QUANTITIES,
 )
-from comity._contracts.declaration.v3.payloads import IMPORT_SCHEMAS as _IMPORT_SCHEMAS_3
-from comity._contracts.declaration.v5.imports import ASSIGN_IMPORT
 
-IMPORT_SCHEMAS = _IMPORT_SCHEMAS_3 | {"assign_import": ASSIGN_IMPORT}
+IMPORT_EVENTS = (*IMPORT_SCHEMAS, "assign_import")
 
 __all__ = [
     "CONTENT",
     "DOCUMENT",
     "GOODS_ITEM",
+    "IMPORT_EVENTS",
     "IMPORT_FIGURES",
     "IMPORT_SCHEMAS",
     "MAX_DESCRIPTION_CHARS",

@@ -22,7 +22,7 @@ from typing import Any
 
 from comity._contracts.catalogue import CONTRACTS, kind_parts
 from comity._contracts.declaration import record as d
-from comity._contracts.declaration.newest import IMPORT_SCHEMAS
+from comity._contracts.declaration.newest import IMPORT_EVENTS
 from comity._contracts.escort import record as escort
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.incidents import SAME as CONSEQUENCE_SAME
@@ -533,7 +533,7 @@ class CrossingHistory:
     def _declare(self, told: HistoryEvent, event: str) -> HistoryEvent:
         ucr = told.statement.sub
         record = self.declarations.setdefault(ucr, DeclarationHistory(ucr))
-        if event in IMPORT_SCHEMAS:  # the partner's import procedure does not affect the crossing
+        if event in IMPORT_EVENTS:  # the partner's import procedure does not affect the crossing
             told = _with(told, state=record.status)
             record.told.append(told)
             return told

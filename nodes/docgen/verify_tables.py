@@ -12,7 +12,7 @@ from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGI
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.declaration import additions, import_coverage
-from comity._contracts.declaration.newest import IMPORT_SCHEMAS
+from comity._contracts.declaration.newest import IMPORT_EVENTS
 from comity._contracts.declaration.record import Recognition
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.proposals import REPORTED_STEPS
@@ -84,7 +84,7 @@ def tables_js() -> str:
             "statuses": {" ".join(key): list(to) for key, to in _STATUS.items()},
             "recognitions": {" ".join(key): list(to) for key, to in _RECOGNITION.items()},
             "ended": list(_ENDED),
-            "imports": list(IMPORT_SCHEMAS),
+            "imports": list(IMPORT_EVENTS),
         },
         "DEADLINES": {state: rule.to for state, rule in DEADLINES.items()},
         "INCIDENT_CONSEQUENCES": {code: incident.consequence for code, incident in INCIDENTS.items()},

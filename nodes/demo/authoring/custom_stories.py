@@ -46,7 +46,7 @@ from hashlib import sha256
 from typing import Any, Final
 
 from comity._api.protocol.payload_fields import fields_of
-from comity._contracts.declaration.newest import IMPORT_SCHEMAS
+from comity._contracts.declaration.newest import IMPORT_EVENTS
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import SCHEMAS
@@ -97,7 +97,7 @@ DEFAULT_SIGNERS: Final = {
     "declaration.resume_recognition": "partner officer",
     "declaration.withdraw_recognition": "partner officer",
     "declaration.attach": "declarant",
-    **{f"declaration.{event}": "partner system" for event in IMPORT_SCHEMAS},
+    **{f"declaration.{event}": "partner system" for event in IMPORT_EVENTS},
     "declaration": "home system",
     "escort.load": "weighbridge",
     "escort.seal": "gate",
@@ -313,7 +313,7 @@ class _DeclarationStoryBuilder(_CustomStoryBuilder):
             return {**ordinary_recognition(self.scenario, self._version), "number": numbers.get(self.partner.name, "")}
         if event.endswith(("recognise", "_recognition")):
             return recognition_of(self.scenario, self._version, reason["reason"])
-        if event in IMPORT_SCHEMAS:
+        if event in IMPORT_EVENTS:
             return {"number": numbers.get(self.partner.name, ""), **(reason if event == "cancel_import" else {})}
         payloads: dict[str, dict[str, Any]] = {
             "lodge": self._lodging,

@@ -26,7 +26,7 @@ from typing import Any, cast
 from xml.sax.saxutils import escape
 
 from comity._api.documents.history import History, RecordedStatement
-from comity._contracts.declaration.newest import IMPORT_SCHEMAS
+from comity._contracts.declaration.newest import IMPORT_EVENTS
 from comity._contracts.kernel.reasons import REASON_CODES
 
 RESPONSE_NAMESPACE = "urn:wco:datamodel:WCO:RES-DMS:2"
@@ -124,7 +124,7 @@ def notifications_document(ucr: str, history: History) -> bytes:
 def _follow(declaration: _Declaration, recorded: RecordedStatement, history: History) -> ResponseType | None:
     """Apply one entry, and return its response type if it is an authority's decision."""
     contract, _, event = recorded.statement.kind.partition(".")
-    if contract != CONTRACT or event in IMPORT_SCHEMAS:
+    if contract != CONTRACT or event in IMPORT_EVENTS:
         return None
     payload = cast(dict[str, Any], recorded.statement.payload)
     if event == "lodge":
