@@ -6,40 +6,26 @@ import pytest
 
 from comity._contracts.audit.dependent_movements import faults_of
 from comity._contracts.declaration import import_coverage as coverage
-from comity._contracts.declaration.additions import MAX_IMPORTS, MAX_IMPORTS_KEPT, ImportDeclaration
+from comity._contracts.declaration.additions import MAX_IMPORTS, MAX_IMPORTS_KEPT
 from comity._contracts.declaration.consignment_record import Consignment
-from comity._contracts.declaration.record import ListedGoods, content_of
+from comity._contracts.declaration.record import ListedGoods
 from comity._contracts.escort.summary.later_events import of_declaration
-from comity._ledger.cbor import encode
-from tests.contracts.escort.summary.records_support import AFTER, BEFORE, NOW, STATEMENT, UCR, crossing, names, note
-from tests.contracts.escort.v4.post_support import CN, MACHINES, T, present
-
-TRUCK, OTHER_TRUCK = "first", "second"
-FLEET = (TRUCK, OTHER_TRUCK, *"abcdefghij")
-
-
-def export(*imports, trucks=1, net_t=30, version=1, **additions):
-    """Return an export of 30 t a truck, all of which has left. `net_t` is the net mass on each truck."""
-    post, _ = crossing()
-    item = present({"hs": MACHINES, "description": "goods", "mass_g": net_t and net_t * trucks * T})
-    content = content_of(post.content(30 * trucks, goods=[item]))
-    gone = tuple((mrn, 30 * T) for mrn in FLEET[:trucks])
-    record = post.declaration(UCR).amended(content=content, consignment=Consignment(gone=gone), version=version)
-    return record.with_additions(imports=imports, **additions)
-
-
-def imported(state, tonnes=None, number=None, hs=MACHINES, **more):
-    figures = encode({"goods": [present({"hs": hs, "mass_g": tonnes and tonnes * T})]})
-    return ImportDeclaration(number or state, state, NOW, STATEMENT, CN, figures=figures, **more)
+from tests.contracts.escort.summary.imports_support import (
+    CANCELLED,
+    EXAMINED,
+    FLEET,
+    OTHER_TRUCK,
+    REFUSED,
+    TRUCK,
+    export,
+    imported,
+)
+from tests.contracts.escort.summary.records_support import AFTER, BEFORE, NOW, STATEMENT, UCR, names, note
+from tests.contracts.escort.v4.post_support import MACHINES, T
 
 
 def remarks(record, mrn=TRUCK):
     return names(of_declaration(record, mrn, NOW))
-
-
-CANCELLED = imported("cancelled")
-EXAMINED = imported("under_control")
-REFUSED = imported("cancelled", number="1", movements=(TRUCK,))
 
 
 @pytest.mark.parametrize(("trucks", "version"), [(2, 1), (1, 2)])

@@ -9,8 +9,8 @@ from comity._contracts.declaration.consignment_record import Consignment
 from comity._contracts.declaration.import_coverage import awaiting_assignment
 from comity._contracts.declaration.record import content_of
 from comity._contracts.escort.summary.later_events import of_declaration
+from tests.contracts.escort.summary.imports_support import CANCELLED, FLEET, REFUSED, TRUCK, export, imported
 from tests.contracts.escort.summary.records_support import NOW, crossing, names
-from tests.contracts.escort.summary.test_imports import CANCELLED, FLEET, REFUSED, TRUCK, export, imported
 from tests.contracts.escort.v4.post_support import MACHINES, T, present
 
 SEEDS = range(60)
