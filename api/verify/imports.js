@@ -8,6 +8,7 @@ import { HEADING_DIGITS, MAX_IMPORTS, MAX_IMPORTS_KEPT, RELEASED_STATES } from "
 
 const headingOf = (code) => code.slice(0, HEADING_DIGITS);
 const isReleased = ({ state }) => RELEASED_STATES.includes(state);
+const statesEveryMass = ({ items }) => items.length > 0 && items.every(({ mass_g }) => mass_g);
 const massOf = ({ items }) => sum(items.map(({ mass_g }) => mass_g));
 
 export const isLot = ({ trucks, content, shipped_g }) => trucks > 1 || isFarBeyond(content.gross_mass_g, shipped_g);
@@ -40,7 +41,7 @@ function isWhollyReleased(record) {
 function mayBeReleasedSince(record, cancelled) {
   const released = record.imports.filter(isReleased);
   if (released.every(({ since_ms }) => since_ms < cancelled.since_ms)) return false;
-  const hasMasses = released.every(({ items }) => items.length && items.every(({ mass_g }) => mass_g));
+  const hasMasses = released.every(statesEveryMass);
   return !hasMasses || exportedMasses(record) === null;
 }
 
@@ -65,7 +66,7 @@ function isStillRefused(record, { number }, mrn) {
   return isUnclear || !released.includes(mrn) || isPartOfLoad(record, latest, released, mrn);
 }
 
-// Return whether an import, with those trucks' other releases, states far less than their net mass.
+// Return whether an import, with this truck's other releases, states far less than its net mass.
 // The result is null if the masses cannot tell.
 function isPartOfLoad(record, declared, mrns, mrn) {
   if (!massOf(declared)) return false;
@@ -75,16 +76,17 @@ function isPartOfLoad(record, declared, mrns, mrn) {
   const others = record.imports.filter(
     (each) => each !== declared && isReleased(each) && each.movements?.some(isAmongThem),
   );
+  const ownReleases = others.filter(({ movements }) => movements.includes(mrn));
   const comparisons = [
     { gross_g: sum(loads_g), releases: others },
-    { gross_g: own_g, releases: others.filter(({ movements }) => movements.includes(mrn)) },
+    { gross_g: own_g, releases: ownReleases },
   ];
   const own = netMass(record, own_g);
+  const evidence = [declared, ...ownReleases];
+  if (evidence.every(statesEveryMass) && isFarBeyond(own.least_g, sum(evidence.map(massOf)))) return true;
   let isUnclear = !loads_g.every(Boolean);
   for (const { gross_g, releases } of comparisons) {
-    const { least_g, expected_g } = netMass(record, gross_g);
-    const masses_g = [declared, ...releases].map(massOf);
-    if (masses_g.every(Boolean) && isFarBeyond(least_g, sum(masses_g))) return true;
+    const { expected_g } = netMass(record, gross_g);
     const unshared = releases.filter(({ movements }) => movements.every(isAmongThem));
     const released_g = sum([declared, ...unshared].map(massOf));
     if (isFarBeyond(expected_g, released_g) || 2 * (expected_g - released_g) > own.least_g) isUnclear = true;

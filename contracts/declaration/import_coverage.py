@@ -48,6 +48,10 @@ def stated_mass_g(declared: ImportDeclaration) -> int:
     return sum(item.mass_g for item in imported_items(declared.figures))
 
 
+def _states_every_mass(declared: ImportDeclaration) -> bool:
+    return declared.figures is not None and all(item.mass_g for item in imported_items(declared.figures))
+
+
 def truck_count(record: Declaration) -> int:
     """Return how many trucks have loaded the export's goods, without those that brought them back."""
     count = record.consignment
@@ -166,9 +170,9 @@ def _net_mass_g(record: Declaration, gross_g: int) -> tuple[int, int]:
 def _is_part_of_load(
     record: Declaration, declared: ImportDeclaration, loads_g: Mapping[str, int], mrn: str
 ) -> bool | None:
-    """Return whether an import, with those trucks' other releases, states far less than their net mass.
+    """Return whether an import, with this truck's other releases, states far less than its net mass.
 
-    The result is None if the difference may be packaging, if it has room for half of this truck's load, or if it
+    It is None if the difference may be packaging or another truck's, if it has room for half this load, or if it
     depends on a load or a share of a release that is not known. A cancellation keeps no figures that could settle it.
     """
     if not stated_mass_g(declared):
@@ -177,12 +181,12 @@ def _is_part_of_load(
     # What is released only for other trucks cannot make up this one's load.
     own_releases = [each for each in others if mrn in (each.movements or ())]
     own_least_g, _ = _net_mass_g(record, loads_g[mrn])
+    evidence = (declared, *own_releases)
+    if all(map(_states_every_mass, evidence)) and is_far_beyond(own_least_g, sum(map(stated_mass_g, evidence))):
+        return True
     is_unclear = not all(loads_g.values())
     for gross_g, releases in ((sum(loads_g.values()), others), (loads_g[mrn], own_releases)):
-        least_g, expected_g = _net_mass_g(record, gross_g)
-        masses_g = [stated_mass_g(each) for each in (declared, *releases)]
-        if all(masses_g) and is_far_beyond(least_g, sum(masses_g)):
-            return True
+        _, expected_g = _net_mass_g(record, gross_g)
         unshared = (each for each in releases if set(each.movements or ()) <= loads_g.keys())
         released_g = sum(map(stated_mass_g, (declared, *unshared)))
         if is_far_beyond(expected_g, released_g) or 2 * (expected_g - released_g) > own_least_g:
@@ -214,7 +218,7 @@ def may_be_released_since(record: Declaration, cancelled: ImportDeclaration) -> 
     released = [each for each in record.imports if each.state in RELEASED_STATES]
     if all(each.since_ms < cancelled.since_ms for each in released):
         return False
-    has_masses = all(each.figures and all(item.mass_g for item in imported_items(each.figures)) for each in released)
+    has_masses = all(map(_states_every_mass, released))
     return not has_masses or _exported_g(record) is None
 
 

@@ -14,7 +14,7 @@ An export is a *lot* if it has several trucks, or much still to load. Whether a 
 
 A cancellation that names nothing is resolved once released imports cover the export's net mass in every heading,
 unless the releases name only other trucks, or the trucks have carried more than that declares: by half the lightest
-load, or by anything once a load is no longer listed.
+load, or by anything if the export does not list every load.
 Figures that contradict the export count against the trucks that their import names, or else against all. So do released
 imports that add up to far more than the export. A full list of imports gives `not_shown`, until they cover the export.
 So does a refusal whose release may lack the truck's goods, or is shared with a truck that is not among the export's

@@ -345,3 +345,26 @@ def uneven_packaging_and_a_shared_release_leave_a_refusal_to_the_partner(post):
     lot.assign(1, cancellation=refusal)
     assert lot.partners_tasks() == []
     yield lot.trucks, "yes yes"
+
+
+@story
+def a_release_that_states_only_some_masses_proves_no_shortfall(post):
+    lot = Lot(1, post=post)
+    lot.declare(1, "cancel")
+    lot.assign(1, 0)
+    lot.declare(1, "release")
+    lot.do("amend", 1, figures={"goods": [{"hs": MACHINES, "mass_g": T}, {"hs": MACHINES}]})
+    yield lot.trucks, "not_shown"
+
+
+@story
+def another_trucks_load_proves_no_shortfall(post):
+    lot = Lot(post=post)
+    lot.declare(1, "cancel")
+    lot.assign(1, 0, 1)
+    lot.declare(1, "release", tonnes=2)
+    lot.assign(1, 0, 1)
+    lot.declare(2, "release", tonnes=29)
+    lot.assign(2, 0)
+    assert lot.partners_tasks() == ["assign_import"]
+    yield lot.trucks, "not_shown no"

@@ -62,8 +62,8 @@ def test_a_post_that_the_corridor_does_not_describe_is_shown_by_its_code(genuine
 def test_the_check_of_the_blocks_names_the_times_of_the_first_and_the_last_statement(genuine):
     report = genuine["replayed"].check()
     [blocks] = [each for each in report.checks if each.name == "blocks"]
-    for told in (report.story.told[0], report.story.told[-1]):
-        assert time_text_ms(told.block_time_ms) in blocks.detail
+    for event in (report.story.told[0], report.story.told[-1]):
+        assert time_text_ms(event.block_time_ms) in blocks.detail
 
 
 def test_a_new_route_after_an_undone_start_is_replayed_as_the_contract_recorded_it():

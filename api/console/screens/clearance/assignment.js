@@ -54,14 +54,13 @@ function TruckChoice({ form, record }) {
   if (isCancelled) options.push({ value: NO_TRUCK, label: t("assignment.none"), hint: t("assignment.none.about") });
   return html`
     ${error && html`<${Notice} tone="danger">${errorText(error)}<//>`}
-    ${isCancelled && html`<${Notice}>${t("assignment.cancelled")}<//>`}
+    <${Notice}>${isCancelled ? t("assignment.cancelled") : t("assignment.about")}<//>
     <${CheckboxesField} form=${form} name=${TRUCKS} label=${t("field.movements")} options=${options} />
   `;
 }
 
 /** @type {import("../records/profiles.js").FormDesign} */
 export const ASSIGNMENT = {
-  intro: () => html`<${Notice}>${t("assignment.about")}<//>`,
   initial: ({ record }) => {
     const open = allImports(record).filter(isOpen);
     return open.length === 1 ? { [IMPORT]: open[0].since.statement } : {};

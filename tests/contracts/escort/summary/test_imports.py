@@ -225,3 +225,14 @@ def test_a_release_that_cannot_make_up_the_load_softens_no_refusal(named, other_
     sample = imported("released", 1, number="1", follows_refusal=True, movements=named)
     record = export(REFUSED, sample, imported("released", other_t, movements=other_named), trucks=2)
     assert remarks(record) == {"import:cancelled"}
+
+
+def test_a_truck_with_more_packaging_than_the_others_does_not_hide_in_their_release():
+    # The net masses are 2, 29 and 29 t.
+    loads = Consignment(gone=tuple(zip(FLEET[:3], (6 * T, 42 * T, 42 * T), strict=True)))
+    release = imported("released", 58, number="1", follows_refusal=True, movements=FLEET[:3])
+    assert remarks(export(REFUSED, release, trucks=3, net_t=20).amended(consignment=loads)) == {"not_shown:release"}
+
+
+def test_a_later_release_without_any_figures_leaves_a_cancellation_open():
+    assert remarks(export(CANCELLED, replace(imported("released"), figures=None))) == {"unassigned_import:cancelled"}
