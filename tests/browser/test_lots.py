@@ -74,6 +74,8 @@ def test_one_truck_of_five_is_refused(computers, corridor, tmp_path):
     go(page, "#/decide")
     expect(row).to_have_count(0)
     go(page, address("sign", "declaration.assign_import", ucr))
+    # The form opens from the cache, and refuses to sign if the record changes after it was touched.
+    expect(page.locator("label.choice", has_text=trucks[3])).to_contain_text(numbers[2])
     page.select_option("[name='#import']", record_of(corridor, "declarations", ucr)["imports"][2]["since"]["statement"])
     page.check("[data-name='#trucks'][value=none]")
     sign(page)
