@@ -3,6 +3,8 @@
 In a story, truck A is on the scale and truck B is behind it. `A.trailer` is one reading, and `A` alone is all of them.
 """
 
+from copy import deepcopy
+from functools import cache
 from itertools import permutations
 
 import pytest
@@ -13,6 +15,7 @@ from tests.border_day.post import ENTRY, EXIT, Gate, Ledger
 from tests.border_day.single_trucks import BEHIND, PLATE, TRAILER, after, trip
 from tests.border_day.stopped_truck import BAY
 from tests.contracts.escort.v4.post_support import CN, KZ, box, grams
+from tests.contracts.escort.v5.day_support import fork
 
 FLEETS = {
     "kazakh": {"A": (PLATE, TRAILER), "B": (BEHIND, "KZ/99ZZZ02")},
@@ -21,21 +24,34 @@ FLEETS = {
 GAPS = ("restart", "disconnect", "fall")
 
 
+@cache
+def _waiting_trucks(post, trucks):
+    """Return a ledger with these trucks before the lane, their MRNs and their marks. Every story starts from it."""
+    ledger = PassLedger() if post == "offline" else Ledger()
+    milestone = "offered" if post == "baketu" else "started"
+    mrns = {}
+    marks = {}
+    for number, (name, (plate, trailer)) in enumerate(trucks, 1):
+        containers = [box(number)]
+        mrns[name] = trip(ledger, milestone, vehicle=plate, trailer=trailer, containers=containers)
+        seals = [*ledger.movement(mrns[name]).seals_in_force()]
+        marks[name] = {"plate": [plate], "trailer": [trailer], "containers": containers, "seals": seals}
+    return ledger, mrns, marks
+
+
 class Queue:
     def __init__(self, folder, post, fleet):
+        ledger, mrns, marks = _waiting_trucks(post, tuple(fleet.items()))
         self.is_offline = post == "offline"
-        self.ledger = PassLedger() if self.is_offline else Ledger()
-        signs, milestone = (ENTRY, "offered") if post == "baketu" else (EXIT, "started")
+        self.ledger = fork(ledger)
+        self.ledger.index = deepcopy(ledger.index)
+        self.ledger.recorded = set()
+        self.mrns = dict(mrns)
+        self.marks = deepcopy(marks)
+        signs = ENTRY if post == "baketu" else EXIT
         gate = PassGate if self.is_offline else Gate
         self.lane = gate(self.ledger, folder, signs, cameras="best", required=("portal",), side_exit=BAY)
         self.mass_g = grams(45)
-        self.mrns = {}
-        self.marks = {}
-        for number, (name, (plate, trailer)) in enumerate(fleet.items(), 1):
-            containers = [box(number)]
-            self.mrns[name] = trip(self.ledger, milestone, vehicle=plate, trailer=trailer, containers=containers)
-            seals = [*self.ledger.movement(self.mrns[name]).seals_in_force()]
-            self.marks[name] = {"plate": [plate], "trailer": [trailer], "containers": containers, "seals": seals}
 
     async def play(self, story):
         """Return whether the barrier has opened."""

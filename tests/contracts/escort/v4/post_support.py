@@ -42,6 +42,9 @@ def first_and_newest(first):
     return [first, NEWEST_ESCORT]
 
 
+REJECTIONS = {each.fact for each in Outcome} - {"accepted"}
+
+
 def grams(tonnes):
     return round(tonnes * T)
 
@@ -88,7 +91,7 @@ class Post(c.Ledger):
         before = self.height
         result = self.say(event, who, subject, payload, age_s=age_s)
         assert self.height > before, (event, who, result, self.detail)
-        assert result not in {each.fact for each in Outcome} - {"accepted"}, (event, who, result, self.detail)
+        assert result not in REJECTIONS, (event, who, result, self.detail)
         return result
 
     def wait(self, seconds):
