@@ -15,7 +15,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from comity._contracts.catalogue import kind_parts
-from comity._contracts.declaration.record import Declaration, declaration_key, decode_declaration
+from comity._contracts.declaration.record import CLEARED, Declaration, declaration_key, decode_declaration
 from comity._contracts.escort import record as escort
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
@@ -251,7 +251,20 @@ class RecordedHistory(CrossingHistory):
             known = (each.id, each.seal_class, each.container, each.device, put_on.get(each.id), each.state)
             self.seals[each.id] = SealHistory(*known, end, readings.get(each.id, []))
 
+    def _correct_cleared_states(self, record: Declaration) -> None:
+        """Take the states after a clearance from the record, or leave them empty if its status began later.
+
+        A new version or a movement can reopen a cleared declaration, and their statements do not show whether they did.
+        """
+        has_present_status = False
+        for position, told in enumerate(self.told):
+            if told.statement.id == record.since_statement or told.block_time_ms > record.since_ms:
+                has_present_status = True
+            if told.statement.sub == record.ucr and told.state == CLEARED and told.event != "clear":
+                self.told[position] = replace(told, state=record.status if has_present_status else "")
+
     def _read_declaration(self, record: Declaration) -> None:
+        self._correct_cleared_states(record)
         own = [told for told in self.told if told.statement.sub == record.ucr]
         named = record.content_statement
         signed = _last_accepted_content(own) if named is None else self._by_id.get(named)
