@@ -2584,7 +2584,7 @@ export const DOCUMENT = [
 export const EVENTS = {
   "declaration.attach": "Files attached",
   "declaration.declare_import": "Import declaration recorded",
-  "declaration.amend_import": "Import figures changed",
+  "declaration.amend_import": "Import figures recorded",
   "declaration.control_import": "Import control ordered",
   "declaration.release_import": "Import released",
   "declaration.clear_import": "Import closed",

@@ -931,7 +931,7 @@ export const WORDS = {
   "declaration.do.assign_import": ["Name the trucks of an import", "Указать грузовики по импортной декларации", "Импорттың жүк көліктерін көрсету", "指定进口报关单所涉车辆"],
   "event.declaration.attach": ["Files attached", "Приложены файлы", "Файлдар қоса берілді", "已添加随附文件"],
   "event.declaration.declare_import": ["Import declaration recorded", "Внесена импортная декларация", "Импорт декларациясы енгізілді", "已登记进口报关单"],
-  "event.declaration.amend_import": ["Import figures changed", "Сведения об импорте изменены", "Импорт мәліметтері өзгертілді", "已修改进口数据"],
+  "event.declaration.amend_import": ["Import figures recorded", "Внесены сведения об импорте", "Импорт мәліметтері енгізілді", "已登记进口数据"],
   "event.declaration.control_import": ["Import control ordered", "Назначена проверка при импорте", "Импортты тексеру тағайындалды", "已下达进口查验"],
   "event.declaration.release_import": ["Import released", "Импортируемые товары выпущены", "Импортталатын тауарлар шығарылды", "进口已放行"],
   "event.declaration.clear_import": ["Import closed", "Оформление импорта завершено", "Импортты ресімдеу аяқталды", "进口已结关"],

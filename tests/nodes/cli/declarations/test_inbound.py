@@ -10,6 +10,7 @@ import pytest
 from comity._api.client.http import NotFound, RejectedStatement
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.attachments.sealing import seal_content
+from comity._api.documents.certificates.translations import word
 from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._contracts.declaration.record import declaration_key
 from comity._contracts.declaration.views import declaration_view
@@ -197,3 +198,12 @@ def test_an_assignment_is_recorded_once_and_points_to_an_earlier_import_of_its_n
     assert f"--cancellation {cancellation}" in run("assign", NUMBER, c.MRN).output
     assert results("assign", NUMBER, "--none", "--cancellation", cancellation) == (0, ["recorded"])
     assert results("assign", NUMBER, "--none") == (0, ["already_recorded"])
+
+
+@pytest.mark.parametrize("batches", [[(IMPORT, RECEIPTS)], [(RECEIPTS,), (IMPORT, "--number", NUMBER)]])
+def test_the_first_figures_of_an_import_are_not_called_a_change(client, batches):
+    for arguments in batches:
+        assert run("record", *arguments, "--without-values", *UCR).exit_code == 0
+    statements = map(parse_statement, client.statements.values())
+    titles = [word("en", "event", each.kind) for each in statements if "figures" in each.payload]
+    assert titles == ["Import figures recorded"]
