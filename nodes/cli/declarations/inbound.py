@@ -130,6 +130,7 @@ def _by_hand(
     key: KeyLocation,
     ucr: str | None,
     as_json: bool,
+    is_latest: bool = False,
 ) -> None:
     payload = {"number": typed_number(number)} | {
         name: value for name, value in fields.items() if value not in (None, False, "")
@@ -137,7 +138,7 @@ def _by_hand(
     ucr = typed_ucr(ucr)
     with open_client(gateway, signer, key) as client:
         recorder = Recorder(client, private_key(key), signer, quiet=as_json)
-        recorder.record_event(event, payload, ucr)
+        recorder.record_event(event, payload, ucr, is_latest=is_latest)
     _finish(recorder, as_json)
     raise SystemExit(exit_status(recorder.results))
 
@@ -196,6 +197,7 @@ def cancel(reason: str, **arguments: Any) -> None:
 @click.argument("mrns", nargs=-1, metavar="[MRN]...")
 @click.option("--none", "is_none", is_flag=True, help="It is cancelled, and no truck's goods stay refused.")
 @click.option("--cancellation", metavar="ID", help="The statement that cancelled it, if its number was used again.")
+@click.option("--latest", "is_latest", is_flag=True, help="It is the latest of several imports with this number.")
 @_signing_options
 @dry_run_option
 def assign(mrns: tuple[str, ...], is_none: bool, cancellation: str | None, **arguments: Any) -> None:
@@ -206,6 +208,8 @@ def assign(mrns: tuple[str, ...], is_none: bool, cancellation: str | None, **arg
     """
     if bool(mrns) == is_none:
         raise click.UsageError("give either the MRN of each truck, or --none")
+    if cancellation is not None and arguments["is_latest"]:
+        raise click.UsageError("give either --cancellation or --latest")
     if cancellation is not None and not re.fullmatch("[0-9a-fA-F]{64}", cancellation):
         raise click.UsageError("--cancellation: expected a statement's id, which has 64 hexadecimal digits")
     try:

@@ -108,6 +108,23 @@ def _import_of(export: _View, number: str) -> _View | None:
     return next((each for each in export.get("imports", ()) if each["number"] == number), None)
 
 
+def _require_one_import(export: _View, payload: _View) -> None:
+    """End the command if an assignment fits several imports. A release frees the trucks that a refusal would stop."""
+    imports = (*export.get("earlier_imports", ()), *export.get("imports", ()))
+    choices = []
+    for each in imports:
+        if each["number"] != payload["number"]:
+            continue
+        trucks = " ".join(each.get("movements") or ()) or "no truck"
+        if each["state"] == CANCELLED:
+            option = f"--cancellation {each['since']['statement']}"
+            choices.append(f"{option} to say which trucks stay refused (it now names {trucks})")
+        elif payload["movements"]:
+            choices.append(f"--latest to say which trucks had the goods of the new import (it now names {trucks})")
+    if len(choices) > 1:
+        stop(f"{payload['number']} was used more than once. Add {', or '.join(choices)}", EXIT_USAGE)
+
+
 class _UnknownExportError(Exception):
     """No export declaration was found. The message says what to do."""
 
@@ -164,8 +181,8 @@ class Recorder:
         ]
         self._run(steps, group.number, export)
 
-    def record_event(self, event: str, payload: _View, ucr: str) -> None:
-        """Record one event that an officer enters by hand."""
+    def record_event(self, event: str, payload: _View, ucr: str, *, is_latest: bool = False) -> None:
+        """Record one event that an officer enters by hand. `is_latest` selects among imports with the same number."""
         number = payload["number"]
         try:
             if event == "assign_import" and not ucr:
@@ -174,12 +191,9 @@ class Recorder:
         except _UnknownExportError as error:
             self._run([Step("", Result.UNKNOWN_DECLARATION, str(error))], number, None)
             return
+        if event == "assign_import" and not is_latest and "cancellation" not in payload:
+            _require_one_import(export, payload)
         self._run(plan_event(event, payload, _import_of(export, number)), number, export)
-        is_about_latest = event == "assign_import" and payload["movements"] and "cancellation" not in payload
-        for earlier in export.get("earlier_imports", ()) if is_about_latest else ():
-            if earlier["number"] == number:
-                advice = f"to name its trucks, add --cancellation {earlier['since']['statement']}"
-                click.echo(f"warning: an earlier, cancelled import with this number is unchanged: {advice}", err=True)
 
     def _view(self, ucr: str) -> _View:
         view: _View = self._client.declaration(ucr)["record"]

@@ -195,9 +195,17 @@ def test_an_assignment_is_recorded_once_and_points_to_an_earlier_import_of_its_n
     assert [run("assign", NUMBER, *more).exit_code for more in ((), (c.MRN, "--none"), ("no MRN",))] == [2, 2, 2]
     run("declare", NUMBER, *UCR)
     cancellation = client.declaration(c.UCR)["record"]["earlier_imports"][0]["since"]["statement"]
-    assert f"--cancellation {cancellation}" in run("assign", NUMBER, c.MRN).output
+    signed = len(client.statements)
+    unclear = run("assign", NUMBER, c.MRN)
+    assert (unclear.exit_code, len(client.statements)) == (2, signed)
+    assert f"--cancellation {cancellation}" in unclear.output
+    assert run("assign", NUMBER, c.MRN, "--latest", "--cancellation", cancellation).exit_code == 2
+    assert results("assign", NUMBER, c.MRN, "--latest") == (1, ["rejected"])  # the export has no such truck
     assert results("assign", NUMBER, "--none", "--cancellation", cancellation) == (0, ["recorded"])
     assert results("assign", NUMBER, "--none") == (0, ["already_recorded"])
+    run("cancel", NUMBER, "--reason", "mistake")
+    assert run("assign", NUMBER, "--none").exit_code == 2
+    assert results("assign", NUMBER, "--none", "--latest") == (0, ["recorded"])
 
 
 @pytest.mark.parametrize("batches", [[(IMPORT, RECEIPTS)], [(RECEIPTS,), (IMPORT, "--number", NUMBER)]])
