@@ -63,7 +63,18 @@ function isStillRefused(record, { number }, mrn) {
   if (!latest.follows_refusal || !isReleased(latest)) return true;
   const released = latest.movements ?? [...new Set(namesakes.flatMap((each) => each.movements ?? []))];
   const isUnclear = latest.movements === null && released.length > 1;
-  return isUnclear || !released.includes(mrn) || isPartOfLoad(record, latest, released, mrn);
+  if (isUnclear || !released.includes(mrn)) return true;
+  const isPart = isPartOfLoad(record, latest, released, mrn);
+  return isPart === false && mayBeForAnotherTruck(record, latest, record.loads_g.get(mrn) ?? 0) ? null : isPart;
+}
+
+// Return whether an unassigned release in a lot is too heavy for this load, or lacks goods that it may have had.
+function mayBeForAnotherTruck(record, release, load_g) {
+  if (release.movements !== null || !release.items.length || !isLot(record)) return false;
+  const released = new Set(release.items.map(({ hs }) => headingOf(hs)));
+  const hasEveryHeading = record.content.items.every(({ hs }) => released.has(headingOf(hs)));
+  const fitsLoad = hasEveryHeading && !isFarBeyond(massOf(release), load_g);
+  return !fitsLoad && !isWhollyReleased(record);
 }
 
 // Return whether an import, with this truck's other releases, states far less than its net mass.

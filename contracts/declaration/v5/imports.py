@@ -8,8 +8,8 @@ cancelled import, an empty list says that no goods stay refused.
 
 If a cancelled import's number is used again, that import moves to `earlier_imports`, and `cancellation` selects it. If
 it had named its trucks by then, the release of the new import ends the refusal of the trucks that the new one names. If
-only one truck was refused, it need name none. A release of far less than their load ends no refusal: if nothing stays
-refused, assign the empty list.
+only one truck was refused, it need name none, unless it is too heavy for that truck or lacks a heading of the lot. A
+release of far less than their load ends no refusal: if nothing stays refused, assign the empty list.
 
 If a named trip is given up, its import is unassigned again. A refusal stays with a truck that has turned back. The
 record cannot tell whether a later trip brings the same goods, so the partner must then name that trip too.
@@ -74,8 +74,13 @@ def _after_assignment(ctx: Context) -> tuple[ImportDeclaration, ...]:
     target = cast(ImportDeclaration, _target(ctx))
     assigned = replace(target, movements=tuple(sorted(ctx.payload["movements"])))
     imports = tuple(assigned if each is target else each for each in ctx.record.all_imports)
+    if target.state != CANCELLED:
+        return imports
+    latest = next(each for each in reversed(imports) if each.number == target.number)
+    if latest.movements and not assigned.movements:
+        return imports  # an empty list contradicts no release that names its own trucks
     # The partner's latest word on a refusal counts, whatever has been released under its number.
-    return _detached(imports, target.number) if target.state == CANCELLED else imports
+    return _detached(imports, target.number)
 
 
 def _detached(imports: Sequence[ImportDeclaration], number: str) -> tuple[ImportDeclaration, ...]:
@@ -84,8 +89,7 @@ def _detached(imports: Sequence[ImportDeclaration], number: str) -> tuple[Import
 
 def _after_declaration(ctx: Context) -> tuple[ImportDeclaration, ...]:
     number = ctx.payload["number"]
-    cancelled = v3._find(ctx.record, number)
-    follows_refusal = cancelled is not None and bool(cancelled.movements)
+    follows_refusal = any(each.movements for each in ctx.record.all_imports if each.number == number)
     declared = ImportDeclaration(
         number, **v3._entering(ctx, DECLARED), **v3._figures(ctx), follows_refusal=follows_refusal
     )

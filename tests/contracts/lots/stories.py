@@ -10,6 +10,7 @@ from tests.contracts.escort.v5.border_support import BEEF, PLANTS
 from tests.contracts.lots.lot_support import Lot
 
 REASON = {"reason": "as decided"}
+TILES = "690721"
 STORIES = []
 # Tests set this limit, so that an export forgets its first loads without 64 further trips.
 FEW_LOADS_KEPT = ("comity._contracts.declaration.consignment.MAX_GONE_KEPT", 6)
@@ -368,3 +369,57 @@ def another_trucks_load_proves_no_shortfall(post):
     lot.assign(2, 0)
     assert lot.partners_tasks() == ["assign_import"]
     yield lot.trucks, "not_shown no"
+
+
+@story
+def a_refused_number_that_returns_with_a_heavier_load_may_be_another_trucks(post):
+    lot = Lot(1, 35, post)
+    lot.trucks.append(post.trip(lot.ucr, "discharged", mass=20))
+    lot.declare(1, "cancel", tonnes=5)
+    lot.assign(1, 1)
+    lot.declare(1, "release", tonnes=30)
+    yield lot.trucks, "yes not_shown"
+    assert lot.partners_tasks() == ["assign_import"]
+    lot.do("amend", 1, figures={"goods": [{"hs": MACHINES, "mass_g": 35 * T}]})
+    yield lot.trucks, "yes yes"
+
+
+@story
+def a_refused_number_that_returns_with_some_of_a_lots_goods_may_be_another_trucks(post):
+    lot = Lot(post=post)
+    goods = [{"hs": hs, "description": "goods", "mass_g": 30 * T} for hs in (MACHINES, TILES)]
+    post.amend_declaration(lot.ucr, post.content(60, goods=goods))
+    post.recognise(lot.ucr)
+    lot.declare(1, "cancel", tonnes=30)
+    lot.assign(1, 1)
+    lot.declare(1, "release", tonnes=30, hs=TILES)
+    yield lot.trucks, "yes not_shown"
+    assert lot.partners_tasks() == ["assign_import"]
+    lot.assign(1, 0)
+    yield lot.trucks, "yes no"
+    lot.assign(1, 1)
+    yield lot.trucks, "yes yes"
+
+
+@story
+def a_release_that_names_its_truck_ends_a_refusal_before_a_second_cancellation(post):
+    lot = Lot(post=post)
+    lot.declare(1, "cancel")
+    lot.assign(1, 1)
+    lot.declare(1, "cancel")
+    lot.declare(1, "release", tonnes=30)
+    lot.assign(1, 1)
+    yield lot.trucks, "not_yet not_yet"
+    lot.assign(1)
+    yield lot.trucks, "yes yes"
+
+
+@story
+def emptying_one_refusal_does_not_turn_its_release_to_another(post):
+    lot = Lot(post=post)
+    for truck in (0, 1):
+        lot.declare(1, "cancel")
+        lot.assign(1, truck)
+    lot.declare(1, "release", tonnes=30)
+    lot.assign(1)
+    yield lot.trucks, "no yes"
