@@ -89,7 +89,9 @@ def _detached(imports: Sequence[ImportDeclaration], number: str) -> tuple[Import
 
 def _after_declaration(ctx: Context) -> tuple[ImportDeclaration, ...]:
     number = ctx.payload["number"]
-    follows_refusal = any(each.movements for each in ctx.record.all_imports if each.number == number)
+    # A cancellation that is still unassigned says nothing about the refusal before it.
+    assigned = [each for each in ctx.record.all_imports if each.number == number and each.movements is not None]
+    follows_refusal = bool(assigned and assigned[-1].movements)
     declared = ImportDeclaration(
         number, **v3._entering(ctx, DECLARED), **v3._figures(ctx), follows_refusal=follows_refusal
     )

@@ -193,7 +193,11 @@ class Recorder:
             return
         if event == "assign_import" and not is_latest and "cancellation" not in payload:
             _require_one_import(export, payload)
-        self._run(plan_event(event, payload, _import_of(export, number)), number, export)
+        latest = _import_of(export, number)
+        # The ledger would apply the empty list to an earlier, cancelled import.
+        if is_latest and not payload["movements"] and latest and latest["state"] != CANCELLED:
+            stop(f"the latest import {number} is not cancelled: name its trucks, or leave out --latest", EXIT_USAGE)
+        self._run(plan_event(event, payload, latest), number, export)
 
     def _view(self, ucr: str) -> _View:
         view: _View = self._client.declaration(ucr)["record"]

@@ -423,3 +423,14 @@ def emptying_one_refusal_does_not_turn_its_release_to_another(post):
     lot.declare(1, "release", tonnes=30)
     lot.assign(1)
     yield lot.trucks, "no yes"
+
+
+@story
+def the_release_after_an_emptied_refusal_does_not_reach_an_earlier_one(post):
+    lot = Lot(post=post)
+    for truck in (0, 1):
+        lot.declare(1, "cancel")
+        lot.assign(1, truck)
+    lot.assign(1)
+    lot.declare(1, "release", tonnes=30)
+    yield lot.trucks, "no yes"
