@@ -203,8 +203,8 @@ def cancel(reason: str, **arguments: Any) -> None:
 def assign(mrns: tuple[str, ...], is_none: bool, cancellation: str | None, **arguments: Any) -> None:
     """Name all the trucks that had the goods of the import declaration NUMBER.
 
-    Its control or cancellation then counts against these trucks alone. This replaces any earlier list.
-    `comity find UCR` lists the export's trucks. It needs `declaration` 5.
+    Its control or cancellation then counts against these trucks alone. For a cancelled import, name only those that
+    stay refused. This replaces any earlier list. `comity find UCR` lists the export's trucks. It needs `declaration` 5.
     """
     if bool(mrns) == is_none:
         raise click.UsageError("give either the MRN of each truck, or --none")

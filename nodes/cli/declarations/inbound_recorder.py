@@ -30,6 +30,7 @@ from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.kernel.identifiers import IdentifierError, parse_declaration_number, parse_ucr
 from comity._contracts.kernel.identify import KINDS, canonical, normalise_identifier
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.proofs.certificate_check import time_text_ms
 from comity._contracts.reference.advice import advice_of
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.errors import LedgerError
@@ -115,14 +116,15 @@ def _require_one_import(export: _View, payload: _View) -> None:
     for each in imports:
         if each["number"] != payload["number"]:
             continue
-        trucks = " ".join(each.get("movements") or ()) or "no truck"
+        movements = each.get("movements")
+        trucks = "unassigned" if movements is None else f"names {' '.join(movements) or 'no truck'}"
+        facts = f"{each['state'].replace('_', ' ')} since {time_text_ms(each['since']['time_ms'])}, {trucks}"
         if each["state"] == CANCELLED:
-            option = f"--cancellation {each['since']['statement']}"
-            choices.append(f"{option} to say which trucks stay refused (it now names {trucks})")
+            choices.append(f"--cancellation {each['since']['statement']} for the trucks that stay refused ({facts})")
         elif payload["movements"]:
-            choices.append(f"--latest to say which trucks had the goods of the new import (it now names {trucks})")
+            choices.append(f"--latest for the trucks that had the goods of the new import ({facts})")
     if len(choices) > 1:
-        stop(f"{payload['number']} was used more than once. Add {', or '.join(choices)}", EXIT_USAGE)
+        stop("\n  ".join([f"{payload['number']} was used more than once. Add one of these:", *choices]), EXIT_USAGE)
 
 
 class _UnknownExportError(Exception):

@@ -199,6 +199,7 @@ def test_an_assignment_is_recorded_once_and_points_to_an_earlier_import_of_its_n
     unclear = run("assign", NUMBER, c.MRN)
     assert (unclear.exit_code, len(client.statements)) == (2, signed)
     assert f"--cancellation {cancellation}" in unclear.output
+    assert unclear.output.count("unassigned") == 2
     assert run("assign", NUMBER, c.MRN, "--latest", "--cancellation", cancellation).exit_code == 2
     assert run("assign", NUMBER, "--none", "--latest").exit_code == 2
     assert results("assign", NUMBER, c.MRN, "--latest") == (1, ["rejected"])  # the export has no such truck
