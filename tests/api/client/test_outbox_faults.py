@@ -60,6 +60,8 @@ def outbox(tmp_path):
 
 @pytest.mark.parametrize("flips", [80, 6_000])
 def test_a_flipped_bit_changes_nothing_or_is_reported(outbox, tmp_path, flips):
+    with closing(Queue(outbox)) as queue:
+        sent = queue.statement(queue.entry(1)).raw  # it is sent again if its state is damaged
     rng, (waiting, refused, seen, _), data = random.Random(flips), contents(outbox), outbox.read_bytes()
     used = [at for at, byte in enumerate(data) if byte and not PHOTO.count(data[at : at + 8])]
     for number in range(flips):
@@ -74,9 +76,21 @@ def test_a_flipped_bit_changes_nothing_or_is_reported(outbox, tmp_path, flips):
         # A photo is checked when it is uploaded.
         is_same = [found[0] | {PHOTO}, *found[1:]] == [waiting, refused, seen]
         assert is_same or len(reports) == 1, f"bit {bit}"
-        assert found[0] | found[1] <= waiting | refused, f"bit {bit}"
+        assert found[0] | found[1] <= waiting | refused | {sent}, f"bit {bit}"
         assert len(found[0]) >= len(waiting) - PAGE_BYTES // 200, f"bit {bit}"
         shutil.rmtree(path.parent)
+
+
+def test_a_sent_statement_whose_state_is_damaged_is_sent_again(outbox):
+    waiting, *_ = contents(outbox)
+    with closing(Queue(outbox)) as queue:
+        sent = queue.statement(queue.entry(1))
+    columns_before_state = sent.id + sent.sub.encode() + sent.kind.encode()
+    state_at = outbox.read_bytes().index(columns_before_state + bytes([State.DONE])) + len(columns_before_state)
+    flip_bit(outbox, 8 * state_at + 3)
+    found, _, _, (report,) = contents(outbox)
+    assert found == waiting | {sent.raw}
+    assert "42 statements and files were saved, and 0 lost" in report
 
 
 def test_a_zeroed_page_loses_only_its_own_rows_and_the_report_counts_them(outbox, tmp_path):
