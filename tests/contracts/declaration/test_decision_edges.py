@@ -187,3 +187,14 @@ def test_a_correction_that_the_documents_do_not_cover_keeps_the_time_of_the_rele
     released_ms = post.declaration(ucr).since_ms
     post.do("declaration.correct", KZ, ucr, {"content": post.content(30, hs="100390", **CITES), "reason": "barley"})
     assert post.declaration(ucr).since_ms == released_ms
+
+
+def test_a_refusal_that_is_named_again_overrules_a_release_that_names_its_truck():
+    lot = Lot(1)
+    lot.declare(1, "cancel")
+    lot.assign(1, 0)
+    cancellation = record_of(lot).imports[0].since_statement
+    lot.declare(1, "release")
+    lot.assign(1, 0)
+    lot.assign(1, 0, cancellation=cancellation)
+    assert lot.verdicts() == ["no"]

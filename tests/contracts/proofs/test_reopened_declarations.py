@@ -30,6 +30,7 @@ def states_from_clearance(readers, lot):
     report = check_certificate(POLICY, readers.certificate(lot.trucks[0]))
     assert report.holds
     states = [each["state"] for each in certificate_facts(report)["told"] if each["subject"] == lot.ucr]
+    assert "released" in states[: states.index("cleared")]
     return states[states.index("cleared") :]
 
 
@@ -56,3 +57,21 @@ def test_a_correction_has_no_state_once_the_record_cannot_tell(readers, lot):
     lot.post.recognise(lot.ucr)
     assert lot.post.clear(lot.ucr) == "accepted"
     assert states_from_clearance(readers, lot)[:3] == ["cleared", "", ""]
+
+
+def test_each_declaration_of_a_truck_keeps_its_own_status(readers):
+    post = readers.post
+    lot = Lot(0, 15, post)
+    other = post.declare(15)
+    lot.trucks.append(post.trip([lot.ucr, other], "discharged"))
+    assert post.clear(lot.ucr) == "accepted"
+    lot.declare(1)
+    assert states_from_clearance(readers, lot) == ["cleared", "cleared"]
+
+
+def test_a_ruling_on_another_truck_reopens_the_declaration_of_this_one(readers):
+    lot = Lot(post=readers.post)
+    assert lot.post.clear(lot.ucr) == "accepted"
+    lot.post.rule(lot.trucks[1], "delivered", goods_g=20_000_000)
+    lot.declare(1)
+    assert states_from_clearance(readers, lot) == ["cleared", "released"]

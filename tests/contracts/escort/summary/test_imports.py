@@ -236,3 +236,13 @@ def test_a_truck_with_more_packaging_than_the_others_does_not_hide_in_their_rele
 
 def test_a_later_release_without_any_figures_leaves_a_cancellation_open():
     assert remarks(export(CANCELLED, replace(imported("released"), figures=None))) == {"unassigned_import:cancelled"}
+
+
+def test_a_sample_of_other_goods_leaves_a_truck_of_a_lot_refused():
+    sample = imported("released", 1, number="1", hs="690721", follows_refusal=True)
+    assert "import:cancelled" in remarks(export(REFUSED, sample, trucks=2))
+
+
+def test_the_release_of_a_single_truck_cannot_be_another_trucks():
+    release = imported("released", 30, number="1", hs="690721", follows_refusal=True)
+    assert "(import:cancelled)" in remarks(export(REFUSED, release))
