@@ -16,9 +16,11 @@ import time
 from collections.abc import Callable, Coroutine
 from concurrent.futures import Future, wait
 from contextlib import suppress
+from functools import partial
 from typing import Any, TypeVar
 
 from comity._api.client.errors import Unreachable
+from comity._api.client.sender.threads import start_daemon
 
 T = TypeVar("T")
 Job = Callable[[], Coroutine[Any, Any, T]]
@@ -84,7 +86,7 @@ class Runtime:
                 done.release()
 
         try:
-            threading.Thread(target=run, name="comity outbox", daemon=True).start()
+            start_daemon(run, "comity outbox")
         except RuntimeError:  # the interpreter is ending
             return call()
         if not done.acquire(timeout=min(limit_s, threading.TIMEOUT_MAX)):
@@ -112,7 +114,7 @@ class Runtime:
             finally:
                 ended()
 
-        threading.Thread(target=run, name="comity sender", daemon=True).start()
+        start_daemon(run, "comity sender")
 
     def notify(self) -> None:
         self.version = next(self._versions)
@@ -144,7 +146,7 @@ class Runtime:
             except BaseException as error:
                 future.set_exception(error)
 
-        threading.Thread(target=contextvars.copy_context().run, args=(run,), name="comity request", daemon=True).start()
+        start_daemon(partial(contextvars.copy_context().run, run), "comity request")
         if not wait([future], limit_s).done:
             raise TimedOut(f"no answer within {limit_s:.3g} s")
         return future.result()
