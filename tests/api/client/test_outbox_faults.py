@@ -86,8 +86,10 @@ def test_a_sent_statement_whose_state_is_damaged_is_sent_again(outbox):
     with closing(Queue(outbox)) as queue:
         sent = queue.statement(queue.entry(1))
     columns_before_state = sent.id + sent.sub.encode() + sent.kind.encode()
-    state_at = outbox.read_bytes().index(columns_before_state + bytes([State.DONE])) + len(columns_before_state)
-    flip_bit(outbox, 8 * state_at + 3)
+    # The page's free space may have an old copy of the row, so every copy is changed.
+    intact = columns_before_state + bytes([State.DONE])
+    damaged = columns_before_state + bytes([State.DONE ^ 8])
+    outbox.write_bytes(outbox.read_bytes().replace(intact, damaged))
     found, _, _, (report,) = contents(outbox)
     assert found == waiting | {sent.raw}
     assert "42 statements and files were saved, and 0 lost" in report
