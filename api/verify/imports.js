@@ -65,16 +65,12 @@ function isStillRefused(record, { number }, mrn) {
   const isUnclear = latest.movements === null && released.length > 1;
   if (isUnclear || !released.includes(mrn)) return true;
   const isPart = isPartOfLoad(record, latest, released, mrn);
-  return isPart === false && mayBeForAnotherTruck(record, latest, record.loads_g.get(mrn) ?? 0) ? null : isPart;
+  return isPart === false && mayBeForAnotherTruck(record, latest) ? null : isPart;
 }
 
-// Return whether an unassigned release in a lot is too heavy for this load, or lacks goods that it may have had.
-function mayBeForAnotherTruck(record, release, load_g) {
-  if (release.movements !== null || !release.items.length || !isLot(record)) return false;
-  const released = new Set(release.items.map(({ hs }) => headingOf(hs)));
-  const hasEveryHeading = record.content.items.every(({ hs }) => released.has(headingOf(hs)));
-  const fitsLoad = hasEveryHeading && !isFarBeyond(massOf(release), load_g);
-  return !fitsLoad && !isWhollyReleased(record);
+// A number can go to any truck of a lot, and their loads are often alike, so figures identify none of them.
+function mayBeForAnotherTruck(record, release) {
+  return release.movements === null && isLot(record) && !isWhollyReleased(record);
 }
 
 // Return whether an import, with this truck's other releases, states far less than its net mass.

@@ -114,21 +114,15 @@ def is_still_refused(record: Declaration, refusal: ImportDeclaration, mrn: str, 
     loads_g = _released_loads_g(record, latest)
     if mrn not in loads_g:
         return True
-    load_g = own_g or loads_g[mrn]
-    is_part = _is_part_of_load(record, latest, loads_g | {mrn: load_g}, mrn)
-    if is_part is False and _may_be_for_another_truck(record, latest, load_g):
+    is_part = _is_part_of_load(record, latest, loads_g | {mrn: own_g or loads_g[mrn]}, mrn)
+    if is_part is False and _may_be_for_another_truck(record, latest):
         return None
     return is_part
 
 
-def _may_be_for_another_truck(record: Declaration, release: ImportDeclaration, load_g: int) -> bool:
-    """Return whether an unassigned release in a lot is too heavy for this load, or lacks goods that it may have had."""
-    if release.movements or release.figures is None or not is_lot(record):
-        return False
-    exported = {code[:HEADING_DIGITS] for code in six_digit_codes(record.content.payload())}
-    released = {item.hs[:HEADING_DIGITS] for item in imported_items(release.figures)}
-    fits_load = exported <= released and not is_far_beyond(stated_mass_g(release), load_g)
-    return not fits_load and not is_wholly_released(record)
+def _may_be_for_another_truck(record: Declaration, release: ImportDeclaration) -> bool:
+    """A number can go to any truck of a lot, and their loads are often alike, so figures identify none of them."""
+    return not release.movements and is_lot(record) and not is_wholly_released(record)
 
 
 def _latest_namesake(record: Declaration, refusal: ImportDeclaration) -> ImportDeclaration:

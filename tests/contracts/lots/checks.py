@@ -10,6 +10,7 @@ from tests.contracts.escort.v5.border_support import Border
 from tests.contracts.lots.year import Year
 
 EVENTS = 60
+IMPORT_WEIGHTS = {"send_truck": 3, "declare_import": 1, "decide_import": 4, "assign_import": 2, "reuse_number": 3}
 
 
 def verdict(post, mrn):
@@ -36,11 +37,12 @@ def broken_promises(year, truck):
         yield from (f"yes with {fault}" for fault in faults)
     if answer == "no" and not (faults or truck.may_look_refused() or truck.has_flooded_papers()):
         yield f"no without a fault of its own ({summary.adverse[0].topic})"
-    if answer != "no" and any(each.is_assigned for each in truck.imports("refused")):
+    is_named_as_refused = any(each.is_assigned for each in truck.imports("refused"))
+    if answer != "no" and is_named_as_refused and not truck.may_look_released():
         yield "an assigned refusal is not a no"
     if answer == "not_yet" and not truck.is_undecided():
         yield "not yet with nothing to wait for"
-    if answer == "not_shown" and not truck.has_flooded_papers():
+    if answer == "not_shown" and not (truck.has_flooded_papers() or truck.may_look_released()):
         yield "not shown with a whole record"
     if summary.masses_g != {"crossed": sum(truck.tonnes.values()) * T}:
         yield "a false account"
@@ -92,6 +94,8 @@ def play(year, *, activation=None, after_event=lambda: None):
         for truck in year.trucks:
             if verdict(year.post, truck.mrn) == "not_yet":
                 report("not yet after every task is done", truck)
+            if verdict(year.post, truck.mrn) == "not_shown" and not truck.has_flooded_papers():
+                report("not shown after every task is done", truck)
     return broken
 
 
@@ -101,6 +105,13 @@ def play_seed(seed):
         return play(Year(Border(9, phytosanitary="10"), seed, has_new_versions=True))
     year = Year(Border(8, phytosanitary="10"), seed, has_new_versions=False)
     return play(year, activation=seed % EVENTS)
+
+
+def play_one_export(seed):
+    """Play only trucks and imports, because a whole year seldom refuses, assigns, reuses and releases one number."""
+    year = Year(Border(9, phytosanitary="10"), seed, has_new_versions=True)
+    year.weights = IMPORT_WEIGHTS
+    return play(year)
 
 
 def play_without_activation(seed):

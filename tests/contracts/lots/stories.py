@@ -204,12 +204,13 @@ def a_replacement_for_other_goods_ends_no_withdrawal(post):
 
 
 @story
-def one_refused_truck_is_freed_by_its_number_unless_that_went_to_another_trip(post):
+def a_refused_number_may_go_to_a_trip_that_has_yet_to_load(post):
     lot = Lot(1, 90, post)
     lot.declare(1, "cancel")
     lot.assign(1, 0)
     lot.declare(1, "release")
-    yield lot.trucks, "yes"
+    assert lot.partners_tasks() == ["assign_import"]
+    yield lot.trucks, "not_shown"
     lot.trucks.append(post.trip(lot.ucr, "planned"))
     lot.assign(1, 1)
     post.do("end", KZ, lot.trucks[1], {"result": "cancelled", **REASON})

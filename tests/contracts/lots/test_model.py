@@ -6,13 +6,13 @@ from pathlib import Path
 
 import pytest
 
-from tests.contracts.lots.checks import play_seed
+from tests.contracts.lots.checks import play_one_export, play_seed
 from tests.releases import RELEASES, Checkout
 
 
-def assert_true(seeds):
+def assert_true(seeds, play=play_seed):
     for seed in seeds:
-        for story in play_seed(seed).values():
+        for story in play(seed).values():
             pytest.fail(f"seed {seed}\n{story}")
 
 
@@ -23,6 +23,11 @@ def test_a_few_years_hold():
 @pytest.mark.parametrize("first", range(0, 400, 100))
 def test_many_years_hold(first):
     assert_true(range(first, first + 100))
+    assert_true(range(first, first + 100), play_one_export)
+
+
+def test_a_number_that_goes_to_another_truck_frees_no_refused_one():
+    assert_true((142, 153), play_one_export)
 
 
 def test_the_model_finds_the_faults_of_release_0_8_0(tmp_path):

@@ -30,7 +30,7 @@ class Import:
     truck: Truck
     state: str = "declared"  # examined, released, refused, or deleted if no goods stay refused
     is_assigned: bool = False
-    follows_assignment: bool = False  # it repeats a refused import whose truck had been named
+    follows_assignment: bool = False  # it has the number of a refused import whose truck had been named
     cancellation: bytes = b""
 
     @property
@@ -63,6 +63,10 @@ class Export:
 
     def unassigned(self, *states):
         return [each for each in self.imports if each.state in states and not each.is_assigned]
+
+    def unexplained_releases(self):
+        """Return the releases under a refused number that could be for any truck of a lot."""
+        return [each for each in self.unassigned("released") if each.follows_assignment and self.is_lot]
 
 
 @dataclass(eq=False)
@@ -105,6 +109,11 @@ class Truck:
             or (export.asks_invalidation and not export.is_cleared)
             for export in self.tonnes
         )
+
+    def may_look_released(self):
+        """Return whether the number of its refused import was released, and nobody has said for which truck."""
+        numbers = {each.number for export in self.tonnes for each in export.unexplained_releases()}
+        return any(each.number in numbers for each in self.imports("refused", "deleted"))
 
     def has_flooded_papers(self):
         plants = [export.plant for export in self.tonnes if export.plant]

@@ -43,6 +43,7 @@ class Year:
         self.has_new_versions = has_new_versions
         self.replaces_declarations = has_new_versions
         self.before_start = lambda truck: None
+        self.weights = WEIGHTS
         self.rng = random.Random(seed)
         self.serials = itertools.count(5_000)
         self.day = 0
@@ -54,7 +55,7 @@ class Year:
         self.declare_export()
 
     def act(self):
-        (event,) = self.rng.choices(list(WEIGHTS), list(WEIGHTS.values()))
+        (event,) = self.rng.choices(list(self.weights), list(self.weights.values()))
         getattr(self, event)()
 
     def do(self, kind, who, subject, payload=None):
@@ -252,7 +253,8 @@ class Year:
         other = self.pick(each for each in export.imports if not each.is_cancelled and numbers.count(each.number) == 1)
         if truck is not None:
             declared = self.declare(export, truck, refused.number)
-            if refused.is_assigned:
+            declared.follows_assignment = refused.is_assigned
+            if self.rng.random() < 0.3:
                 self.assign(export, declared)
         elif other is not None and self.rng.random() < 0.5:
             correction = {"wrong": other.number, "number": refused.number, **REASON}
@@ -338,7 +340,7 @@ class Year:
 
     def do_task(self, export, event):
         if event == "assign_import":
-            for declared in export.unassigned("examined", "refused", "deleted"):
+            for declared in (*export.unassigned("examined", "refused", "deleted"), *export.unexplained_releases()):
                 self.assign(export, declared)
         elif event == "release_import":
             for declared in [each for each in export.imports if each.state == "examined"]:

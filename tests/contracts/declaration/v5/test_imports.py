@@ -58,6 +58,8 @@ def test_a_refusal_stands_until_the_same_import_is_released():
     lot.declare(1, "control")
     assert lot.verdicts() == ["no", "not_yet"]
     lot.do("release", 1)
+    assert lot.verdicts() == ["not_shown", "yes"]
+    lot.assign(1, 0)
     assert lot.verdicts() == ["yes", "yes"]
 
 

@@ -56,7 +56,7 @@ def test_the_whole_export_answers_for_every_truck():
 
 
 def test_a_refused_truck_is_freed_by_a_release_of_its_net_mass():
-    release = imported("released", 10, number="1", follows_refusal=True)
+    release = imported("released", 10, number="1", follows_refusal=True, movements=(TRUCK,))
     unrelated = imported("declared", movements=(OTHER_TRUCK,))
     assert remarks(export(REFUSED, release, unrelated, trucks=2, net_t=10)) == {"(import:cancelled)"}
     assert remarks(export(REFUSED, release, unrelated, trucks=2)) == {"import:cancelled"}
@@ -241,6 +241,14 @@ def test_a_later_release_without_any_figures_leaves_a_cancellation_open():
 def test_a_sample_of_other_goods_leaves_a_truck_of_a_lot_refused():
     sample = imported("released", 1, number="1", hs="690721", follows_refusal=True)
     assert "import:cancelled" in remarks(export(REFUSED, sample, trucks=2))
+
+
+@pytest.mark.parametrize(
+    ("released_t", "expected"), [(None, "not_shown:release"), (30, "not_shown:release"), (60, "(import:cancelled)")]
+)
+def test_a_release_that_names_no_truck_frees_one_only_with_its_whole_lot(released_t, expected):
+    release = imported("released", released_t, number="1", follows_refusal=True)
+    assert remarks(export(REFUSED, release, trucks=2)) == {expected}
 
 
 def test_the_release_of_a_single_truck_cannot_be_another_trucks():

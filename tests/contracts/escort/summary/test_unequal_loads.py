@@ -77,7 +77,7 @@ def test_releases_of_the_declared_mass_cover_no_refused_truck_beyond_it(is_relea
 
 def test_a_release_of_its_own_net_mass_never_leaves_a_truck_refused():
     for lot in lots_with_a_release(is_released=True):
-        release = imported("released", lot.net_t[TRUCK], "1", follows_refusal=True)
+        release = imported("released", lot.net_t[TRUCK], "1", follows_refusal=True, movements=(TRUCK,))
         is_clear = lot.has_net_mass and lot.is_packed_alike
         allowed = [FREED] if is_clear else [FREED, "not_shown:release"]
         assert lot.remark(lot.record(lot.released, REFUSED, release)) in allowed, vars(lot)
