@@ -81,6 +81,18 @@ def test_one_truck_of_five_is_refused(computers, corridor, tmp_path):
     sign(page)
     assert verdicts() == ["yes"] * 5
 
+    # The number of a refused truck is released. The form asks about that release, not about the refusal.
+    assert run_command("inbound", "assign", numbers[2], trucks[2], *connection).exit_code == 0
+    for event in ("declare_import", "release_import"):
+        say(corridor, f"{CN}/system", f"declaration.{event}", ucr, {"number": numbers[2]})
+    assert verdicts() == ["yes", "yes", "not_shown", "yes", "yes"]
+    go(page, "#/decide")
+    row.locator("[data-action='declaration.assign_import']").click()
+    expect(page.get_by_text("这份新报关单")).to_be_visible()
+    page.check(f"[data-name='#trucks'][value='{trucks[2]}']")
+    sign(page)
+    assert verdicts() == ["yes"] * 5
+
 
 def test_any_stop_asks_for_the_answers_before_it_is_lifted(computers, corridor):
     mrn = weighed_short(corridor)

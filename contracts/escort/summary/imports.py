@@ -18,7 +18,8 @@ load, or by anything if the export does not list every load.
 Figures that contradict the export count against the trucks that their import names, or else against all. So do released
 imports that add up to far more than the export. A full list of imports gives `not_shown`, until they cover the export.
 So does a refusal whose release may lack the truck's goods, or is shared with a truck that is not among the export's
-latest 64, until the partner names the trucks that stay refused, or none.
+latest 64, until the partner names the trucks that stay refused, or none. A release that may be another truck's is
+settled by naming its own trucks.
 """
 
 from __future__ import annotations

@@ -4,20 +4,24 @@ import argparse
 import json
 from pathlib import Path
 
-from tests.contracts.lots.checks import play_seed, play_without_activation
+from tests.contracts.lots.checks import play_one_export, play_seed, play_without_activation
 
 
 def main():
     parser = argparse.ArgumentParser(prog="python -m tests.contracts.lots", description=__doc__)
     parser.add_argument("--seeds", type=int, default=2_000)
     parser.add_argument("--first", type=int, default=0)
-    parser.add_argument("--without-activation", action="store_true", help="stay under the contracts of 0.8.0")
+    variant = parser.add_mutually_exclusive_group()
+    for flag, play, meaning in (
+        ("--without-activation", play_without_activation, "stay under the contracts of 0.8.0"),
+        ("--one-export", play_one_export, "play only one export's trucks and imports"),
+    ):
+        variant.add_argument(flag, dest="play", action="store_const", const=play, default=play_seed, help=meaning)
     parser.add_argument("--json", type=Path, help="write the seeds that break each promise here, and exit with 0")
     options = parser.parse_args()
-    play = play_without_activation if options.without_activation else play_seed
     seeds = {}
     for seed in range(options.first, options.first + options.seeds):
-        for promise, story in play(seed).items():
+        for promise, story in options.play(seed).items():
             if promise not in seeds and not options.json:
                 print(f"seed {seed}\n{story}\n", flush=True)  # noqa: T201
             seeds.setdefault(promise, []).append(seed)

@@ -373,7 +373,7 @@ def another_trucks_load_proves_no_shortfall(post):
 
 
 @story
-def a_refused_number_that_returns_with_a_heavier_load_may_be_another_trucks(post):
+def a_reused_number_may_be_another_trucks_until_the_whole_lot_is_released(post):
     lot = Lot(1, 35, post)
     lot.trucks.append(post.trip(lot.ucr, "discharged", mass=20))
     lot.declare(1, "cancel", tonnes=5)
@@ -386,7 +386,7 @@ def a_refused_number_that_returns_with_a_heavier_load_may_be_another_trucks(post
 
 
 @story
-def a_refused_number_that_returns_with_some_of_a_lots_goods_may_be_another_trucks(post):
+def a_reused_number_may_be_another_trucks_until_its_release_names_one(post):
     lot = Lot(post=post)
     goods = [{"hs": hs, "description": "goods", "mass_g": 30 * T} for hs in (MACHINES, TILES)]
     post.amend_declaration(lot.ucr, post.content(60, goods=goods))
@@ -435,3 +435,16 @@ def the_release_after_an_emptied_refusal_does_not_reach_an_earlier_one(post):
     lot.assign(1)
     lot.declare(1, "release", tonnes=30)
     yield lot.trucks, "no yes"
+
+
+@story
+def a_truck_that_was_refused_twice_is_freed_by_one_release_that_names_it(post):
+    lot = Lot(post=post)
+    for _ in range(2):
+        lot.declare(1, "cancel")
+        lot.assign(1, 0)
+    lot.declare(1, "release", tonnes=30)
+    yield lot.trucks, "not_shown yes"
+    lot.assign(1, 0)
+    assert lot.partners_tasks() == []
+    yield lot.trucks, "yes yes"

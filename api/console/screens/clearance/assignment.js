@@ -16,9 +16,25 @@ const isOpen = ({ state, movements }) => !movements && ["cancelled", "under_cont
 // A number can be used again, but each statement is about one import.
 const chosenImport = ({ record, form }) => allImports(record).find(({ since }) => since.statement === form.get(IMPORT));
 
+function hasRefusedNumber({ earlier_imports = [] }, { number }) {
+  return earlier_imports.some((each) => each.number === number && each.movements?.length);
+}
+
+/** Bad news comes first. After that, the question is which trucks a refused number has gone to. */
+function suggestedImports(record) {
+  const open = allImports(record).filter(isOpen);
+  return open.length ? open : allImports(record).filter((each) => !each.movements && hasRefusedNumber(record, each));
+}
+
+function instruction(record, chosen) {
+  if (chosen?.state === "cancelled") return t("assignment.cancelled");
+  return chosen && hasRefusedNumber(record, chosen) ? t("assignment.reused") : t("assignment.about");
+}
+
 function ImportChoice({ form, record }) {
+  const suggested = new Set(suggestedImports(record));
   const options = allImports(record)
-    .toSorted((one, other) => Number(isOpen(other)) - Number(isOpen(one)))
+    .toSorted((one, other) => Number(suggested.has(other)) - Number(suggested.has(one)))
     .map(({ number, state, since }) => ({
       value: since.statement,
       label: [number, stateName("import", state), dateTime(since.time_ms)].join(" · "),
@@ -54,7 +70,7 @@ function TruckChoice({ form, record }) {
   if (isCancelled) options.push({ value: NO_TRUCK, label: t("assignment.none"), hint: t("assignment.none.about") });
   return html`
     ${error && html`<${Notice} tone="danger">${errorText(error)}<//>`}
-    <${Notice}>${isCancelled ? t("assignment.cancelled") : t("assignment.about")}<//>
+    <${Notice}>${instruction(record, chosen)}<//>
     <${CheckboxesField} form=${form} name=${TRUCKS} label=${t("field.movements")} options=${options} />
   `;
 }
@@ -62,8 +78,8 @@ function TruckChoice({ form, record }) {
 /** @type {import("../records/profiles.js").FormDesign} */
 export const ASSIGNMENT = {
   initial: ({ record }) => {
-    const open = allImports(record).filter(isOpen);
-    return open.length === 1 ? { [IMPORT]: open[0].since.statement } : {};
+    const suggested = suggestedImports(record);
+    return suggested.length === 1 ? { [IMPORT]: suggested[0].since.statement } : {};
   },
   fields: { number: ImportChoice, movements: TruckChoice, note: {} },
   omit: ["cancellation"],
