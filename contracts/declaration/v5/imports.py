@@ -77,9 +77,9 @@ def _after_assignment(ctx: Context) -> tuple[ImportDeclaration, ...]:
     imports = tuple(assigned if each is target else each for each in ctx.record.all_imports)
     if target.state != CANCELLED:
         return imports
-    latest = next(each for each in reversed(imports) if each.number == target.number)
-    if latest.movements and not assigned.movements:
-        return imports  # an empty list contradicts no release that names its own trucks
+    number_names_trucks = any(each.movements for each in imports if each.number == target.number)
+    if number_names_trucks and not assigned.movements:
+        return imports  # an empty list does not contradict the release of other trucks under this number
     # The partner's latest word on a refusal counts, whatever has been released under its number.
     return _detached(imports, target.number)
 

@@ -423,6 +423,9 @@ def emptying_one_refusal_does_not_turn_its_release_to_another(post):
         lot.assign(1, truck)
     lot.declare(1, "release", tonnes=30)
     lot.assign(1)
+    assert lot.partners_tasks() == ["assign_import"]
+    yield lot.trucks, "not_shown yes"
+    lot.assign(1, 1)
     yield lot.trucks, "no yes"
 
 
@@ -447,4 +450,18 @@ def a_truck_that_was_refused_twice_is_freed_by_one_release_that_names_it(post):
     yield lot.trucks, "not_shown yes"
     lot.assign(1, 0)
     assert lot.partners_tasks() == []
+    yield lot.trucks, "yes yes"
+
+
+@story
+def emptying_a_second_cancellation_leaves_the_question_about_the_release_open(post):
+    lot = Lot(post=post)
+    lot.declare(1, "cancel")
+    lot.assign(1, 0)
+    lot.declare(1, "cancel")
+    lot.declare(1, "release", tonnes=30)
+    lot.assign(1)
+    assert lot.partners_tasks() == ["assign_import"]
+    yield lot.trucks, "not_shown yes"
+    lot.assign(1, 0)
     yield lot.trucks, "yes yes"

@@ -23,7 +23,9 @@ function hasRefusedNumber({ earlier_imports = [] }, { number }) {
 /** Bad news comes first. After that, the question is which trucks a refused number has gone to. */
 function suggestedImports(record) {
   const open = allImports(record).filter(isOpen);
-  return open.length ? open : allImports(record).filter((each) => !each.movements && hasRefusedNumber(record, each));
+  if (open.length) return open;
+  const releases = allImports(record).filter(({ state, movements }) => !movements && state !== "declared");
+  return releases.filter((each) => hasRefusedNumber(record, each));
 }
 
 function instruction(record, chosen) {
