@@ -23,6 +23,8 @@ UNFINISHED = re.compile(r"(?<![\w/.-])[a-z]+\.[a-z_]{4,}(?![\w/-])|\{\w+\}|\b(?:
 
 # Keys without a translation, and text that its box cuts off or that can only be reached by scrolling sideways.
 UNTRANSLATED_OR_CLIPPED = """async () => {
+  // A chart follows the window's size at the end of the next frame.
+  await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
   const { untranslated } = await import("./core/i18n.js");
   const faults = [...untranslated].map((key) => `untranslated: ${key}`);
   untranslated.clear();
