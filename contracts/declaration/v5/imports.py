@@ -10,7 +10,8 @@ If a cancelled import's number is used again, that import moves to `earlier_impo
 it had named its trucks by then, the release of the new import ends the refusal of the trucks that the new one names. If
 it names none, it frees a single refused truck only if the export is no lot, or is wholly released. Otherwise the number
 may have gone to another truck, so the queue asks. A release of far less than the load ends no refusal: if nothing stays
-refused, assign the empty list to each cancellation that names the truck.
+refused, assign the empty list to each cancellation that names the truck. A release of nearly all of it, or without
+figures, counts as whole: if some goods stay refused, name the truck on the cancellation again.
 
 If a named trip is given up, its import is unassigned again. A refusal stays with a truck that has turned back. The
 record cannot tell whether a later trip brings the same goods, so the partner must then name that trip too.
